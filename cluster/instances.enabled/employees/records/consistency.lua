@@ -11,7 +11,7 @@ local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local outcomes = require('records.outcomes')
-local unknown = require('records.unknown')
+local validation = require('records.validation')
 
 local consistency = {}
 
@@ -29,15 +29,15 @@ local LEVELS = {
 }
 
 -- Gateways of the version before send a deadline, which is not used.
-local OPTIONS = unknown.set({'consistency', 'bookmark', 'deadline'})
-local BOOKMARK = unknown.set({'request_id', 'applied_at'})
+local OPTIONS = validation.set({'consistency', 'bookmark', 'deadline'})
+local BOOKMARK = validation.set({'request_id', 'applied_at'})
 
 -- Refuses what this version does not know.
 function consistency.check(options)
-    unknown.check_keys(options, OPTIONS, 'the options of a read')
-    unknown.check_keys(options and options.bookmark, BOOKMARK, 'a bookmark')
+    validation.check_keys(options, OPTIONS, 'the options of a read')
+    validation.check_keys(options and options.bookmark, BOOKMARK, 'a bookmark')
     if options ~= nil and options.consistency ~= nil and LEVELS[options.consistency] == nil then
-        unknown.refuse('the consistency %s', options.consistency)
+        validation.refuse('the consistency %s', options.consistency)
     end
 end
 

@@ -7,7 +7,7 @@ local first_rows = require('records.first_rows')
 local names = require('records.names')
 local texts = require('records.texts')
 local types = require('records.types')
-local unknown = require('records.unknown')
+local validation = require('records.validation')
 local utf8 = require('utf8')
 
 local declaration = {}
@@ -22,7 +22,7 @@ local PRIMARY_KEY_KEYS = {description = 'string', name = 'any', type = 'any'}
 -- Names that other programs have for a type.
 local OTHER_NAMES = {bool = 'boolean', float = 'double', int = 'integer', text = 'string'}
 -- Of other spaces, of permissions, and of what payloads and inputs have beside the rows.
-local RESERVED_NAMES = unknown.set({
+local RESERVED_NAMES = validation.set({
     'bookmark', 'changes', 'cluster', 'constructor', 'election_terms', 'idempotency_key', 'requests',
 })
 local NAME_RULE = 'must have lower-case letters, digits and single underscores, and begin with a letter'

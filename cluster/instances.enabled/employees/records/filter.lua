@@ -1,6 +1,6 @@
 -- Filters, as the gateway sends them: {field = {test = argument}}. All tests must hold.
 local texts = require('records.texts')
-local unknown = require('records.unknown')
+local validation = require('records.validation')
 
 local filter = {}
 
@@ -44,9 +44,9 @@ local TEXT_TESTS = {
 }
 
 -- The tests that a field has, by its type.
-local EQUALITY = unknown.set({'eq', 'in', 'is_null'})
-local RANGE = unknown.set({'eq', 'in', 'is_null', 'gt', 'gte', 'lt', 'lte'})
-local TEXT = unknown.set({'eq', 'in', 'is_null', 'starts_with', 'contains'})
+local EQUALITY = validation.set({'eq', 'in', 'is_null'})
+local RANGE = validation.set({'eq', 'in', 'is_null', 'gt', 'gte', 'lt', 'lte'})
+local TEXT = validation.set({'eq', 'in', 'is_null', 'starts_with', 'contains'})
 
 local function tests_of(field)
     return field.type.has_range and RANGE or field.type_name == 'string' and TEXT or EQUALITY
@@ -56,14 +56,14 @@ end
 local function parse(field, value)
     local parsed = field.type.parse(value)
     if parsed == nil and type(value) ~= 'number' then
-        unknown.refuse('a value of another type in a filter of %s', field.name)
+        validation.refuse('a value of another type in a filter of %s', field.name)
     end
     return parsed == nil and value or parsed
 end
 
 local function check_length(list)
     if #list > MAX_VALUES then
-        unknown.refuse('a list of %d values in a filter: %d are the most', #list, MAX_VALUES)
+        validation.refuse('a list of %d values in a filter: %d are the most', #list, MAX_VALUES)
     end
 end
 
@@ -98,7 +98,7 @@ end
 
 -- The filter of one field.
 local function compile(field, given)
-    unknown.check_keys(given, tests_of(field), 'a filter of ' .. field.name)
+    validation.check_keys(given, tests_of(field), 'a filter of ' .. field.name)
     local compiled = {field = field, arguments = {}, tests = {}}
     local is_text = field.type_name == 'string'
     for name, argument in pairs(given) do
@@ -218,7 +218,7 @@ end
 
 -- For matches(): {fields, ranges, is_empty}. `ranges` are by the name of an indexed field; `is_empty` is true when no row can pass.
 function filter.compile(space, given)
-    unknown.check_keys(given, space.by_name, 'a filter')
+    validation.check_keys(given, space.by_name, 'a filter')
     local compiled = {fields = {}, ranges = {}, is_empty = false}
     for name, tests in pairs(given ~= nil and given or {}) do
         local one = compile(space.by_name[name], tests)

@@ -6,7 +6,7 @@
 local declaration = require('records.declaration')
 local ids = require('records.ids')
 local spaces = require('records.spaces')
-local unknown = require('records.unknown')
+local validation = require('records.validation')
 local write_pause = require('records.write_pause')
 
 local operations = {}
@@ -146,7 +146,7 @@ end
 function parse.add(space, given)
     local rows = {}
     for i, values in ipairs(given.rows) do
-        unknown.check_keys(values, space.fields, 'a write')
+        validation.check_keys(values, space.fields, 'a write')
         local row, problems = declaration.parse_row(space.fields, values)
         local number, problem = next(problems)
         if problem ~= nil then
@@ -155,7 +155,7 @@ function parse.add(space, given)
         rows[i] = row
     end
     if #rows < 1 or #rows > MAX_ROWS then
-        unknown.refuse('an add of %d rows', #rows)
+        validation.refuse('an add of %d rows', #rows)
     end
     return function() return add(space, rows) end
 end
@@ -165,8 +165,8 @@ function parse.remove(space, given)
 end
 
 function parse.update(space, given)
-    unknown.check_keys(given.changes, space.by_name, 'a write')
-    unknown.check_keys(given.expected, space.by_name, 'a write')
+    validation.check_keys(given.changes, space.by_name, 'a write')
+    validation.check_keys(given.expected, space.by_name, 'a write')
     local changes, expected = {}, {}
     for name, value in pairs(given.changes) do
         local field = space.by_name[name]
@@ -186,12 +186,12 @@ function parse.update(space, given)
 end
 
 local ARGUMENTS = {
-    add = unknown.set({'rows'}),
-    update = unknown.set({'id', 'changes', 'expected'}),
-    remove = unknown.set({'id'}),
-    batch = unknown.set({'writes'}),
+    add = validation.set({'rows'}),
+    update = validation.set({'id', 'changes', 'expected'}),
+    remove = validation.set({'id'}),
+    batch = validation.set({'writes'}),
 }
-local WRITE = unknown.set({'space', 'operation', 'arguments'})
+local WRITE = validation.set({'space', 'operation', 'arguments'})
 
 local function parse_write(write)
     if write.space ~= nil then
@@ -199,12 +199,12 @@ local function parse_write(write)
     end
     local operation, space = write.operation, spaces.find(write.space)
     if ARGUMENTS[operation] == nil then
-        unknown.refuse('the operation %s', operation)
+        validation.refuse('the operation %s', operation)
     end
     if operation ~= 'batch' and space == nil then
-        unknown.refuse('the space %s', write.space)
+        validation.refuse('the space %s', write.space)
     end
-    unknown.check_keys(write.arguments, ARGUMENTS[operation], 'a write')
+    validation.check_keys(write.arguments, ARGUMENTS[operation], 'a write')
     if ARGUMENTS[operation].id then
         local id = write.arguments.id
         local problem = (id == nil or type(id) == 'string') and 'must be a number' or declaration.check_value(space.fields[1], id)
@@ -223,7 +223,7 @@ function parse.batch(_, given)
     end
     local writes = {}
     for i, write in ipairs(given.writes) do
-        unknown.check_keys(write, WRITE, 'a write')
+        validation.check_keys(write, WRITE, 'a write')
         writes[i] = parse_write(write)
         if writes[i] == nil then
             return function() return {status = 'rejected', code = 'INVALID_WRITE', id = write.arguments.id} end
@@ -236,7 +236,7 @@ end
 -- declaration.
 function operations.parse(write)
     local apply, problem = parse_write(write)
-    return apply or unknown.refuse('%s', problem)
+    return apply or validation.refuse('%s', problem)
 end
 
 return operations

@@ -8,7 +8,7 @@ local filter = require('records.filter')
 local garbage = require('records.garbage')
 local rows = require('records.rows')
 local spaces = require('records.spaces')
-local unknown = require('records.unknown')
+local validation = require('records.validation')
 
 local MAX_IDS = 500
 -- Limits of a call: some 0.3 ms of Tarantool's thread. That many rows take longer while LuaJIT compiles what is called for the first
@@ -21,20 +21,20 @@ local ROWS_BETWEEN_LOOKS = 16
 -- The gateway counts larger pages only.
 local FEW_BYTES = 2 ^ 14
 
-local GET = unknown.set({'space', 'ids'})
+local GET = validation.set({'space', 'ids'})
 -- Gateways of the version before send `is_continued`, which is not used.
-local PAGE = unknown.set({'space', 'order', 'descending', 'filter', 'after', 'before', 'limit', 'is_continued'})
-local COUNT = unknown.set({'space', 'filter', 'after', 'is_continued'})
+local PAGE = validation.set({'space', 'order', 'descending', 'filter', 'after', 'before', 'limit', 'is_continued'})
+local COUNT = validation.set({'space', 'filter', 'after', 'is_continued'})
 
 local function parse_space(request, known)
-    unknown.check_keys(request, known, 'a read')
-    return spaces.find(request.space) or unknown.refuse('the space %s', request.space)
+    validation.check_keys(request, known, 'a read')
+    return spaces.find(request.space) or validation.refuse('the space %s', request.space)
 end
 
 local function parse_ids(request)
     local space = parse_space(request, GET)
     if #request.ids > MAX_IDS then
-        unknown.refuse('a read of %d ids: %d are the most', #request.ids, MAX_IDS)
+        validation.refuse('a read of %d ids: %d are the most', #request.ids, MAX_IDS)
     end
     return {space = space, ids = request.ids}
 end
@@ -44,7 +44,7 @@ local function parse_page(request)
     local space = parse_space(request, PAGE)
     local order = space.by_name[request.order]
     if order == nil or (order.number ~= 1 and not order.is_indexed) then
-        unknown.refuse('the order %s', request.order)
+        validation.refuse('the order %s', request.order)
     end
     return {
         space = space,
@@ -213,7 +213,7 @@ local function served(parse, read)
         return parse(request)
     end
     return function(request, options)
-        local parsed, refusal = unknown.parse(parse_call, request, options)
+        local parsed, refusal = validation.parse(parse_call, request, options)
         if refusal ~= nil then
             return refusal
         end

@@ -2,7 +2,7 @@
 -- while config.yaml is changed node by node, a node can lead whose declaration is older than its spaces, or newer.
 local problems = require('records.problems')
 local types = require('records.types')
-local unknown = require('records.unknown')
+local validation = require('records.validation')
 
 local spaces = {
     -- {name -> space}, as records/declaration.lua describes them.
@@ -151,7 +151,7 @@ function spaces.find(name)
     refresh_if_changed()
     if served[name] == nil and spaces.declared[name] ~= nil then
         local problem = (differences[name] or {})[1] or problems.new(spaces.declared[name], nil, 'the leader has not created it yet')
-        unknown.explain(problems.text(problem))
+        validation.explain(problems.text(problem))
     end
     return served[name]
 end

@@ -9,15 +9,15 @@ local leadership = require('replicaset.leadership')
 local operations = require('records.operations')
 local outcomes = require('records.outcomes')
 local spaces = require('records.spaces')
-local unknown = require('records.unknown')
+local validation = require('records.validation')
 
 local write = {}
 
 -- errcode.h
 local TUPLE_FOUND, MAX_TUPLE_SIZE = 3, 110
-local OPTIONS = unknown.set({'expires_at'})
+local OPTIONS = validation.set({'expires_at'})
 -- All of it but the id and the deadline must be in the fingerprint, too.
-local REQUEST = unknown.set({'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity'})
+local REQUEST = validation.set({'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity'})
 -- Bytes.
 local MAX_KEY = 128
 -- Seconds.
@@ -26,8 +26,8 @@ local PENDING_PAUSE = 0.001
 local MANY_ROWS = 20
 
 local function parse(request, options)
-    unknown.check_keys(request, REQUEST, 'a write')
-    unknown.check_keys(options, OPTIONS, 'the options of a write')
+    validation.check_keys(request, REQUEST, 'a write')
+    validation.check_keys(options, OPTIONS, 'the options of a write')
     return operations.parse(request)
 end
 
@@ -179,7 +179,7 @@ end
 function write.write(request, options)
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
-    local apply_operation, refusal = unknown.parse(parse, request, options)
+    local apply_operation, refusal = validation.parse(parse, request, options)
     if refusal ~= nil then
         return refusal
     end
