@@ -64,19 +64,14 @@ const selectionOf = ({ fields }: SpaceDescription): string =>
     )
     .join('\n');
 
-const literals: Partial<Record<FieldDescription['type'], string>> = {
-  Boolean: 'true',
-  DateTime: '"2026-01-31T12:00:00Z"',
-  ID: '1',
-  UUID: '"6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234"',
-};
-
 /** A literal within the limits of the field. */
-function exampleValue({ name, type, min, max }: FieldDescription): string {
-  if (type === 'String') {
+function exampleValue({ name, input, example, min, max }: FieldDescription): string {
+  if (input === 'text') {
     return JSON.stringify(`New ${wordsOf(name)}`.slice(0, max ?? undefined).padEnd(min ?? 0, '.'));
   }
-  return literals[type] ?? String(Math.min(Math.max(1000, min ?? 0), max ?? Infinity));
+  if (input === 'boolean') return 'true';
+  if (example !== null && input !== 'decimal') return JSON.stringify(example);
+  return String(Math.min(Math.max(1000, min ?? 0), max ?? Infinity));
 }
 
 const watchLeader: Example = {

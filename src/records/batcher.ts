@@ -1,7 +1,7 @@
 import type { CancelSignal, ReplicaSetObserver } from '../replicaset/replica-set.js';
 import { keyOfReadMode, type ReadMode } from './read-mode.js';
 
-/** What asks: one object for each operation. */
+/** The operation that a read belongs to. All reads of one operation share this object. */
 export interface Operation {
   readonly deadlineAt: number;
   /** Aborted when the client has disconnected. */
@@ -12,10 +12,10 @@ export interface ReadCall extends Operation {
   readonly mode: ReadMode;
 }
 
-/** One read for all operations that want it. */
-export interface Wanted<T, R> {
+/** A read that waits for its batch. Equal reads of several operations share one. */
+export interface PendingRead<T, R> {
   readonly item: T;
-  /** The first that wants it. */
+  /** The first operation that requested it. */
   readonly operation: Operation;
   readonly resolve: (result: R) => void;
   readonly reject: (error: unknown) => void;
@@ -24,28 +24,28 @@ export interface Wanted<T, R> {
 interface Batch<T, R> {
   readonly mode: ReadMode;
   readonly operations: Operation[];
-  readonly wanted: Wanted<T, R>[];
-  /** By the key of what is wanted. */
+  readonly reads: PendingRead<T, R>[];
+  /** By the key of the item. */
   readonly results: Map<string | number, Promise<R>>;
 }
 
 /**
- * Collects the reads of one turn of the event loop, from all operations, and runs them together; equal ones only once. Under load,
- * reads of many clients become one call. It is sent after the last of them has asked, so that no result is older than its request.
+ * Collects the reads of all operations during one event-loop iteration, and runs them together; equal reads run once. The call is
+ * sent after the last read was requested, so no result is older than its request.
  *
- * Without a leader each operation has a batch of its own: it may have to wait, and then it needs a place of its own in the queue,
- * which it leaves when its client disconnects.
+ * Without a leader, each operation has its own batch: it needs its own entry in the request queue, which is removed if its client
+ * disconnects.
  */
 export class Batcher<T, R> {
   readonly #replicaSet: Pick<ReplicaSetObserver, 'view'>;
-  readonly #run: (wanted: readonly Wanted<T, R>[], call: ReadCall) => Promise<void>;
+  readonly #run: (reads: readonly PendingRead<T, R>[], call: ReadCall) => Promise<void>;
   /** By operation, or null for all, and by read mode. New for each turn: see `tarantool/swap-remove-set.ts`. */
   #batches = new Map<Operation | null, Map<string, Batch<T, R>>>();
 
-  /** `run` settles each read; a rejection rejects those that are left. */
+  /** `run` settles each read. If it rejects, so do all reads that it has not settled. */
   constructor(
     replicaSet: Pick<ReplicaSetObserver, 'view'>,
-    run: (wanted: readonly Wanted<T, R>[], call: ReadCall) => Promise<void>,
+    run: (reads: readonly PendingRead<T, R>[], call: ReadCall) => Promise<void>,
   ) {
     this.#replicaSet = replicaSet;
     this.#run = run;
@@ -53,11 +53,11 @@ export class Batcher<T, R> {
 
   /** `key` is the same for equal items. */
   read(key: string | number, item: T, mode: ReadMode, operation: Operation): Promise<R> {
-    const { operations, wanted, results } = this.#batchFor(mode, operation);
+    const { operations, reads, results } = this.#batchFor(mode, operation);
     if (operations.at(-1) !== operation) operations.push(operation);
     const known = results.get(key);
     if (known !== undefined) return known;
-    const result = new Promise<R>((resolve, reject) => wanted.push({ item, operation, resolve, reject }));
+    const result = new Promise<R>((resolve, reject) => reads.push({ item, operation, resolve, reject }));
     results.set(key, result);
     return result;
   }
@@ -70,7 +70,7 @@ export class Batcher<T, R> {
     const modeKey = keyOfReadMode(mode);
     let batch = byMode.get(modeKey);
     if (batch === undefined) {
-      batch = { mode, operations: [], wanted: [], results: new Map() };
+      batch = { mode, operations: [], reads: [], results: new Map() };
       byMode.set(modeKey, batch);
     }
     return batch;
@@ -82,20 +82,17 @@ export class Batcher<T, R> {
     for (const byMode of batches.values()) for (const batch of byMode.values()) void this.#settle(batch);
   }
 
-  async #settle({ mode, operations, wanted }: Batch<T, R>): Promise<void> {
+  async #settle({ mode, operations, reads }: Batch<T, R>): Promise<void> {
     try {
-      await this.#run(wanted, { mode, ...together(operations) });
+      await this.#run(reads, { mode, ...combine(operations) });
     } catch (error) {
-      for (const { reject } of wanted) reject(error);
+      for (const { reject } of reads) reject(error);
     }
   }
 }
 
-/**
- * One call for all of them. None is refused because the time of another is up, since their deadlines are a turn of the event
- * loop apart; and none is given up because the client of another has disconnected.
- */
-function together(operations: readonly Operation[]): Operation {
+/** A shared call has the latest deadline, and is not canceled when only one of its clients disconnects. */
+function combine(operations: readonly Operation[]): Operation {
   let deadlineAt = -Infinity;
   let signal = operations[0]?.signal ?? null;
   for (const operation of operations) {

@@ -2,15 +2,14 @@ import { BadInputError } from '../errors.js';
 import { isIdempotencyKey } from './idempotency-keys.js';
 
 /*
- * A bookmark names a write, so that a later read can be sure to include it: by the id under which its outcome is stored,
- * and its place in the order of all writes, which tells when that outcome has been removed. It depends on the write only, so
- * a repetition answers the same one. Opaque to clients.
+ * A bookmark identifies a write that a later read must include. It has the id of the stored outcome, and the position of the write
+ * in the commit order, which is used after the outcome has expired. A retry returns the same bookmark. Opaque to clients.
  */
 
 /** The write that a read must include. */
 export interface Bookmark {
   readonly requestId: string;
-  /** Rises with each write, whichever node leads: an order, not a time. */
+  /** Increases with each write, also across a failover. A position, not a time. */
   readonly appliedAt: number;
 }
 
@@ -23,7 +22,7 @@ export function encodeBookmark({ requestId, appliedAt }: Bookmark): string {
 /** @throws BadInputError for anything that `encodeBookmark` did not make. */
 export function decodeBookmark(text: string, field: string): Bookmark {
   const bookmark = parseBookmark(text);
-  // Base64 has many spellings of one text, and JSON as well: ours is one of them.
+  // Base64 and JSON can encode one value in several ways. Only our encoding is accepted.
   if (bookmark === null || encodeBookmark(bookmark) !== text) {
     throw new BadInputError(field, 'must be a bookmark from the answer of a mutation');
   }

@@ -5,17 +5,17 @@ import type { RecordReader } from './reader.js';
 import type { Space } from './space.js';
 import type { RecordWriter } from './writer.js';
 
-/** What the resolvers of declared spaces need of an operation. */
+/** The part of an operation's context that the resolvers of declared spaces use. */
 export interface RecordContext {
   readonly deadlineAt: number;
   /** Aborted when the client has disconnected. */
   readonly signal: CancelSignal;
-  /** All that are declared. */
+  /** All declared spaces. */
   readonly spaces: readonly Space[];
   readonly reader: RecordReader;
   readonly writer: RecordWriter;
   readonly idempotencyKeys: IdempotencyKeys;
-  /** As in WriteCall. */
+  /** See `WriteCall`. */
   readonly repeatableBy: string | null;
   /** By the response key of each root field whose rows have relations. */
   readonly readModes: Map<string | number, ReadMode>;

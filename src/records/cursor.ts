@@ -4,8 +4,8 @@ import type { SpaceField } from './space.js';
 import { parseKey, type Key } from './row.js';
 
 /*
- * A cursor is the key of a row, with what it means something together with: the order, and a fingerprint of the
- * filter. Being a key and not an offset, it stays in place while rows come and go around it, also when its own goes.
+ * A cursor has the key of a row, the order, and a fingerprint of the filter. Unlike an offset, it stays valid when rows are added
+ * or removed, including its own row.
  */
 
 /** The list that a cursor belongs to, in either direction. */
@@ -14,7 +14,7 @@ export interface CursorScope {
   readonly filterFingerprint: string;
 }
 
-/** Short: it guards against a mix-up, not against an attacker, who would gain nothing. */
+/** A short hash is enough: it detects mistakes, and a forged cursor reveals nothing. */
 export function fingerprintOf(filter: object): string {
   return createHash('sha256').update(JSON.stringify(filter)).digest('base64url').slice(0, 8);
 }

@@ -12,14 +12,14 @@ import { maxUpdates, type RecordWriter } from './writer.js';
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * A mutation of your own that changes rows of declared spaces, once for its idempotency key. Everything has its name in GraphQL here.
- * Make it before anything else in the resolver: a repeated operation must get the same keys.
+ * A custom mutation that changes rows of declared spaces, once per idempotency key. Fields have their GraphQL names. Create it
+ * first in the resolver, so that a retried operation gets the same keys.
  */
 export class CustomMutation {
   readonly #context: RecordContext;
   readonly #call: Parameters<RecordWriter['updateAll']>[2];
 
-  /** `args`: all arguments of the mutation. With the same key and others, it fails with IDEMPOTENCY_KEY_REUSED. */
+  /** `args` are all arguments of the mutation. Reusing a key with different arguments fails with IDEMPOTENCY_KEY_REUSED. */
   constructor(args: Fields, context: RecordContext, info: GraphQLResolveInfo) {
     const { idempotencyKey, ...others } = args;
     this.#context = context;
@@ -30,7 +30,7 @@ export class CustomMutation {
     };
   }
 
-  /** The rows that pass a filter, as the leader has them; of more than 100, the first 101. `T`: the fields that you declared. */
+  /** Reads matching rows from the leader: up to 101, so that `updateAll` rejects an incomplete list. `T` has the declared fields. */
   async find<T>(space: string, filter: Fields): Promise<readonly (T & Row)[]> {
     const { spaces, reader } = this.#context;
     const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxUpdates + 1 });
@@ -39,8 +39,8 @@ export class CustomMutation {
   }
 
   /**
-   * Changes up to 100 rows, or none if one is not as `expected`. Resolves to the rows as they are now. A repetition changes nothing, and
-   * resolves to the first result, even if it was given other updates.
+   * Updates up to 100 rows, or none if one does not match `expected`. Resolves to the updated rows. A retry changes nothing and
+   * resolves to the first result, even if its updates differ.
    */
   async updateAll(
     space: string,
@@ -48,7 +48,7 @@ export class CustomMutation {
   ): Promise<readonly Row[]> {
     const { spaces, writer } = this.#context;
     const declared = findSpace(space, spaces);
-    // The nodes check the values: a repetition must not fail because of what it was given.
+    // Only the nodes check the values: a retry must get the first result, even if its values are invalid.
     const toValues = (given: Fields) =>
       valuesIn(declared, given, (value) => (value === null ? null : toStored(value)));
     const rows = updates.map(({ id, expected = {}, ...changes }) => ({

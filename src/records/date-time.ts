@@ -5,11 +5,11 @@ import { GraphQLDateTime } from 'graphql-scalars';
 
 const inputPattern = /^(\d{4}|[+-]\d{6})(-\d\d-\d\d)(T\d\d:\d\d:\d\d)(?:\.(\d{1,30}))?(Z|[+-]\d\d:\d\d)$/i;
 
-/** Three digits, or six, or nine. */
+/** Pads a fraction to 3, 6 or 9 digits. */
 const inThrees = (fraction: string): string =>
   fraction.padEnd(3 * Math.max(1, Math.ceil(fraction.length / 3)), '0');
 
-/** A Date whose text has all digits of its seconds. */
+/** A Date that keeps nanoseconds in its ISO text. */
 class ExactDate extends Date {
   readonly #fraction: string;
 
@@ -45,10 +45,10 @@ function parse(value: unknown, nodes: ValueNode | null = null): Date {
   );
 }
 
-/** As the nodes send them. */
+/** The format that the nodes send. */
 const utc = /^([+-]?\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
 
-// Of resolvers that return a Date, a number, or text with another time zone.
+// For resolvers that return a Date, a number, or a text with an offset.
 const { serialize: serializeOther } = GraphQLDateTime;
 
 function serialize(value: unknown): unknown {
@@ -56,10 +56,7 @@ function serialize(value: unknown): unknown {
   return seconds === null ? serializeOther(value) : `${seconds}.${inThrees(fraction)}Z`;
 }
 
-/**
- * The scalar of graphql-scalars, without its loss of microseconds. The same object, because other types of the schema use it, and a schema
- * has one type of each name.
- */
+/** Patches the scalar of graphql-scalars to keep nanoseconds. A copy would conflict with the original, which other types use. */
 export const dateTime = Object.assign(GraphQLDateTime, {
   serialize,
   parseValue: (value: unknown) => parse(value),

@@ -20,7 +20,7 @@ import {
 import { relationNameOf, type Referrer, type Space, type SpaceField } from './space.js';
 
 /*
- * The spaces that config.yaml declares. The nodes read the same declaration (cluster/…/records/declaration.lua) and report the same
+ * The spaces that config.yaml declares. The nodes read the same declaration (records/declaration.lua) and report the same
  * problems; a test compares the two.
  */
 
@@ -28,17 +28,17 @@ export interface Declaration {
   readonly spaces: readonly Space[];
   /** Each begins with the path of an entry. */
   readonly problems: readonly string[];
-  /** As the problems. They keep nothing from working. */
+  /** Formatted like the problems. The declaration is still valid. */
   readonly warnings: readonly string[];
 }
 
 const spaceKeys = { description: 'string', fields: 'any', rows: 'list', singular: 'string' } as const;
 const maxFields = 100;
-/** More than people declare: each field costs memory for the schema. */
+/** Each field costs memory for the schema. */
 const maxFieldsInAll = 5000;
-/** Of a space, in Tarantool. */
+/** Tarantool's limit per space. */
 const maxIndexes = 128;
-/** Of other spaces, of permissions (`cluster:read`), and of what payloads and inputs have beside the rows. */
+/** Used by internal spaces, permissions (`cluster:read`), and fields of payloads and inputs. */
 const reservedNames = [
   'bookmark',
   'changes',
@@ -48,7 +48,7 @@ const reservedNames = [
   'idempotency_key',
   'requests',
 ];
-/** The primary key has the first, inputs have two more beside the fields, and all objects of JavaScript have the others. */
+/** Used by the primary key, by the inputs of mutations, and by every JavaScript object. */
 const reservedFields = [
   'id',
   'constructor',
@@ -167,8 +167,8 @@ function parseRows(
 const pathOf = (space: Space, field: SpaceField): string => `spaces.${space.name}.fields[${field.index}]`;
 
 /**
- * Adds the references to each space, and reports names that two spaces, or two fields or relations of a type would have in GraphQL. A
- * second reference to the same space gets a longer name for its list. `names`: of all spaces, also of those with mistakes.
+ * Adds to each space the fields that refer to it, and reports conflicts of GraphQL names. A second reference to the same space
+ * gets a longer name for its list. `names` has all spaces, including invalid ones.
  */
 function addReferrers(spaces: readonly Space[], names: readonly string[], report: Report): readonly Space[] {
   const referrers = new Map<string, Referrer[]>(names.map((name) => [name, []]));

@@ -1,17 +1,16 @@
-import { isDecimalWithin, isExactNumber } from './exact-number.js';
+import { fieldTypes, idLimits, isTypeName, noLimits, typeNames, type TypeName } from './field-types.js';
 import { camelCase } from './names.js';
-import { typeNames, type SpaceField, type TypeName } from './space.js';
-import { isStoredValue, type StoredValue } from './stored-value.js';
-import { problemWithText } from './texts.js';
-import { hasType, toNormal } from './values.js';
+import type { SpaceField } from './space.js';
+import { isStoredValue, type Limits, type StoredValue } from './stored-value.js';
+import { toNormal } from './values.js';
 
 /* The fields of a declaration. See declaration.ts. */
 
-/** Does nothing without a problem. */
+/** Records a problem. Ignores null and false. */
 export type Report = (path: string, problem: string | null | false) => void;
 export type Entry = Readonly<Record<string, unknown>>;
 
-/** What a key can hold, by the word for it in a problem. */
+/** The types of the values of keys, by their names in messages. */
 interface Kinds {
   readonly any: unknown;
   readonly boolean: boolean;
@@ -41,7 +40,6 @@ const primaryKeyKeys = { description: 'string', name: 'any', type: 'any' } as co
 
 type FieldKeys = Values<typeof fieldKeys>;
 
-const maxInt = 2 ** 31 - 1;
 export const identifierRule =
   'must have lower-case letters, digits and single underscores, and begin with a letter';
 
@@ -68,18 +66,6 @@ export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, 
     });
   return Object(Object.fromEntries(valid.map((key) => [key, given[key]])));
 }
-
-const isTypeName = (type: unknown): type is TypeName => typeNames.some((known) => known === type);
-
-/** Names that other programs have for a type. */
-const otherNames: ReadonlyMap<unknown, TypeName> = new Map([
-  ['bool', 'boolean'],
-  ['float', 'double'],
-  ['int', 'integer'],
-  ['text', 'string'],
-]);
-
-const idLimits = { min: 1, max: Number.MAX_SAFE_INTEGER };
 
 const primaryKeyOptions: Omit<SpaceField, 'name' | 'description'> = {
   graphqlName: 'id',
@@ -109,7 +95,7 @@ export function parseField(given: unknown, index: number, path: string, report: 
   const isPermission = permission === null || /^[\w-]+:[\w-]+$/.test(permission);
   report(`${path}.permission`, !isPermission && 'must have the form salaries:read');
   const { type } = keys;
-  // Limits and values of another type would only be reported for the same mistake.
+  // Checks of limits and values would report the same mistake again.
   if (typeProblem !== null || !isTypeName(type)) return null;
   if (index === 0) return name === null ? null : { ...primaryKeyOptions, name, description };
   const limits = parseLimits(keys, type, path, report);
@@ -129,8 +115,8 @@ export function parseField(given: unknown, index: number, path: string, report: 
     description,
     default: null,
   };
-  const otherwise = parseDefault(keys.default, field, `${path}.default`, report);
-  return name === null ? null : { ...field, default: otherwise };
+  const defaultValue = parseDefault(keys.default, field, `${path}.default`, report);
+  return name === null ? null : { ...field, default: defaultValue };
 }
 
 function problemWithType({ type, references }: FieldKeys, index: number): string | null {
@@ -140,7 +126,7 @@ function problemWithType({ type, references }: FieldKeys, index: number): string
     return type === 'unsigned' ? null : `must be unsigned${reason}`;
   }
   if (isTypeName(type)) return null;
-  const meant = otherNames.get(type);
+  const meant = typeNames.find((name) => type !== undefined && fieldTypes[name].alias === type);
   return meant === undefined
     ? `must be one of ${typeNames.join(', ')}`
     : `must be ${meant}, not ${String(type)}`;
@@ -151,63 +137,36 @@ function parseDefault(given: unknown, field: SpaceField, path: string, report: R
   const problem = problemWith(given, field);
   report(path, problem);
   report(path, (field.isNullable || field.isUnique) && 'is not for a nullable or unique field');
-  // As the nodes store it.
   return problem === null && isStoredValue(given) ? toNormal(given, field.type) : null;
 }
 
-type Limits = Pick<SpaceField, 'min' | 'max'>;
-
-const defaultLimits: Readonly<Partial<Record<TypeName, Limits>>> = {
-  string: { min: 1, max: 200 },
-  unsigned: { min: 0, max: maxInt },
-  integer: { min: -maxInt - 1, max: maxInt },
-  number: { min: null, max: null },
-  double: { min: null, max: null },
-  decimal: { min: null, max: null },
-};
-
-/** The limits of a field: those that are declared, or those of its type. */
+/** The declared limits of a field, or the defaults of its type. */
 function parseLimits(keys: FieldKeys, type: TypeName, path: string, report: Report): Limits {
-  const limits = defaultLimits[type];
+  const { limits, wide } = fieldTypes[type];
   const given = [keys.min, keys.max].filter((limit) => limit !== undefined);
-  if (given.length > 0 && (limits === undefined || keys.references !== undefined))
-    report(path, 'min and max are for strings and numbers only, not for references');
-  if (keys.references !== undefined) return idLimits;
-  if (limits === undefined) return { min: null, max: null };
-  const { min = limits.min, max = limits.max } = keys;
+  if (limits === undefined || keys.references !== undefined) {
+    report(path, given.length > 0 && 'min and max are for strings and numbers only, not for references');
+    return limits === undefined ? noLimits : idLimits;
+  }
+  const { min = limits.defaults.min, max = limits.defaults.max } = keys;
   report(path, min !== null && max !== null && min > max && 'min is greater than max');
-  if (type === 'decimal')
-    report(path, !given.every(isExactNumber) && 'min and max must have up to 15 digits');
-  if (type === 'number' || type === 'double' || type === 'decimal') return { min, max };
-  const lowest = type === 'integer' ? -Infinity : 0;
-  if (given.some((limit) => !Number.isInteger(limit) || limit < lowest))
-    report(path, `min and max must be whole numbers${type === 'integer' ? '' : ' from 0 on'}`);
-  if (type === 'string') return { min, max };
-  // YAML rounds greater integers: they mean all that the type can have.
+  const [problem] = given.flatMap((limit) => limits.check?.(limit) ?? []);
+  report(path, problem !== undefined && `min and max ${problem}`);
+  if (wide === undefined) return { min, max };
+  // YAML rounds integers beyond 2^53, so such a limit stands for the whole range of the type.
   return {
     min: Number(min) < Number.MIN_SAFE_INTEGER ? null : min,
     max: Number(max) > Number.MAX_SAFE_INTEGER ? null : max,
   };
 }
 
-/** How values are written, where the name of the type does not say it. */
-const notations: Readonly<Partial<Record<TypeName, string>>> = {
-  datetime: ': date, time and offset, such as "2026-01-31T12:00:00+01:00"',
-  decimal: ', such as "12.50"',
-  uuid: ', such as "6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234"',
-};
-
-/** Why the declaration cannot have this value; null if it can. */
+/** Returns why a default or a first row cannot have this value, or null. */
 export function problemWith(value: unknown, field: SpaceField): string | null {
-  const { index, type, isNullable, min, max } = field;
-  if (value == null) return isNullable || index === 0 ? null : 'must not be null';
-  // Greater integers are rounded in YAML.
-  const isExact = (type !== 'unsigned' && type !== 'integer') || Number.isSafeInteger(value);
-  if (!isExact || !hasType(value, type)) return `must be of type ${type}${notations[type] ?? ''}`;
-  if (typeof value === 'string' && type === 'string') return problemWithText(value, field);
-  const isOutside =
-    type === 'decimal'
-      ? !isDecimalWithin(String(value), field)
-      : typeof value === 'number' && (value < (min ?? -Infinity) || value > (max ?? Infinity));
-  return isOutside ? 'is outside its limits' : null;
+  if (value == null) return field.isNullable || field.index === 0 ? null : 'must not be null';
+  const { accepts, acceptsDeclared = accepts, example, limits, check } = fieldTypes[field.type];
+  if (!isStoredValue(value) || !acceptsDeclared(value)) {
+    return `must be of type ${field.type}${example === undefined ? '' : `, such as "${example}"`}`;
+  }
+  const problem = check?.(value, field) ?? null;
+  return problem !== null && limits?.of === 'value' ? 'is outside its limits' : problem;
 }

@@ -1,11 +1,8 @@
+import { fieldTypeOf, type FieldType } from './field-types.js';
 import { requiredPermissionsOf } from './permissions.js';
-import { scalarNameOf, type ScalarName } from './scalars.js';
 import { orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
 
-/*
- * The declared spaces as one client may use them, as JSON. The browser UIs make their tables, forms and operations from it. All names are
- * those in GraphQL.
- */
+/* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
 export interface SpaceDescription {
   /** `employee`, `employees`, `Employee`, `Employees` */
@@ -15,14 +12,17 @@ export interface SpaceDescription {
   readonly types: string;
   /** The first is `id`. */
   readonly fields: readonly FieldDescription[];
-  /** The field that names a row for people: the first text. Null if there is none. */
+  /** The first text field, which the UIs show as the name of a row. Null if there is none. */
   readonly label: string | null;
   readonly referrers: readonly ReferrerDescription[];
 }
 
 export interface FieldDescription {
   readonly name: string;
-  readonly type: ScalarName;
+  /** The name of the scalar. */
+  readonly type: string;
+  readonly input: FieldType['input'];
+  readonly example: string | null;
   /** True if a new row must have a value. */
   readonly isRequired: boolean;
   readonly isNullable: boolean;
@@ -35,7 +35,7 @@ export interface FieldDescription {
   readonly min: number | null;
   readonly max: number | null;
   readonly description: string | null;
-  /** Null also if the client may not read the other space. */
+  /** Null if the field is no reference, or the client may not read its target. */
   readonly relation: RelationDescription | null;
 }
 
@@ -75,10 +75,13 @@ export function describeSpaces(
 
   function describeField(space: Space, field: SpaceField): FieldDescription {
     const { graphqlName, index, isNullable, isMultiline, isIndexed, min, max, description } = field;
+    const { scalar, input, example = null } = fieldTypeOf(field);
     const canRead = isReadable(space, field);
     return {
       name: graphqlName,
-      type: scalarNameOf(field),
+      type: scalar.name,
+      input,
+      example,
       isRequired: index > 0 && !isNullable && field.default === null,
       isNullable,
       isMultiline,

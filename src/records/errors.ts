@@ -1,13 +1,13 @@
 import { GraphQLError } from 'graphql';
 import type { Space } from './space.js';
 
-/** What the rows of a space do not allow. Nothing was applied. */
+/** A write conflicts with the stored rows. Nothing was applied. */
 export class RecordError extends Error {
   override readonly name = 'RecordError';
   /** Such as `EMPLOYEE_EXISTS`. */
   readonly code: string;
   readonly id: number;
-  /** Where the request says so, such as `input.employees[3].id`. */
+  /** The input that caused the error, such as `input.employees[3].id`. */
   readonly field: string;
 
   constructor(message: string, { code, id, field }: { code: string; id: number; field: string }) {
@@ -18,7 +18,7 @@ export class RecordError extends Error {
   }
 }
 
-/** By the end of its code: the message of a `RecordError`, after the type and the id of a row. */
+/** Messages of `RecordError` by the suffix of its code. They follow the type and the id of the row. */
 export const recordErrorMessages = {
   _EXISTS: 'exists already',
   _NOT_FOUND: 'does not exist',
@@ -41,7 +41,7 @@ export class IdempotencyKeyReusedError extends Error {
   }
 }
 
-/** The cluster has no id left to give. Nothing was applied. */
+/** No more ids can be generated. Nothing was applied. */
 export class IdsExhaustedError extends Error {
   override readonly name = 'IdsExhaustedError';
 
@@ -50,7 +50,7 @@ export class IdsExhaustedError extends Error {
   }
 }
 
-/** A mutation was sent, and no node said whether it took effect: a repetition with the same key tells. */
+/** A mutation was sent, but no node reported its outcome. A retry with the same key returns it. */
 export class MutationOutcomeUnknownError extends Error {
   override readonly name = 'MutationOutcomeUnknownError';
   readonly idempotencyKey: string;
@@ -61,7 +61,7 @@ export class MutationOutcomeUnknownError extends Error {
   }
 }
 
-/** The rows that a filter made the cluster examine were too many for one request. */
+/** The deadline passed before a scan was complete. */
 export class ScanUnfinishedError extends Error {
   override readonly name = 'ScanUnfinishedError';
 
@@ -72,7 +72,7 @@ export class ScanUnfinishedError extends Error {
   }
 }
 
-/** A linearizable list or count would make its node examine more rows than it may in one moment. */
+/** A linearizable list or count needs to examine more rows than one call may. */
 export class ScanTooLongError extends Error {
   override readonly name = 'ScanTooLongError';
   readonly max: number;

@@ -1,8 +1,9 @@
+import type { Limits } from './stored-value.js';
 import { normalText } from './texts.js';
 
 /** Decimals of Tarantool have up to 38 digits, and as many behind the point. */
 const maxDigits = 38;
-/** As almost all are: nothing to do. */
+/** Matches numbers that need no conversion. */
 const isPlain = /^-?[1-9]\d{0,19}(\.\d{1,18})?$/;
 const pattern = /^(?:\+|(-))?(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 
@@ -22,23 +23,17 @@ export function plainNumber(text: string): string | null {
   return (significant === 0 ? '' : sign) + whole + (fraction && `.${fraction}`);
 }
 
-/** In units of the last digit that Tarantool can store. */
+/** Scales a decimal to an integer, by 10^38. */
 function inUnits(value: string | number): bigint {
   const [whole = '', fraction = ''] = plainNumber(String(value))?.split('.') ?? [];
   return BigInt(whole + fraction.padEnd(maxDigits, '0'));
 }
 
 /** Compares decimals without rounding. */
-export const isDecimalWithin = (
-  value: string | number,
-  { min, max }: { readonly min: number | null; readonly max: number | null },
-): boolean =>
+export const isDecimalWithin = (value: string | number, { min, max }: Limits): boolean =>
   (min === null || inUnits(value) >= inUnits(min)) && (max === null || inUnits(value) <= inUnits(max));
 
-/**
- * Whether a number that was text before, as in JSON and YAML, is still the one that was written. It is with up to 15 digits; the sum
- * 0.1 + 0.2 has 17. `toPrecision` does the same as `%.15g` in records/types.lua.
- */
+/** True if parsing JSON or YAML cannot have rounded this number: it is a safe integer, or has up to 15 digits. */
 export const isExactNumber = (value: unknown): value is number =>
   Number.isSafeInteger(value) ||
   (typeof value === 'number' &&

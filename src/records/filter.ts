@@ -1,95 +1,69 @@
 import { BadInputError } from '../errors.js';
+import { fieldTypeOf } from './field-types.js';
+import type { Input } from './inputs.js';
+import { camelCase } from './names.js';
+import { maxListLength, operators, type Operator } from './operators.js';
 import type { Space, SpaceField } from './space.js';
-import { scalarNameOf, type ScalarName } from './scalars.js';
-import { lengthOf, type StoredValue } from './stored-value.js';
-import { normalText } from './texts.js';
-import { assertFinite, assertWholeCharacters, parseBigInt, parseId, toStored } from './values.js';
+import type { StoredValue } from './stored-value.js';
+import { parseOperand } from './values.js';
 
-type Tests = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;
+type Operand = StoredValue | readonly StoredValue[];
+/** Operands by the name of their operator. */
+type Conditions = Readonly<Record<string, Operand>>;
 
-/** A filter as the nodes take it: tests by the name of the field. */
-export type RowFilter = Readonly<Record<string, Tests>>;
+/** A filter as it is sent to the nodes: conditions by field name. */
+export type RowFilter = Readonly<Record<string, Conditions>>;
 
 const everyRow: RowFilter = {};
-const maxListLength = 100;
+const named = operators.map((operator) => ({ ...operator, graphqlName: camelCase(operator.name) }));
 
-const equality = { eq: 'eq', in: 'in' };
-const range = { ...equality, gt: 'gt', gte: 'gte', lt: 'lt', lte: 'lte' };
+/** The operators that the filter of a field has in GraphQL. */
+export const operatorsOf = (field: SpaceField): typeof named =>
+  named.filter(({ group }) =>
+    group === 'null' ? field.isNullable : fieldTypeOf(field).operators.includes(group),
+  );
 
-/** Tests in the order in which they are sent, with their names in Lua. */
-const tests: Readonly<Record<ScalarName, Readonly<Record<string, string>>>> = {
-  String: { ...equality, startsWith: 'starts_with', contains: 'contains' },
-  Int: range,
-  BigInt: range,
-  Float: range,
-  Decimal: range,
-  DateTime: range,
-  ID: equality,
-  UUID: equality,
-  Boolean: { eq: 'eq' },
-};
-
-/** The tests of a field. */
-export const testsOf = (field: SpaceField): Readonly<Record<string, string>> => ({
-  ...tests[scalarNameOf(field)],
-  ...(field.isNullable ? { isNull: 'is_null' } : {}),
-});
-
-/** @throws BadInputError for what can match nothing: a list or a text that is too long, half a character. */
+/** @throws BadInputError for an operand that is too long, or that the type of its field cannot have. */
 export function parseFilter(space: Space, given: object | null | undefined): RowFilter {
   if (given == null) return everyRow;
-  const values = new Map<string, unknown>(Object.entries(given));
-  const filter: Record<string, Tests> = {};
+  const filter: Record<string, Conditions> = {};
   for (const field of space.fields) {
-    const own = values.get(field.graphqlName);
-    if (own != null) filter[field.name] = parseTests(Object(own), field, `filter.${field.graphqlName}`);
+    const conditions: unknown = Reflect.get(given, field.graphqlName);
+    if (conditions != null) filter[field.name] = parseConditions(Object(conditions), field);
   }
   return filter;
 }
 
-/** Whether the filter asks for one of no values: then there is no need to look. */
+/** True if the filter has an empty `in`: no node needs to be asked. */
 export function matchesNothing(filter: RowFilter): boolean {
   return Object.values(filter).some(({ in: list }) => Array.isArray(list) && list.length === 0);
 }
 
-function parseTests(given: object, field: SpaceField, path: string): Tests {
-  const values = new Map<string, unknown>(Object.entries(given));
-  const parsed: Record<string, StoredValue | readonly StoredValue[]> = {};
-  for (const [name, luaName] of Object.entries(testsOf(field))) {
-    const value = values.get(name);
+/** Adds the condition that a field equals a value. All other conditions stay. */
+export function withEqual(filter: RowFilter, { name }: SpaceField, value: StoredValue): RowFilter {
+  const conditions = filter[name] ?? {};
+  const contradicts = (conditions['eq'] ?? value) !== value;
+  return { ...filter, [name]: { ...conditions, ...(contradicts ? { in: [] } : { eq: value }) } };
+}
+
+function parseConditions(given: Input, field: SpaceField): Conditions {
+  const conditions: Record<string, Operand> = {};
+  for (const { name, graphqlName, operand } of named) {
+    const value = given[graphqlName];
     if (value == null) continue;
-    const testPath = `${path}.${name}`;
-    parsed[luaName] = Array.isArray(value)
-      ? parseList(value, field, testPath)
-      : parseArgument(value, field, testPath);
+    conditions[name] = parsers[operand](value, field, `filter.${field.graphqlName}.${graphqlName}`);
   }
-  return parsed;
+  return conditions;
 }
 
-function parseList(values: readonly unknown[], field: SpaceField, path: string): readonly StoredValue[] {
-  if (values.length > maxListLength) {
-    throw new BadInputError(path, `must hold ${maxListLength} values at most, not ${values.length}`);
-  }
-  return values.map((value, index) => parseArgument(value, field, `${path}[${index}]`));
-}
-
-function parseArgument(given: unknown, field: SpaceField, path: string): StoredValue {
-  const scalar = scalarNameOf(field);
-  const value = toStored(given);
-  // Also for `isNull`.
-  if (value === null || typeof value === 'boolean') return value;
-  if (scalar === 'ID') return parseId(String(value), path);
-  // Beyond the limits of the field, but not of its type: a node could not read it.
-  if (scalar === 'BigInt') return parseBigInt(value, { type: field.type, min: null, max: null }, path);
-  if (scalar === 'String') assertStorable(String(value), field, path);
-  assertFinite(value, path);
-  return value;
-}
-
-function assertStorable(text: string, { max }: SpaceField, path: string): void {
-  const longest = max ?? Infinity;
-  if (text.length > longest && lengthOf(normalText(text)) > longest) {
-    throw new BadInputError(path, `must be ${longest} characters long at most`);
-  }
-  assertWholeCharacters(text, path);
-}
+const parsers: Record<Operator['operand'], (given: unknown, field: SpaceField, path: string) => Operand> = {
+  flag: Boolean,
+  value: parseOperand,
+  list: (given, field, path) => {
+    const values = [given].flat();
+    if (values.length > maxListLength) {
+      throw new BadInputError(path, `must hold ${maxListLength} values at most, not ${values.length}`);
+    }
+    return values.map((value, index) => parseOperand(value, field, `${path}[${index}]`));
+  },
+};

@@ -3,16 +3,16 @@ import type { SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
 import { keyOfValue } from './values.js';
 
-/* The first rows of a space mean something together. The nodes check the same: cluster/…/records/first_rows.lua. */
+/* Checks the first rows of a space for duplicates. The nodes do the same in records/first_rows.lua. */
 
-/** `rows` has null for those that are invalid by themselves. */
+/** `rows` has null in place of each invalid row. */
 export interface FirstRows {
   readonly name: string;
   readonly fields: readonly SpaceField[];
   readonly rows: readonly (readonly StoredValue[] | null)[];
 }
 
-/** Reports rows that could not be stored together: then the nodes would store none. */
+/** Reports equal ids and unique values, which would keep the nodes from storing any of the rows. */
 export function checkFirstRows({ name, fields, rows }: FirstRows, report: Report): void {
   const seen = fields.map(() => new Map<string, number>());
   let generated = 0;

@@ -14,13 +14,12 @@ export function parseIdempotencyKey(value: unknown, field: string): string {
 }
 
 /**
- * The idempotency keys of the mutations in one operation. A mutation without a key of its own gets one that is made of the
- * key of the operation: the first takes it as it is, the others add the name under which they answer, which GraphQL keeps
- * distinct. An operation that is repeated as a whole with its key therefore applies what was not applied yet, and gets the
- * first results of the rest. Gateways of other versions must make the same keys.
+ * The idempotency keys of the mutations in one operation. A mutation without its own key derives one from the operation's key: the
+ * first uses it unchanged, later ones append their response key. A retry of the operation therefore applies only the missing
+ * mutations, and returns the stored results of the others. All versions of the gateway must derive the same keys.
  */
 export class IdempotencyKeys {
-  /** The client's; without one it is made when it is needed. */
+  /** From the client, or generated on first use. */
   #operationKey: string | null;
   #isOperationKeyUsed = false;
 
@@ -29,7 +28,7 @@ export class IdempotencyKeys {
     this.#operationKey = header;
   }
 
-  /** With which the operation must be repeated as a whole; null while each mutation has a key of its own. */
+  /** The key for a retry of the whole operation. Null if every mutation so far had its own key. */
   get repetitionKey(): string | null {
     return this.#isOperationKeyUsed ? this.#operationKey : null;
   }
@@ -37,7 +36,7 @@ export class IdempotencyKeys {
   /**
    * Checks the key of the operation, to be called before any of its mutations.
    * @param given `extensions.idempotencyKey` of the request, which wins over the header
-   * @param responseKeys the names under which the mutations answer, in their order
+   * @param responseKeys the names or aliases of the mutations, in order
    * @throws BadInputError
    */
   begin(given: unknown, responseKeys: readonly string[]): void {
@@ -55,8 +54,8 @@ export class IdempotencyKeys {
   }
 
   /**
-   * The key of the next mutation: the client's own for it, else one that is made of the key of the operation.
-   * To be called first thing in each mutation, so that a repeated operation gets the same keys.
+   * The key of the next mutation: its own, or one derived from the operation's key.
+   * Call it first in each mutation, so that a retried operation gets the same keys.
    * @throws BadInputError
    */
   next(given: string | null | undefined, responseKey: string | number): string {

@@ -7,10 +7,10 @@ import type { FieldValues, NewRow } from './writer.js';
 /** An input object: its fields are those of the declaration. */
 export type Input = Readonly<Record<string, unknown>>;
 
-// One transaction, replicated as a whole: long enough for an import in portions, short enough to delay no other request.
+// The rows are one transaction. A larger one would delay other requests.
 const maxRowsPerRequest = 100;
 
-/** `path`: of the input. @throws BadInputError */
+/** `path` names the input in errors. @throws BadInputError */
 export function parseNewRow({ fields }: Space, input: Input, path: string): NewRow {
   const values = fields.map((field): StoredValue => {
     const value = input[field.graphqlName] ?? null;
@@ -35,7 +35,7 @@ export function parseNewRows(space: Space, inputs: unknown, path: string): reado
   return rows;
 }
 
-/** The node would name a row that does not exist: none is added. @throws BadInputError */
+/** Rejects duplicates within a request. The node's error would name a row that was rolled back. @throws BadInputError */
 function assertDifferent(rows: readonly NewRow[], field: SpaceField): void {
   const paths = new Map<string, string>();
   for (const { values, path } of rows) {
@@ -48,23 +48,23 @@ function assertDifferent(rows: readonly NewRow[], field: SpaceField): void {
   }
 }
 
-/** What an update is to change: at least one field. @throws BadInputError */
+/** The changes of an update: at least one field. @throws BadInputError */
 export function parseChanges(space: Space, input: Input): FieldValues {
   const changes = valuesIn(space, input, (value, field) =>
     parseValue(value, field, `input.${field.graphqlName}`),
   );
   if (Object.keys(changes).length > 0) return changes;
   const names = space.fields.slice(1).map(({ graphqlName }) => graphqlName);
-  // Not made before it is needed: the first one takes 20 ms. Without a comma before the last name.
+  // Created only here: the first ListFormat takes 20 ms. British English has no comma before "and".
   const list = new Intl.ListFormat('en-GB').format(names);
   throw new BadInputError('input', `must have at least one of ${list}`);
 }
 
-/** A value that no row can have is no mistake here: it is what no row has. */
+/** Limits are not checked: a stored value can be older than its limit. */
 export function parseExpected(space: Space, given: unknown): FieldValues {
   return valuesIn(space, Object(given ?? {}), (value, field) => {
     if (value !== null) return toStored(value);
-    // Of a field that is never null, it means nothing.
+    // Null is ignored for a field that is not nullable.
     return field.isNullable ? null : undefined;
   });
 }

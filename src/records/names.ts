@@ -1,6 +1,6 @@
-/*
- * The names of a declared space in GraphQL: made here only. Nodes check them too, in cluster/…/records/names.lua.
- */
+import { fieldScalars } from './field-types.js';
+
+/* Derives the GraphQL names of declared spaces. The nodes check them in records/names.lua. */
 
 /** `department_id` -> `departmentId` */
 export const camelCase = (name: string): string =>
@@ -11,8 +11,8 @@ export const pascalCase = (name: string): string =>
   camelCase(name).replace(/^[a-z]/, (letter) => letter.toUpperCase());
 
 /**
- * Endings of plurals, each with that of the singular; the first that fits counts. `^` is the beginning of a word. Where 0.3.0 made a
- * proper noun, such as `leave` of `leaves`, it stays. The nodes have the same list.
+ * Pairs of a plural ending and its singular; the first match is used. `^` is the start of a word. Singulars of version 0.3.0 that
+ * are English words stay, such as `leave` for `leaves`. The nodes have the same list.
  */
 const endings = `
   people person  children child  women woman  ^men man  smen sman  ^mice mouse  ^geese goose  ^feet foot  ^teeth tooth
@@ -78,7 +78,7 @@ export const namesOf = ({ name, singular }: { name: string; singular: string }):
   code: singular.toUpperCase(),
 });
 
-/** The types and queries of a space, which no other may have. */
+/** The names of the types and queries of a space. */
 export function graphqlNamesOf({ one, many, type, types }: SpaceNames): readonly string[] {
   return [
     type,
@@ -92,9 +92,7 @@ export function graphqlNamesOf({ one, many, type, types }: SpaceNames): readonly
   ];
 }
 
-const scalars = ['BigInt', 'Boolean', 'DateTime', 'Decimal', 'Float', 'ID', 'Int', 'String', 'UUID'];
-
-/** The names of a gateway without spaces. */
+/** The names that the gateway uses itself. */
 export const builtInNames: readonly string[] = [
   'ClusterNode',
   'Consistency',
@@ -113,5 +111,5 @@ export const builtInNames: readonly string[] = [
   'Topology',
   'Query.leadershipHistory',
   'Query.topology',
-  ...scalars.flatMap((scalar) => [scalar, `${scalar}Filter`, `Nullable${scalar}Filter`]),
+  ...[...fieldScalars].flatMap(({ name }) => [name, `${name}Filter`, `Nullable${name}Filter`]),
 ];

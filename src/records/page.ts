@@ -1,14 +1,14 @@
 import { BadInputError } from '../errors.js';
 import type { Operation } from './batcher.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from './cursor.js';
-import { parseFilter, type RowFilter } from './filter.js';
+import { parseFilter, withEqual, type RowFilter } from './filter.js';
 import type { ReadMode } from './read-mode.js';
-import type { RecordReader, Walk } from './reader.js';
+import type { RecordReader, Scan } from './reader.js';
 import { keyOf, type Key, type Row } from './row.js';
 import { orderNameOf, type Space, type SpaceField } from './space.js';
 
 const defaultPageSize = 20;
-// 200 rows are some 20 kB of JSON, and under a millisecond of a node's time.
+// 200 rows are about 20 kB of JSON, and take a node less than a millisecond.
 const maxPageSize = 200;
 
 /** The arguments of a list. */
@@ -21,7 +21,7 @@ export interface PageArgs {
   readonly orderBy?: { readonly field: string; readonly direction: 'ASC' | 'DESC' } | null;
 }
 
-/** Which rows are asked for. `after` and `before` are meant in the order of the list. */
+/** The validated arguments of a list. `after` and `before` refer to the order of the list. */
 export interface PageRequest {
   readonly space: Space;
   readonly scope: CursorScope;
@@ -34,7 +34,7 @@ export interface PageRequest {
   readonly before: Key | null;
 }
 
-/** `refersTo` leaves only the rows that refer to a row. @throws BadInputError */
+/** `refersTo` restricts the list to the rows that refer to one row. @throws BadInputError */
 export function parsePageRequest(
   space: Space,
   args: PageArgs,
@@ -43,9 +43,11 @@ export function parsePageRequest(
   const { first, last, after, before, orderBy } = args;
   if (first != null && last != null) throw new BadInputError('last', 'must not be given together with first');
   const given = parseFilter(space, args.filter);
-  const filter = refersTo === null ? given : narrow(given, refersTo);
+  const filter = refersTo === null ? given : withEqual(given, refersTo.field, refersTo.id);
   const order = orderBy == null ? space.fields[0] : findOrder(space, orderBy.field);
-  const scope = new LazyScope(order, filter);
+  // Conditions on the reference match all rows of a relation or none, so cursors do not depend on them.
+  const listed = refersTo === null ? given : { ...given, [refersTo.field.name]: { eq: refersTo.id } };
+  const scope = new LazyScope(order, listed);
   return {
     space,
     scope,
@@ -64,19 +66,12 @@ function findOrder({ fields }: Space, name: string): SpaceField {
   return found;
 }
 
-export interface Reference {
+interface Reference {
   readonly field: SpaceField;
   readonly id: number;
 }
 
-/** The rows that refer to one row, and pass the filter. */
-function narrow(filter: RowFilter, { field, id }: Reference): RowFilter {
-  const { eq = id, in: list = [id], is_null: isNull = false } = filter[field.name] ?? {};
-  const canMatch = eq === id && Array.isArray(list) && list.includes(id) && isNull === false;
-  return { ...filter, [field.name]: canMatch ? { eq: id } : { in: [] } };
-}
-
-/** Most pages are asked for without a cursor, and nothing is asked of theirs: then no fingerprint is made. */
+/** Computes the fingerprint on first use: most requests neither send nor select a cursor. */
 class LazyScope implements CursorScope {
   readonly order: SpaceField;
   readonly #filter: RowFilter;
@@ -98,19 +93,19 @@ function parsePageSize(size: number, field: 'first' | 'last'): number {
   return size;
 }
 
-/** Reads one page with one row more, which tells whether the page is the last. Rejects with what the reader rejects with. */
+/** Reads a page, and one more row to learn whether another page follows. Rejects like the reader. */
 export async function readPage(
   request: PageRequest,
-  reader: Lists,
+  reader: ListReader,
   mode: ReadMode,
   operation: Operation,
 ): Promise<Page> {
   const { space, from, size, after, before } = request;
-  const walk =
+  const scan =
     from === 'start'
-      ? walkOf(request, 'forwards', after, before, size + 1)
-      : walkOf(request, 'backwards', before, after, size + 1);
-  const { rows, answeredBy } = await reader.walk(space, walk, mode, operation);
+      ? scanOf(request, 'forwards', after, before, size + 1)
+      : scanOf(request, 'backwards', before, after, size + 1);
+  const { rows, answeredBy } = await reader.scan(space, scan, mode, operation);
   const nodes = rows.length > size ? rows.slice(0, size) : rows;
   return new Page({
     request,
@@ -123,21 +118,21 @@ export async function readPage(
   });
 }
 
-export type Lists = Pick<RecordReader, 'walk' | 'count'>;
+type ListReader = Pick<RecordReader, 'scan' | 'count'>;
 
-type Way = 'forwards' | 'backwards';
+type Direction = 'forwards' | 'backwards';
 
-/** A walk along a list, between two keys. */
-const walkOf = (
+/** A scan of a list between two keys. */
+const scanOf = (
   { space, scope, filter, descending }: PageRequest,
-  way: Way,
+  direction: Direction,
   after: Key | null,
   before: Key | null,
   limit: number,
-): Walk => ({
+): Scan => ({
   space: space.name,
   order: scope.order.name,
-  descending: way === 'forwards' ? descending : !descending,
+  descending: direction === 'forwards' ? descending : !descending,
   filter,
   after,
   before,
@@ -146,16 +141,16 @@ const walkOf = (
 
 interface PageParts {
   readonly request: PageRequest;
-  readonly reader: Lists;
+  readonly reader: ListReader;
   readonly mode: ReadMode;
   readonly operation: Operation;
   readonly nodes: readonly Row[];
-  /** Whether more follow on the side that was read towards. */
+  /** True if more rows follow in the direction of the scan. */
   readonly hasMore: boolean;
   readonly answeredBy: string | null;
 }
 
-/** A connection. GraphQL calls the fields that are functions when a client selects them: each costs a read. */
+/** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
 export class Page {
   readonly nodes: readonly Row[];
   readonly answeredBy: string | null;
@@ -179,8 +174,8 @@ export class Page {
     return {
       startCursor: head === undefined ? null : this.#cursorOf(head),
       endCursor: tail === undefined ? null : this.#cursorOf(tail),
-      hasNextPage: isFromStart ? known : () => this.#isAnyMore('forwards', tail),
-      hasPreviousPage: isFromStart ? () => this.#isAnyMore('backwards', head) : known,
+      hasNextPage: isFromStart ? known : () => this.#hasRowsBeyond('forwards', tail),
+      hasPreviousPage: isFromStart ? () => this.#hasRowsBeyond('backwards', head) : known,
     };
   }
 
@@ -194,15 +189,14 @@ export class Page {
     return encodeCursor(keyOf(row, scope.order), scope);
   }
 
-  // Asked of the cluster, not guessed from the cursor: the row that it came from may be gone. An empty page has no
-  // edge of its own, then all that lies on this side of its other bound does.
-  async #isAnyMore(way: Way, edge: Row | undefined): Promise<boolean> {
+  // Needs a read, because the row of the cursor may have been removed. For an empty page, the scan starts at the opposite cursor.
+  async #hasRowsBeyond(direction: Direction, edge: Row | undefined): Promise<boolean> {
     const { request, reader, mode, operation } = this.#parts;
     const { space, scope, after, before } = request;
-    const [bound, other] = way === 'forwards' ? [before, after] : [after, before];
+    const [bound, other] = direction === 'forwards' ? [before, after] : [after, before];
     if (bound === null) return false;
     const from = edge === undefined ? other : keyOf(edge, scope.order);
-    const { rows } = await reader.walk(space, walkOf(request, way, from, null, 1), mode, operation);
+    const { rows } = await reader.scan(space, scanOf(request, direction, from, null, 1), mode, operation);
     return rows.length > 0;
   }
 }

@@ -10,8 +10,8 @@ const readOf = (space: string): string => `${space}:read`;
 const writeOf = (space: string): string => `${space}:write`;
 
 /**
- * Of the types and root fields of all declared spaces. A field with a permission is protected wherever a response depends on its value: in
- * filters, orders (cursors contain it), conditions of writes, and the relations that it makes; where it is unique, in new values, too.
+ * The permissions of all declared spaces. A field's permission is required wherever a response can reveal its value: in filters,
+ * orders (cursors contain the value), `expected`, relations, and new values of a unique field.
  */
 export function requiredPermissionsOf(spaces: readonly Space[]): RequiredPermissions {
   const required: Record<string, readonly string[]> = {};
@@ -21,7 +21,7 @@ export function requiredPermissionsOf(spaces: readonly Space[]): RequiredPermiss
     for (const mutation of [`add${type}`, `add${types}`, `update${type}`]) {
       required[`Mutation.${mutation}`] = [writeOf(name)];
     }
-    // Refused while rows refer to the one that is removed.
+    // The error `_IN_USE` reveals the values of references.
     required[`Mutation.remove${type}`] = [
       writeOf(name),
       ...referrers.flatMap(({ field }) => field.permission ?? []),

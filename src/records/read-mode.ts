@@ -9,29 +9,21 @@ export interface ReadOptions {
   readonly bookmark?: string | null;
 }
 
-/**
- * What the node that is asked must make sure of before it answers.
- *
- * | assurance | meaning |
- * | --- | --- |
- * | `leader` | it leads, and what it shows stands on a majority |
- * | `linearizable` | the same, and a majority has said so since it was asked |
- * | `any` | nothing of the kind: it answers with what it has |
- */
+/** What a node checks before it replies: see records/consistency.lua. */
 export type Assurance = 'leader' | 'linearizable' | 'any';
 
-/** From whom, and how fresh, an answer is wanted. */
+/** Which node serves a read, and how fresh it must be. */
 export interface ReadMode {
   readonly target: ReadTarget;
   readonly assurance: Assurance;
-  /** The write that the answer must include; null also where every acknowledged write is. */
+  /** A write that the result must include. Null for the leader, which has all acknowledged writes. */
   readonly bookmark: Bookmark | null;
 }
 
 const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };
 const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
 
-/** Whether a node of that name exists is for the replica set to say. @throws BadInputError */
+/** The replica set checks the name of the node later. @throws BadInputError */
 export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
   const consistency = read?.consistency ?? 'LEADER';
   const bookmark = read?.bookmark == null ? null : decodeBookmark(read.bookmark, 'read.bookmark');
@@ -53,9 +45,9 @@ export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
   }
 }
 
-/** The same text for the same mode: answers in different modes may differ. */
+/** A key for batching: only reads in the same mode can share a call. */
 export function keyOfReadMode({ target, assurance, bookmark }: ReadMode): string {
-  // The usual one.
+  // The fast path for most reads.
   if (target.kind === 'leader' && bookmark === null) return assurance;
   const node = target.kind === 'node' ? target.name : null;
   return JSON.stringify([target.kind, node, assurance, bookmark?.requestId, bookmark?.appliedAt]);

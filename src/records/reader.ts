@@ -4,15 +4,15 @@ import { NodeOutdatedError } from '../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../replicaset/replica-set.js';
 import { replyTooLarge } from '../tarantool/connection.js';
 import type { Reply } from '../tarantool/reply.js';
-import { Batcher, type Operation, type ReadCall, type Wanted } from './batcher.js';
+import { Batcher, type Operation, type ReadCall, type PendingRead } from './batcher.js';
 import { BytesExceededError, ScanTooLongError, ScanUnfinishedError } from './errors.js';
 import { matchesNothing, type RowFilter } from './filter.js';
 import type { ReadMode } from './read-mode.js';
 import { rowClassOf, type Key, type Row } from './row.js';
 import type { Space } from './space.js';
 
-/** A walk along one index, as the nodes take it; both ends are exclusive. */
-export interface Walk {
+/** A request for rows in the order of one index. `after` and `before` are exclusive. */
+export interface Scan {
   readonly space: string;
   /** The name of a field. */
   readonly order: string;
@@ -23,46 +23,45 @@ export interface Walk {
   readonly limit: number;
 }
 
-/** The rows of a walk; fewer than its limit only when there are no more. */
-export interface Walked {
+/** Has fewer rows than the limit of the scan only if no more rows match. */
+export interface ScanResult {
   readonly rows: readonly Row[];
-  /** The node that the last rows came from; null when none had to be asked. */
+  /** The node that returned the last rows. Null if no node was asked. */
   readonly answeredBy: string | null;
 }
 
 type OkReply = Extract<Reply, { status: 'ok' }>;
 type Fields = Readonly<Record<string, unknown>>;
 
-/** What one call accepts. */
+/** Limits of one call to a node. */
 const maxIdsPerCall = 500;
 const maxPagesPerCall = 50;
 
 // 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.
 export const maxResponseBytes = 32 * 2 ** 20;
-// So smaller pages need no counting: an operation has some hundred lists at most.
-const fewBytes = 16 * 2 ** 10;
+// Smaller pages are not counted: the cost limit allows an operation only a few hundred.
+const minCountedBytes = 16 * 2 ** 10;
 
 /**
- * Reads the declared spaces. Reads of one turn of the event loop share their calls. Everything here rejects with what ReplicaSet.read rejects
- * with, with ScanUnfinishedError and BytesExceededError, and with BadInputError for a bookmark that the cluster does not know; linearizable
- * reads with ScanTooLongError, too. A reply of an unexpected form is a defect: a TypeError, without the values, which logs must not have.
+ * Reads the declared spaces, in batches. Methods reject like `ReplicaSet.read`, with the errors of errors.ts, and with
+ * BadInputError for an unknown bookmark. A malformed reply causes a TypeError, which has no row values because it is logged.
  */
 export class RecordReader {
   readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly #clock: Clock;
   readonly #finders = new Map<Space, Batcher<number, Row | null>>();
-  readonly #walks: Batcher<PartialWalk, Walked>;
-  /** The bytes of larger pages and rows, by operation. */
+  readonly #scans: Batcher<PartialScan, ScanResult>;
+  /** The counted bytes of each operation. */
   readonly #bytesRead = new WeakMap<Operation, number>();
   readonly #counts: Batcher<{ readonly space: Space; readonly filter: RowFilter }, number>;
 
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, clock: Clock) {
     this.#replicaSet = replicaSet;
     this.#clock = clock;
-    this.#walks = new Batcher(replicaSet, (wanted, call) => this.#walkAll(wanted, call));
-    this.#counts = new Batcher(replicaSet, async (wanted, call) => {
+    this.#scans = new Batcher(replicaSet, (reads, call) => this.#scanAll(reads, call));
+    this.#counts = new Batcher(replicaSet, async (reads, call) => {
       await Promise.all(
-        wanted.map(({ item, resolve, reject }) =>
+        reads.map(({ item, resolve, reject }) =>
           this.#count(item.space, item.filter, call).then(resolve, reject),
         ),
       );
@@ -73,15 +72,15 @@ export class RecordReader {
   find(space: Space, id: number, mode: ReadMode, operation: Operation): Promise<Row | null> {
     let finder = this.#finders.get(space);
     if (finder === undefined) {
-      finder = new Batcher(this.#replicaSet, (wanted, call) => this.#getAll(space, wanted, call));
+      finder = new Batcher(this.#replicaSet, (reads, call) => this.#getAll(space, reads, call));
       this.#finders.set(space, finder);
     }
     return finder.read(id, id, mode, operation);
   }
 
-  walk(space: Space, walk: Walk, mode: ReadMode, operation: Operation): Promise<Walked> {
-    if (matchesNothing(walk.filter)) return Promise.resolve({ rows: [], answeredBy: null });
-    return this.#walks.read(JSON.stringify(walk), new PartialWalk(space, walk), mode, operation);
+  scan(space: Space, scan: Scan, mode: ReadMode, operation: Operation): Promise<ScanResult> {
+    if (matchesNothing(scan.filter)) return Promise.resolve({ rows: [], answeredBy: null });
+    return this.#scans.read(JSON.stringify(scan), new PartialScan(space, scan), mode, operation);
   }
 
   count(space: Space, filter: RowFilter, mode: ReadMode, operation: Operation): Promise<number> {
@@ -89,43 +88,51 @@ export class RecordReader {
     return this.#counts.read(JSON.stringify([space.name, filter]), { space, filter }, mode, operation);
   }
 
-  /** False if no larger pages and rows were read: then its response has an ordinary size. */
+  /** True if the operation has read a large page or row, so that its response can exceed the limit. */
   hasReadMuch(operation: Operation): boolean {
     return this.#bytesRead.has(operation);
   }
 
-  async #getAll(space: Space, wanted: readonly Wanted<number, Row | null>[], call: ReadCall): Promise<void> {
-    const parts = Array.from({ length: Math.ceil(wanted.length / maxIdsPerCall) }, (_, part) =>
-      this.#getPart(space, wanted.slice(part * maxIdsPerCall, (part + 1) * maxIdsPerCall), call),
+  async #getAll(
+    space: Space,
+    reads: readonly PendingRead<number, Row | null>[],
+    call: ReadCall,
+  ): Promise<void> {
+    const parts = Array.from({ length: Math.ceil(reads.length / maxIdsPerCall) }, (_, part) =>
+      this.#getPart(space, reads.slice(part * maxIdsPerCall, (part + 1) * maxIdsPerCall), call),
     );
     await Promise.all(parts);
   }
 
-  async #getPart(space: Space, wanted: readonly Wanted<number, Row | null>[], call: ReadCall): Promise<void> {
-    const request = { space: space.name, ids: wanted.map(({ item }) => item) };
+  async #getPart(
+    space: Space,
+    reads: readonly PendingRead<number, Row | null>[],
+    call: ReadCall,
+  ): Promise<void> {
+    const request = { space: space.name, ids: reads.map(({ item }) => item) };
     let reply: OkReply;
     try {
       reply = await this.#read('records.get', request, call);
     } catch (error) {
-      if (!(error instanceof BytesExceededError) || wanted.length === 1) throw error;
-      const half = Math.ceil(wanted.length / 2);
-      await this.#getPart(space, wanted.slice(0, half), call);
-      return this.#getPart(space, wanted.slice(half), call);
+      if (!(error instanceof BytesExceededError) || reads.length === 1) throw error;
+      const half = Math.ceil(reads.length / 2);
+      await this.#getPart(space, reads.slice(0, half), call);
+      return this.#getPart(space, reads.slice(half), call);
     }
     const found = new Map(parseRows(space, reply['rows']).map((row) => [row.id, row]));
-    const bytes = Number(reply['bytes'] ?? 0) / wanted.length;
-    for (const { item, operation, resolve, reject } of wanted) {
+    const bytes = Number(reply['bytes'] ?? 0) / reads.length;
+    for (const { item, operation, resolve, reject } of reads) {
       const error = this.#countBytes(operation, bytes);
       if (error === null) resolve(found.get(item) ?? null);
       else reject(error);
     }
   }
 
-  /** Continues all walks together, until each has its rows. */
-  async #walkAll(wanted: readonly Wanted<PartialWalk, Walked>[], call: ReadCall): Promise<void> {
-    // Each linearizable list is of one moment, and may be refused for itself.
-    if (call.mode.assurance === 'linearizable' && wanted.length > 1) return this.#walkEach(wanted, call);
-    let open = wanted;
+  /** Continues all scans together, until each has its rows. */
+  async #scanAll(reads: readonly PendingRead<PartialScan, ScanResult>[], call: ReadCall): Promise<void> {
+    // A linearizable list needs its own call: it must be complete, and its rejection must not affect other lists.
+    if (call.mode.assurance === 'linearizable' && reads.length > 1) return this.#scanEach(reads, call);
+    let open = reads;
     while (true) {
       const sent = open.slice(0, maxPagesPerCall);
       let answeredBy: string | null = null;
@@ -134,12 +141,12 @@ export class RecordReader {
       try {
         ({ pages } = await this.#read('records.pages', requests, call, (node) => (answeredBy = node)));
       } catch (error) {
-        // Only of older nodes: newer ones reply with parts.
+        // Only nodes before version 0.4 send a reply that is too large.
         if (!(error instanceof BytesExceededError) || open.length === 1) throw error;
-        return this.#walkEach(open, call);
+        return this.#scanEach(open, call);
       }
       if (!Array.isArray(pages) || pages.length === 0) throw new TypeError('A reply without pages');
-      // A node has pages for as many of the first requests as its time allows.
+      // A node replies to the first requests only, if its time is up.
       const answered = sent.slice(0, pages.length).map((one, index) => ({ one, page: Object(pages[index]) }));
       const unfinished = answered.flatMap(({ one, page }) => {
         const { item, operation, resolve, reject } = one;
@@ -149,20 +156,20 @@ export class RecordReader {
         else if (isComplete) resolve({ rows: item.rows, answeredBy });
         return isComplete || error !== null ? [] : one;
       });
-      // Those last that have begun: one that takes many calls must not delay the others.
+      // Unfinished scans go to the end of the queue, so that a long one does not delay the others.
       open = [...open.slice(pages.length), ...unfinished];
       if (open.length === 0) return;
-      this.#assertMayGoOn(call, answeredBy);
+      this.#assertCanContinue(call, answeredBy);
     }
   }
 
-  async #walkEach(wanted: readonly Wanted<PartialWalk, Walked>[], call: ReadCall): Promise<void> {
-    await Promise.all(wanted.map((one) => this.#walkAll([one], call).catch(one.reject)));
+  async #scanEach(reads: readonly PendingRead<PartialScan, ScanResult>[], call: ReadCall): Promise<void> {
+    await Promise.all(reads.map((one) => this.#scanAll([one], call).catch(one.reject)));
   }
 
   /** Returns the error if the operation has read too much. */
   #countBytes(operation: Operation, bytes: number): BytesExceededError | null {
-    if (bytes < fewBytes) return null;
+    if (bytes < minCountedBytes) return null;
     const sum = (this.#bytesRead.get(operation) ?? 0) + bytes;
     this.#bytesRead.set(operation, sum);
     return sum > maxResponseBytes ? new BytesExceededError('responseBytes', maxResponseBytes) : null;
@@ -180,7 +187,7 @@ export class RecordReader {
       total += count;
       if (scannedTo === null) return total;
       after = scannedTo;
-      this.#assertMayGoOn(call, answeredBy);
+      this.#assertCanContinue(call, answeredBy);
     }
   }
 
@@ -205,36 +212,36 @@ export class RecordReader {
     throw new Error(`${fn} rejected a read: ${reply.code}`);
   }
 
-  // Before another call only: whether a first one is in time is for the replica set to say.
-  #assertMayGoOn({ mode, deadlineAt }: ReadCall, answeredBy: string | null): void {
-    // Several calls are of several moments. Only an older node returns parts of such a read.
+  // Checked before each further call. The replica set checks the deadline of the first.
+  #assertCanContinue({ mode, deadlineAt }: ReadCall, answeredBy: string | null): void {
+    // Several calls are no consistent snapshot. Only an older node returns a part of a linearizable read.
     if (mode.assurance === 'linearizable') throw new NodeOutdatedError(answeredBy ?? 'The leader');
     if (this.#clock.now() >= deadlineAt) throw new ScanUnfinishedError();
   }
 }
 
-/** A walk and the rows that it has found so far. */
-class PartialWalk {
+/** A scan and the rows that it has found so far. */
+class PartialScan {
   rows: readonly Row[] = [];
   /** The next request for a page. */
-  request: Omit<Walk, 'after'> & { readonly after: unknown };
+  request: Omit<Scan, 'after'> & { readonly after: unknown };
   readonly #space: Space;
   readonly #limit: number;
 
-  constructor(space: Space, walk: Walk) {
+  constructor(space: Space, scan: Scan) {
     this.#space = space;
-    this.#limit = walk.limit;
-    this.request = walk;
+    this.#limit = scan.limit;
+    this.request = scan;
   }
 
-  /** Returns whether the walk is complete. */
+  /** Returns whether the scan is complete. */
   add({ rows, scanned_to: scannedTo = null }: Fields): boolean {
     const found = parseRows(this.#space, rows);
     this.rows = this.rows.length === 0 ? found : [...this.rows, ...found];
     if (scannedTo === null || this.rows.length >= this.#limit) return true;
-    // A node that goes nowhere would be asked until the deadline, as fast as it responds.
+    // Without progress, the scan would loop until the deadline.
     if (JSON.stringify([scannedTo], textOfBigInt) === JSON.stringify([this.request.after], textOfBigInt)) {
-      throw new TypeError('A walk that does not go forward');
+      throw new TypeError('A scan that makes no progress');
     }
     this.request = { ...this.request, after: scannedTo, limit: this.#limit - this.rows.length };
     return false;

@@ -71,7 +71,7 @@ export function writeCallOf(
   return { idempotencyKey: idempotencyKeys.next(given, path.key), repeatableBy, deadlineAt, signal };
 }
 
-/** Has GraphQL read the fields of rows by their places. */
+/** Resolvers that read the fields of a row by index. */
 const readersOf = ({ fields }: Space): Resolvers =>
   Object.fromEntries(
     fields.map((field) => {
@@ -80,7 +80,7 @@ const readersOf = ({ fields }: Space): Resolvers =>
     }),
   );
 
-/** What rows refer to, and what refers to them. All that one operation wants is read in a few calls: see Batcher. */
+/** Resolvers of references, in both directions. `Batcher` combines their reads. */
 function relationsOf(space: Space, spaces: readonly Space[]): Resolvers {
   const relations: Record<string, Resolver> = {};
   for (const field of space.fields) {
@@ -106,7 +106,7 @@ function relationsOf(space: Space, spaces: readonly Space[]): Resolvers {
   return relations;
 }
 
-/** The read mode of a root field, also for the relations of its rows. */
+/** Parses the read mode of a root field, and stores it for the relations below that field. */
 function startReading(
   options: ReadOptions | null | undefined,
   { readModes }: RecordContext,
@@ -117,7 +117,7 @@ function startReading(
   return mode;
 }
 
-/** Mutations have none: what they have written is read on the leader. */
+/** The read mode of the root field. Relations below a mutation are read from the leader. */
 function rootModeOf({ readModes }: RecordContext, { path }: GraphQLResolveInfo): ReadMode {
   let root = path;
   while (root.prev !== undefined) root = root.prev;

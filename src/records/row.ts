@@ -1,11 +1,12 @@
 import { ObjectType } from 'type-graphql';
+import { fieldTypes } from './field-types.js';
 import type { Space, SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
 import { hasType, toStored } from './values.js';
 
 /**
- * A row as the resolvers have it: each field is a property with its name in GraphQL. Its values stay in the array that the node has sent,
- * and are read when a client selects them: so an unexpected value fails one field, not a page.
+ * A row, with a property for each field under its GraphQL name. Values stay in the array from the node until a client selects
+ * them, so an invalid value fails one field, not the page.
  */
 export class Row {
   readonly #values: readonly unknown[];
@@ -23,16 +24,15 @@ export class Row {
 
   /** A function that reads a field without a look-up of its name. */
   static readerOf(field: SpaceField): (row: Row) => unknown {
-    const { index, type, default: otherwise } = field;
-    if (type === 'number' || type === 'double') return (row) => Row.read(row, field) ?? otherwise;
-    return (row) => row.#values[index] ?? otherwise;
+    const { index, type, default: defaultValue } = field;
+    if (fieldTypes[type].read !== undefined) return (row) => Row.read(row, field) ?? defaultValue;
+    return (row) => row.#values[index] ?? defaultValue;
   }
 
   /** The value of a field as the node has sent it; null without one. Static, because a field could have the name of a method. */
   static read(row: Row, { index, type }: SpaceField): unknown {
     const value = row.#values[index] ?? null;
-    // Tarantool sends whole numbers as integers, whatever the type of the field.
-    return typeof value === 'bigint' && (type === 'number' || type === 'double') ? Number(value) : value;
+    return value === null ? null : (fieldTypes[type].read?.(value) ?? value);
   }
 }
 
@@ -60,7 +60,7 @@ function createRowClass({ names, description, fields: [, ...fields] }: Space): t
   return SpaceRow;
 }
 
-/** The place of a row in an order, whatever the direction: the value of the field, and the id. */
+/** The position of a row in an order: the value of the ordered field, and the id. */
 export type Key = readonly StoredValue[];
 
 export function keyOf(row: Row, order: SpaceField): Key {
@@ -73,10 +73,10 @@ const isId = (value: unknown): value is number => Number.isSafeInteger(value) &&
 /** A row that is older than a field with a default can have null. */
 const isValueOf = (
   value: unknown,
-  { type, isNullable, default: otherwise }: SpaceField,
-): value is StoredValue => (value === null ? isNullable || otherwise !== null : hasType(value, type));
+  { type, isNullable, default: defaultValue }: SpaceField,
+): value is StoredValue => (value === null ? isNullable || defaultValue !== null : hasType(value, type));
 
-/** Null for what is not a key of this order. */
+/** Returns null if the parts are not a key of this order. */
 export function parseKey(parts: readonly unknown[], order: SpaceField): Key | null {
   const [value, id] = parts;
   if (order.index === 0) return parts.length === 1 && isId(value) ? [value] : null;

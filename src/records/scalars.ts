@@ -1,48 +1,13 @@
 import { inspect } from 'node:util';
 import { GraphQLError, GraphQLScalarType, Kind, print, type ValueNode } from 'graphql';
-import { GraphQLUUID } from 'graphql-scalars';
-import { dateTime } from './date-time.js';
 import { isExactNumber, plainNumber } from './exact-number.js';
-import type { SpaceField } from './space.js';
-
-/** The GraphQL scalar of a field. */
-export type ScalarName =
-  'BigInt' | 'Boolean' | 'DateTime' | 'Decimal' | 'Float' | 'ID' | 'Int' | 'String' | 'UUID';
-
-const maxInt = 2 ** 31 - 1;
-
-export function scalarNameOf({ index, type, references, min, max }: SpaceField): ScalarName {
-  if (index === 0 || references !== null) return 'ID';
-  switch (type) {
-    case 'unsigned':
-    case 'integer': {
-      const isInt = min !== null && max !== null && min >= -maxInt - 1 && max <= maxInt;
-      return isInt ? 'Int' : 'BigInt';
-    }
-    case 'number':
-    case 'double':
-      return 'Float';
-    case 'string':
-      return 'String';
-    case 'boolean':
-      return 'Boolean';
-    case 'uuid':
-      return 'UUID';
-    case 'decimal':
-      return 'Decimal';
-    case 'datetime':
-      return 'DateTime';
-    default:
-      return type satisfies never;
-  }
-}
 
 interface TextScalar {
   readonly name: string;
   readonly description: string;
   /** Completes `BigInt must be`. */
   readonly rule: string;
-  /** Null for what is no such number. */
+  /** Returns null for an invalid text. */
   readonly parse: (text: string) => string | null;
 }
 
@@ -63,7 +28,7 @@ function textScalar({ name, description, rule, parse }: TextScalar): GraphQLScal
   return new GraphQLScalarType({
     name,
     description,
-    // 2^53 arrives as a number, which is exact here: it would not be in a client's JSON.
+    // A number from a node is exact, even 2^53, which `parseValue` would reject.
     serialize: (value) => parseValue(typeof value === 'number' ? BigInt(value) : value),
     parseValue,
     parseLiteral: (node) => {
@@ -73,20 +38,26 @@ function textScalar({ name, description, rule, parse }: TextScalar): GraphQLScal
   });
 }
 
-const bigInt = textScalar({
+export const bigIntScalar = textScalar({
   name: 'BigInt',
   description:
-    'An integer of up to 64 bits, as text: clients would round a number. Input can be a number, too.',
+    'An integer of up to 64 bits, as a string, because JSON numbers can be rounded. Input can also be a number.',
   rule: 'an integer such as "42"',
   parse: (text) => /^-?\d{1,20}(?=(\.0+)?$)/.exec(plainNumber(text) ?? '')?.[0] ?? null,
 });
 
-const decimal = textScalar({
+export const decimalScalar = textScalar({
   name: 'Decimal',
-  description: 'An exact decimal number of up to 38 digits, as text.',
+  description: 'An exact decimal number of up to 38 digits, as a string.',
   rule: 'a number such as "12.50"',
   parse: plainNumber,
 });
 
-/** Those that GraphQL does not have. */
-export const scalars = { BigInt: bigInt, DateTime: dateTime, Decimal: decimal, UUID: GraphQLUUID };
+export function isAcceptedBy(scalar: GraphQLScalarType, value: unknown): boolean {
+  try {
+    scalar.parseValue(value);
+    return true;
+  } catch {
+    return false;
+  }
+}

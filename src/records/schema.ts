@@ -1,32 +1,28 @@
 import { extendSchema, GraphQLSchema, isObjectType, parse } from 'graphql';
+import { fieldTypeOf } from './field-types.js';
 import { resolversOf } from './resolvers.js';
 import { rowClassOf, type Row } from './row.js';
-import { scalarNameOf, scalars } from './scalars.js';
 import { findSpace, type Space } from './space.js';
 import { typeDefsOf } from './type-defs.js';
 
-/** Those of the schema that is being built, or was built last. */
+/** The spaces of the schema that is being built, or was built last. */
 let currentSpaces: readonly Space[] = [];
 
-/** The types of the rows, for type-graphql: they have no fields before `addSpaces`. To be called before each schema is built. */
+/** The row types for type-graphql; `addSpaces` adds their fields. Call it before each schema is built. */
 export function rowTypesOf(spaces: readonly Space[]): (typeof Row)[] {
   currentSpaces = spaces;
   return spaces.map(rowClassOf);
 }
 
-/**
- * The GraphQL type of the rows of a declared space, for resolvers of your own. To be called where type-graphql takes a function, as
- * in `@Query(() => recordType('employees'))`: it calls these while it builds a schema.
- */
+/** The row type of a declared space, for custom resolvers. Call it inside a type function: `@Query(() => recordType('employees'))`. */
 export const recordType = (space: string): typeof Row => rowClassOf(findSpace(space, currentSpaces));
 
 /** Adds the declared spaces to a schema that has the types of their rows. */
 export function addSpaces(schema: GraphQLSchema, spaces: readonly Space[]): GraphQLSchema {
-  const used = new Set<string>(spaces.flatMap(({ fields }) => fields.map(scalarNameOf)));
-  const ownScalars = Object.values(scalars).filter(({ name }) => used.has(name));
+  const scalars = spaces.flatMap(({ fields }) => fields.map((field) => fieldTypeOf(field).scalar));
   const config = schema.toConfig();
   const extended = extendSchema(
-    new GraphQLSchema({ ...config, types: [...config.types, ...ownScalars] }),
+    new GraphQLSchema({ ...config, types: [...config.types, ...new Set(scalars)] }),
     parse(typeDefsOf(spaces), { noLocation: true }),
     // Apollo Server checks the schema when it starts.
     { assumeValidSDL: true },

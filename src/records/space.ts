@@ -1,41 +1,24 @@
+import type { TypeName } from './field-types.js';
 import type { SpaceNames } from './names.js';
-import type { StoredValue } from './stored-value.js';
+import type { Limits, StoredValue } from './stored-value.js';
 
-export const typeNames = [
-  'string',
-  'unsigned',
-  'integer',
-  'number',
-  'double',
-  'boolean',
-  'uuid',
-  'decimal',
-  'datetime',
-] as const;
-export type TypeName = (typeof typeNames)[number];
-
-export interface SpaceField {
+export interface SpaceField extends Required<Limits> {
   /** In the declaration and in Tarantool. */
   readonly name: string;
   /** In GraphQL; the first field is `id`. */
   readonly graphqlName: string;
-  /** Its place in a row, from 0. */
+  /** The position in a row, from 0. */
   readonly index: number;
   readonly type: TypeName;
   readonly isNullable: boolean;
-  /** True if there is an order by it. */
+  /** True if lists can be ordered by the field. */
   readonly isIndexed: boolean;
   readonly isUnique: boolean;
-  /** True if texts can have line breaks and tabs. */
-  readonly isMultiline: boolean;
-  /** Limits of a number, or of the length of a string. Null: those of the type. */
-  readonly min: number | null;
-  readonly max: number | null;
-  /** The name of a space whose primary key it has. */
+  /** The name of the space that the field refers to. */
   readonly references: string | null;
   readonly permission: string | null;
   readonly description: string | null;
-  /** Null without one. */
+  /** Null if the field has no default. */
   readonly default: StoredValue;
 }
 
@@ -46,7 +29,7 @@ export interface Space {
   readonly description: string | null;
   /** The first is the primary key. */
   readonly fields: readonly [SpaceField, ...SpaceField[]];
-  /** By each reference to this space. */
+  /** The fields that refer to this space. */
   readonly referrers: readonly Referrer[];
 }
 
@@ -54,7 +37,7 @@ export interface Space {
 export interface Referrer {
   readonly space: string;
   readonly field: SpaceField;
-  /** The list of its rows, as a field of the space that they refer to. */
+  /** The name of the list on the type that is referred to: `employees` of `Department`. */
   readonly graphqlName: string;
 }
 

@@ -1,17 +1,16 @@
-import type { SpaceField } from './space.js';
-import { lengthOf } from './stored-value.js';
+import type { Limits } from './stored-value.js';
 
 /*
- * Texts are stored in one form: Unicode's NFC, with \n as line break, and without spaces at the ends. The nodes store it
- * (cluster/…/records/texts.lua), so that requests stay as they are; the gateway checks what would be stored.
+ * Texts are stored in one form: Unicode NFC, with \n as line break, and trimmed. The nodes normalize them (records/texts.lua), so
+ * that gateways of all versions send the same request for a retry. The gateway only checks the normalized text.
  */
 
-/** Most texts: nothing to do. */
+/** Matches texts that need no conversion. */
 const isPlain = /^[!-~](?:[ -~]*[!-~])?$/;
 // \v is a soft line break of Office programs.
 const lineBreaks = /\r\n?|[\v\f\u0085\u2028\u2029]/g;
 const isInvisible = /^[\s\p{Default_Ignorable_Code_Point}\u2800]*$/u;
-// With the space of no width, which text from web pages has.
+// Includes the zero-width space, which is often pasted from web pages.
 const isSpace = /[\s\u200b]/;
 
 /** The text as it is stored. Empty without a visible character. */
@@ -28,11 +27,24 @@ export function normalText(text: string): string {
 const control = /\p{Cc}/u;
 const allowedInLines = /[\n\t]/g;
 
-/** Why a text cannot be stored in the field, apart from its type; null if it can. */
-export function problemWithText(
-  given: string,
-  { min, max, isMultiline }: Pick<SpaceField, 'min' | 'max' | 'isMultiline'>,
-): string | null {
+/** UTF-8 cannot encode it: a node would receive U+FFFD. */
+export const loneSurrogate = /\p{Cs}/u;
+const surrogateRule = 'must not contain half of a surrogate pair';
+
+/** Counts characters, not UTF-16 units. */
+const lengthOf = (text: string): number =>
+  text.length - (text.match(/[\uD800-\uDBFF][\uDC00-\uDFFF]/g)?.length ?? 0);
+
+/** Returns why a filter cannot have this text, or null. */
+export function problemWithSearchText(text: string, { max }: Limits): string | null {
+  const isTooLong = max !== null && text.length > max && lengthOf(normalText(text)) > max;
+  if (isTooLong) return `must be ${max} characters long at most`;
+  return loneSurrogate.test(text) ? surrogateRule : null;
+}
+
+/** Returns why a text cannot be stored, or null. */
+export function problemWithText(given: string, { min, max, isMultiline = false }: Limits): string | null {
+  if (loneSurrogate.test(given)) return surrogateRule;
   const [shortest, longest] = [min ?? 0, max ?? Infinity];
   const text = normalText(given);
   if (text === '' && given !== '' && shortest > 0) return 'must not be blank';

@@ -1,41 +1,36 @@
-import { testsOf } from './filter.js';
-import { scalarNameOf } from './scalars.js';
+import { fieldTypeOf } from './field-types.js';
+import { operatorsOf } from './filter.js';
 import { findSpace, orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
 
 /* The GraphQL types of the declared spaces, in the schema definition language. */
 
 const sharedTypes = /* GraphQL */ `
-  "Who answers a read, and what must be certain before."
+  "Which node serves a read, and how fresh it must be."
   enum Consistency {
     """
-    The node that leads now: sees every acknowledged write, and nothing that may yet be undone. Relies on clocks
-    of the nodes that run at the same pace. A list whose filter no index serves is read in several steps, between
-    which others write.
+    Reads from the leader. Includes every acknowledged write, and none that can still be rolled back. Assumes that
+    the clocks of the nodes run at the same rate. A list that is large, or whose filter uses no index, is read in
+    several steps: rows can change between them.
     """
     LEADER
     """
-    The same, relying on no clock: the leader asks a majority for each read whether it still leads. Costs a round
-    trip between the nodes. Each list is of one moment, and so is each total; LIMIT_EXCEEDED when that takes more
-    than 10,000 rows to be examined.
+    Like LEADER, but independent of clocks: a majority of the nodes confirms the leader for each read, which costs a
+    round trip. Each list is a consistent snapshot, and so is each total. Fails with LIMIT_EXCEEDED if more than
+    10,000 rows must be examined.
     """
     LINEARIZABLE
-    """
-    A healthy follower, or the leader when there is none. May be a moment behind; with a \`bookmark\` it is not
-    behind that mutation.
-    """
+    "Reads from a healthy follower, or from the leader if there is none. Can miss recent writes: see \`bookmark\`."
     REPLICA
   }
 
-  "Who is to answer a read."
+  "Selects the node that serves a read."
   input ReadOptions {
     consistency: Consistency = LEADER
-    """
-    Name of the node that is to answer, whatever its role. It may be behind. Not together with LINEARIZABLE.
-    """
+    "The name of the node to read from. It can miss recent writes. Cannot be combined with LINEARIZABLE."
     node: String
     """
-    The \`bookmark\` of a mutation: the answer includes it. The node waits for it, and another is asked if it does
-    not come. LEADER and LINEARIZABLE include every mutation that was answered.
+    The \`bookmark\` of a mutation that the result must include. The read waits until a node has this mutation. Not
+    needed for LEADER and LINEARIZABLE.
     """
     bookmark: String
   }
@@ -43,20 +38,14 @@ const sharedTypes = /* GraphQL */ `
   enum OrderDirection {
     "Smallest first."
     ASC
-    "Greatest first."
+    "Largest first."
     DESC
   }
 
   type PageInfo {
-    """
-    With \`first\`: whether more follow, up to \`before\`. With \`last\`: whether any follow at all, which costs a
-    read.
-    """
+    "True if more items follow this page. With \`first\`, only items up to \`before\` count."
     hasNextPage: Boolean!
-    """
-    With \`last\`: whether more precede, down to \`after\`. With \`first\`: whether any precede at all, which costs a
-    read.
-    """
+    "True if more items precede this page. With \`last\`, only items that follow \`after\` count."
     hasPreviousPage: Boolean!
     startCursor: String
     endCursor: String
@@ -64,22 +53,19 @@ const sharedTypes = /* GraphQL */ `
 `;
 
 const newId = `
-  "From 1 to 9007199254740991, and not taken. Leave it out and the cluster chooses one."
+  "An unused id from 1 to 9007199254740991. Generated if omitted."
   id: ID`;
 
 const idempotencyKey = `
   """
-  Makes a repetition safe: the same key with the same arguments is applied once and answers the same. 1 to 128
-  visible ASCII characters; wins over the key of the operation, which is the \`Idempotency-Key\` header or
-  \`extensions.idempotencyKey\` of the request; without either, the gateway makes one.
+  Makes retries safe: a mutation with the same key and arguments is applied once, and returns the same result. 1 to
+  128 visible ASCII characters. Overrides the \`Idempotency-Key\` header and \`extensions.idempotencyKey\` of the
+  request. Generated if all three are omitted.
   """
   idempotencyKey: String`;
 
 const bookmark = `
-  """
-  Marks this mutation: a later read on a replica or a named node that is given it as \`read.bookmark\` includes it.
-  The same for every repetition.
-  """
+  "Pass it as \`read.bookmark\`, and a later read from a replica includes this mutation."
   bookmark: String!`;
 
 /** All types, and the fields of `Query` and `Mutation`. The types of rows exist already, without fields: see row.ts. */
@@ -90,19 +76,15 @@ export function typeDefsOf(spaces: readonly Space[]): string {
 }
 
 const filterTypeOf = (field: SpaceField): string =>
-  `${field.isNullable ? 'Nullable' : ''}${scalarNameOf(field)}Filter`;
+  `${field.isNullable ? 'Nullable' : ''}${fieldTypeOf(field).scalar.name}Filter`;
 
 function defineFilter(field: SpaceField): string {
-  const scalar = scalarNameOf(field);
-  const special: Readonly<Record<string, string>> = {
-    in: `"One of these, 100 at most." in: [${scalar}!]`,
-    contains: '"Reads every row in range: the slowest of the tests." contains: String',
-    isNull: '"True: rows without a value. False: rows with one." isNull: Boolean',
-  };
+  const { scalar, operators } = fieldTypeOf(field);
+  const types = { value: scalar.name, list: `[${scalar.name}!]`, flag: 'Boolean' };
   return `
-"All tests that are given must hold; a null is as good as nothing.${scalar === 'String' ? ' Case matters.' : ''}"
+"All conditions must match. Null is ignored.${operators.includes('text') ? ' Case-sensitive.' : ''}"
 input ${filterTypeOf(field)} {
-  ${lines(Object.keys(testsOf(field)), (test) => special[test] ?? `${test}: ${scalar}`)}
+  ${lines(operatorsOf(field), ({ description, graphqlName, operand }) => `${text(description)} ${graphqlName}: ${types[operand]}`)}
 }`;
 }
 
@@ -111,43 +93,37 @@ function defineSpace(space: Space, spaces: readonly Space[]): string {
   const [primaryKey, ...fields] = space.fields;
   const references = fields.filter((field) => field.references !== null);
   const typeOf = (name: string | null): string => findSpace(name ?? '', spaces).names.type;
-  const inUse = space.referrers.length === 0 ? '' : `, ${code}_IN_USE while others refer to it`;
+  const inUse = space.referrers.length === 0 ? '' : `, and with ${code}_IN_USE if other rows refer to it`;
   return `
 extend type ${type} {
-  ${text(primaryKey.description ?? 'An integer from 1 to 9007199254740991, as text.')}
+  ${text(primaryKey.description ?? 'An integer from 1 to 9007199254740991, as a string.')}
   id: ID!
   ${lines(fields, outputField)}
   ${lines(references, (field) => `${relationNameOf(field)}: ${typeOf(field.references)}`)}
   ${lines(space.referrers, (referrer) => {
     const other = typeOf(referrer.space);
-    return `"In the read mode of the root field." ${referrer.graphqlName}(${pageArguments(other)}): ${other}Connection`;
+    return `"The rows that refer to this ${one}. Uses the read options of the root field." ${referrer.graphqlName}(${pageArguments(other)}): ${other}Connection`;
   })}
 }
 
-"One page of ${many}, in the order that was asked for."
+"One page of ${many}, in the requested order."
 type ${type}Connection {
   edges: [${type}Edge!]!
   nodes: [${type}!]!
   pageInfo: PageInfo!
-  """
-  How many match the filter, on all pages. Counted only when asked for, after the page was read: others may have
-  written in between, whatever the consistency.
-  """
+  "Number of items that match the filter, on all pages. Counted after the page is read, so it can include later writes."
   totalCount: Int!
-  """
-  Name of the node that the rows of this page came from. Null when none had to be asked, for a filter that nothing
-  fits.
-  """
+  "The node that returned this page. Null if the filter cannot match any row: no node was asked."
   answeredBy: String
 }
 
 type ${type}Edge {
   node: ${type}!
-  "Opaque. Valid for this order and this filter, also when the node is gone."
+  "Pass it as \`after\` or \`before\`, with the same order and filter. Stays valid if the item is removed."
   cursor: String!
 }
 
-"All that is given must hold."
+"All conditions must match. Null is ignored."
 input ${type}Filter {
   ${lines(fields, (field) => `${field.graphqlName}: ${filterTypeOf(field)}`)}
 }
@@ -157,7 +133,7 @@ input ${type}Order {
   direction: OrderDirection! = ASC
 }
 
-"What to order by. Texts are compared by their UTF-8 bytes; equal ones are ordered by id. Null is the smallest."
+"The field to order by. Strings are compared by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
 enum ${type}OrderField {
   ${lines(
     space.fields.filter(({ isIndexed }) => isIndexed),
@@ -166,20 +142,20 @@ enum ${type}OrderField {
 }
 
 extend type Query {
-  "Null if there is no ${one} with the id."
+  "Returns the ${one} with this id, or null."
   ${one}(id: ID!, read: ReadOptions): ${type}
-  "Pages by key: rows that come and go elsewhere neither shift nor repeat what is on the next page."
+  "Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items."
   ${many}(read: ReadOptions, ${pageArguments(type)}): ${type}Connection!
 }
 
 extend type Mutation {
-  "${code}_EXISTS when the id is taken."
+  "Adds one ${one}. Fails with ${code}_EXISTS if the id or a unique value is taken."
   add${type}(input: Add${type}Input!): Add${type}Payload
-  "Adds all or none. ${code}_EXISTS when one of the ids is taken."
+  "Adds ${many} in one transaction. Fails with ${code}_EXISTS if an id or a unique value is taken."
   add${types}(input: Add${types}Input!): Add${types}Payload
-  "${code}_NOT_FOUND when there is no ${one} with the id, ${code}_CHANGED when it is not as expected."
+  "Changes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist, and with ${code}_CHANGED if it does not match \`expected\`."
   update${type}(input: Update${type}Input!): Update${type}Payload
-  "${code}_NOT_FOUND when there is no ${one} with the id${inUse}."
+  "Removes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist${inUse}."
   remove${type}(input: Remove${type}Input!): Remove${type}Payload
 }
 
@@ -195,24 +171,21 @@ input Add${type}Input {
 }
 
 input Add${types}Input {
-  "1 to 100. All are added, or none."
+  "1 to 100 items. If one cannot be added, none is."
   ${many}: [New${type}Input!]!
   ${idempotencyKey}
 }
 
-"Give at least one field to change."
+"Must have at least one field to change."
 input Update${type}Input {
   id: ID!
   ${lines(fields, changedField)}
-  """
-  The ${one} as you saw it: if it is another by now, nothing is changed and the error is ${code}_CHANGED. So no client
-  overwrites what another has changed meanwhile.
-  """
+  "The ${one} as you read it. The update fails with ${code}_CHANGED if it has changed since."
   expected: Expected${type}Input
   ${idempotencyKey}
 }
 
-"What the row must still have for a change to be made. What is left out may be anything."
+"The values that the row must still have; otherwise nothing is changed. Omitted fields are not compared."
 input Expected${type}Input {
   ${lines(fields, expectedField)}
 }
@@ -223,47 +196,47 @@ input Remove${type}Input {
 }
 
 type Add${type}Payload {
-  "As stored, with its id."
+  "The new ${one}, as stored."
   ${one}: ${type}!
   ${bookmark}
 }
 
 type Add${types}Payload {
-  "As stored, with their ids, in the order of the request."
+  "The new ${many}, as stored, in the order of the input."
   ${many}: [${type}!]!
   ${bookmark}
 }
 
 type Update${type}Payload {
-  "As it is now."
+  "The ${one} after the update."
   ${one}: ${type}!
   ${bookmark}
 }
 
 type Remove${type}Payload {
-  "As it was when it was removed."
+  "The removed ${one}."
   ${one}: ${type}!
   ${bookmark}
 }`;
 }
 
 const pageArguments = (type: string): string => `
-  "The first so many: 1 to 200, 20 by default."
+  "Number of items from the start: 1 to 200. The default is 20."
   first: Int
-  "Only what comes after this cursor."
+  "Returns only items after this cursor."
   after: String
-  "The last so many: 1 to 200. Not together with \`first\`."
+  "Number of items from the end: 1 to 200. Cannot be combined with \`first\`."
   last: Int
-  "Only what comes before this cursor."
+  "Returns only items before this cursor."
   before: String
   filter: ${type}Filter
-  "By id, smallest first, by default."
+  "The default is by id, ascending."
   orderBy: ${type}Order`;
 
 function outputField(field: SpaceField): string {
   const { isNullable, permission, description } = field;
   if (permission === null) return `${text(description)} ${typed(field)}${isNullable ? '' : '!'}`;
-  return `${text(description, `Null, with an error at its path, without the permission ${permission}.`)} ${typed(field)}`;
+  return `${text(description, `Requires the permission ${permission}. Without it, the field is null and the response has an error.`)} ${typed(field)}`;
 }
 
 const newField = (field: SpaceField): string =>
@@ -272,24 +245,18 @@ const newField = (field: SpaceField): string =>
 const changedField = (field: SpaceField): string =>
   `${text(
     limitsOf(field),
-    'Leave it out to keep what is there.',
+    'Unchanged if omitted.',
     field.isNullable ? 'Null removes the value.' : null,
   )} ${typed(field)}`;
 
 const expectedField = (field: SpaceField): string =>
-  `${text(field.isNullable ? 'Null: it must have no value.' : null)} ${typed(field)}`;
+  `${text(field.isNullable ? 'Null requires that the field has no value.' : null)} ${typed(field)}`;
 
-const typed = (field: SpaceField): string => `${field.graphqlName}: ${scalarNameOf(field)}`;
+const typed = (field: SpaceField): string => `${field.graphqlName}: ${fieldTypeOf(field).scalar.name}`;
 
-function limitsOf(field: SpaceField): string | null {
-  const { min, max, isMultiline } = field;
-  const scalar = scalarNameOf(field);
-  if (scalar === 'String')
-    return `${min} to ${max} characters${min === 0 ? '' : ', not blank'}, no control characters${isMultiline ? ' but line breaks and tabs' : ''}.`;
-  return scalar === 'Int' ? `From ${min} to ${max}.` : null;
-}
+const limitsOf = (field: SpaceField): string | null => fieldTypeOf(field).limits?.describe?.(field) ?? null;
 
-/** A description, or nothing. */
+/** A GraphQL description; empty if all parts are null. */
 function text(...parts: readonly (string | null)[]): string {
   const given = parts.filter((part) => part !== null);
   return given.length === 0 ? '' : JSON.stringify(given.join(' '));

@@ -19,15 +19,12 @@ import type { Row } from './row.js';
 import type { Space } from './space.js';
 import type { StoredValue } from './stored-value.js';
 
-/** One transaction, as in `addEmployees`. */
+/** The limit of rows in one transaction. */
 export const maxUpdates = 100;
 
 export interface WriteCall extends WriteOptions {
   readonly idempotencyKey: string;
-  /**
-   * The only subject that may repeat the write: from others, the key belongs to another request whatever they send. Null: any that has
-   * the key.
-   */
+  /** The only subject that may retry the write; others get IDEMPOTENCY_KEY_REUSED. Null allows all subjects. */
   readonly repeatableBy: string | null;
 }
 
@@ -37,7 +34,7 @@ export type FieldValues = Readonly<Record<string, StoredValue>>;
 export interface NewRow {
   /** In the order of the fields. Without an id, the cluster chooses one. */
   readonly values: readonly StoredValue[];
-  /** Where it is in the request, such as `input.employees[3]`. */
+  /** The path of the row in the request, such as `input.employees[3]`. */
   readonly path: string;
 }
 
@@ -45,11 +42,11 @@ export interface RowUpdate {
   readonly id: number;
   /** Other fields stay. */
   readonly changes: FieldValues;
-  /** What the row must still have; nothing is changed otherwise. */
+  /** The values that the row must still have; otherwise nothing is changed. */
   readonly expected: FieldValues;
 }
 
-/** What a write did, and the bookmark by which a later read is sure to include it. */
+/** The result of a write, and its bookmark. */
 export interface Written<T> {
   readonly result: T;
   readonly bookmark: string;
@@ -59,13 +56,13 @@ interface WriteRequest {
   readonly space: Space;
   readonly operation: string;
   readonly arguments: object;
-  /** What the client has asked for, if the arguments were computed from it: then this makes two requests the same. */
-  readonly identity?: string;
+  /** Identifies a retry instead of `arguments`, if these were computed and can differ between attempts. */
+  readonly fingerprintSource?: string;
 }
 
 /**
- * Changes the declared spaces: each write is one transaction, applied once for its idempotency key. Everything here rejects with what
- * ReplicaSet.write rejects with, and with the errors of errors.ts.
+ * Writes to the declared spaces: one transaction per write, once per idempotency key. Rejects like `ReplicaSet.write`, and with
+ * errors.ts.
  */
 export class RecordWriter {
   readonly #replicaSet: Pick<ReplicaSet, 'write'>;
@@ -76,32 +73,32 @@ export class RecordWriter {
     this.#clock = clock;
   }
 
-  /** All or none; the result has the same order. */
+  /** Adds all rows or none. The result has the order of the input. */
   add(space: Space, rows: readonly NewRow[], call: WriteCall): Promise<Written<readonly Row[]>> {
     const given = { rows: rows.map(({ values }) => withoutTrailingNulls(values)) };
     return this.#write(
       { space, operation: 'add', arguments: given },
       call,
       (reply) => parseRows(space, reply),
-      (place) => rows[place]?.path ?? 'input',
+      (index) => rows[index]?.path ?? 'input',
     );
   }
 
-  /** Resolves to the row as it is now. */
+  /** Resolves to the updated row. */
   update(space: Space, update: RowUpdate, call: WriteCall): Promise<Written<Row>> {
     const request = { space, operation: 'update', arguments: update };
     return this.#write(request, call, (rows) => parseOnlyRow(space, rows));
   }
 
-  /** Resolves to the row as it was. */
+  /** Resolves to the removed row. */
   remove(space: Space, id: number, call: WriteCall): Promise<Written<Row>> {
     const request = { space, operation: 'remove', arguments: { id } };
     return this.#write(request, call, (rows) => parseOnlyRow(space, rows));
   }
 
   /**
-   * Updates up to 100 rows, all or none, for a mutation that computed the updates from its arguments and the rows. A repetition with the
-   * same key and arguments gets the first result, even if the updates are others by then. So the node says what is wrong with them.
+   * Updates up to 100 rows, all or none, for a custom mutation. A retry with the same key and `args` gets the first result, even
+   * if its updates differ. For this reason only the node validates them.
    */
   updateAll(
     space: Space,
@@ -112,7 +109,12 @@ export class RecordWriter {
       .slice(0, maxUpdates + 1)
       .map((update) => ({ space: space.name, operation: 'update', arguments: update }));
     return this.#write(
-      { space, operation: 'batch', arguments: { writes }, identity: JSON.stringify([mutation, args]) },
+      {
+        space,
+        operation: 'batch',
+        arguments: { writes },
+        fingerprintSource: JSON.stringify([mutation, args]),
+      },
       call,
       (rows) => parseRows(space, Array.isArray(rows) ? rows.flat(1) : rows),
       () => mutation,
@@ -123,21 +125,21 @@ export class RecordWriter {
     request: WriteRequest,
     { idempotencyKey, repeatableBy, deadlineAt, signal = null }: WriteCall,
     parse: (rows: unknown) => T,
-    pathAt: (place: number) => string = () => 'input',
+    pathAt: (index: number) => string = () => 'input',
   ): Promise<Written<T>> {
-    const identified = {
+    const message = {
       space: request.space.name,
       operation: request.operation,
       arguments: request.arguments,
-      identity: request.identity ?? null,
+      identity: request.fingerprintSource ?? null,
       repeatable_by: repeatableBy,
       request_id: idempotencyKey,
-      // Of no use to the node if it gets the deadline by its own clock, from the replica set.
+      // A fallback: the node prefers the deadline on its own clock, which the replica set adds.
       deadline: Math.floor(this.#clock.date().getTime() + deadlineAt - this.#clock.now()),
     };
     let reply: Reply;
     try {
-      reply = await this.#replicaSet.write('records.write', [identified], { deadlineAt, signal });
+      reply = await this.#replicaSet.write('records.write', [message], { deadlineAt, signal });
     } catch (error) {
       if (!(error instanceof OutcomeUnknownError)) throw error;
       throw new MutationOutcomeUnknownError(idempotencyKey, { cause: error });
@@ -152,7 +154,7 @@ export class RecordWriter {
   }
 }
 
-/** `path`: of the input that was rejected. */
+/** `path` names the rejected input. */
 function errorOf(
   { code, id, field, max }: Extract<Reply, { status: 'rejected' }>,
   { space, idempotencyKey, path }: { space: Space; idempotencyKey: string; path: string },
@@ -166,7 +168,7 @@ function errorOf(
     return new BadInputError(path, `would store an invalid value in row ${Number(id)}`);
   const [end, message] = Object.entries(recordErrorMessages).find(([each]) => code.endsWith(each)) ?? [];
   if (end === undefined) return new Error(`records.write rejected a write: ${code}`);
-  // Not always the space of the request: a field can refer to a row of another that does not exist.
+  // For a reference to a missing row, the code names the other space.
   const type = pascalCase(code.slice(0, -end.length).toLowerCase());
   const given = space.fields.find(({ name }) => name === field)?.graphqlName;
   const text = end === '_EXISTS' && given !== undefined ? `has the same ${given}` : message;
@@ -177,7 +179,7 @@ function errorOf(
   });
 }
 
-/** So that a node that does not know the last fields yet accepts rows without them. */
+/** A node that does not have the newest fields yet accepts a row without them. */
 function withoutTrailingNulls(values: readonly StoredValue[]): readonly StoredValue[] {
   return values.slice(0, values.findLastIndex((value) => value !== null) + 1);
 }

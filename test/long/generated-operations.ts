@@ -15,7 +15,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { fingerprintOf } from '../../src/records/cursor.js';
-import type { ScalarName } from '../../src/records/scalars.js';
+
 import type { Space } from '../../src/records/space.js';
 
 /*
@@ -32,7 +32,7 @@ export interface Operation {
 export type GeneratedOperation = (cursors: readonly string[]) => Operation;
 
 /** As input, and as nodes store them. */
-export const values: Readonly<Record<ScalarName, readonly (string | number | boolean)[]>> = {
+export const values: Readonly<Record<string, readonly (string | number | boolean)[]>> = {
   BigInt: [0, 1, 2, 3, '9007199254740993'],
   Boolean: [false, true],
   DateTime: [1, 2, 3, 4, 5].map((day) => `2030-01-0${day}T00:00:00.000Z`),

@@ -8,8 +8,8 @@ import { defaultLimits } from '../../src/graphql/limits/limits.js';
 import { createOperations } from '../../src/graphql/operations.js';
 import { createPipeline } from '../../src/graphql/pipeline.js';
 import { executePrepared } from '../../src/graphql/run-operation.js';
-import { scalarNameOf } from '../../src/records/scalars.js';
-import { typeNames, type Space, type SpaceField } from '../../src/records/space.js';
+import { fieldTypeOf, typeNames } from '../../src/records/field-types.js';
+import type { Space, SpaceField } from '../../src/records/space.js';
 import { FakeRecords, type Row, type Value } from '../support/fake-records.js';
 import { FakeReplicaSet } from '../support/fake-replica-set.js';
 import { identityWith } from '../support/identities.js';
@@ -168,7 +168,7 @@ function recordsOf(
     const [number, shift] = isHidden(space, field) ? [own[world], world] : [own[0], 0];
     if (field.isNullable && number % 3 === 0) return null;
     if (field.references !== null) return 1 + (number % countOf(field.references));
-    const known = values[scalarNameOf(field)];
+    const known = values[fieldTypeOf(field).scalar.name] ?? [];
     return known[(field.isUnique ? place + shift : number) % known.length] ?? null;
   };
   const rows = spaces.map((space) => {

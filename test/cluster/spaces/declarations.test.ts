@@ -24,7 +24,7 @@ const { path, engine } = await findTestTarantool();
 
 type Story = readonly [what: string, yaml: string, problems: readonly string[]];
 
-const timeRule = 'must be of type datetime: date, time and offset, such as "2026-01-31T12:00:00+01:00"';
+const timeRule = 'must be of type datetime, such as "2026-01-31T12:00:00+01:00"';
 /** Tarantool 2.6 does not have them. */
 const times: Story = [
   'times without an offset',

@@ -7,8 +7,8 @@ import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
 import { isExactNumber } from '../../../src/records/exact-number.js';
-import { scalars } from '../../../src/records/scalars.js';
-import type { TypeName } from '../../../src/records/space.js';
+import { dateTime } from '../../../src/records/date-time.js';
+import type { TypeName } from '../../../src/records/field-types.js';
 import { normalText } from '../../../src/records/texts.js';
 import { hasType, keyOfValue, toNormal, toStored } from '../../../src/records/values.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -196,6 +196,6 @@ test('every way in gives one stored value: a default, a row and a variable', () 
   expect(toNormal(' Cafe\u0301 ', 'string')).toBe('Café');
   expect(toNormal(1e-7, 'decimal')).toBe('0.0000001');
   expect(toNormal('2026-01-01T01:00:00.000001+01:00', 'datetime')).toBe(
-    toStored(scalars.DateTime.parseValue('2026-01-01T00:00:00.000001Z')),
+    toStored(dateTime.parseValue('2026-01-01T00:00:00.000001Z')),
   );
 });

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseDeclaration } from '../../../src/records/declaration.js';
-import { typeNames } from '../../../src/records/space.js';
+import { typeNames } from '../../../src/records/field-types.js';
 
 const read = (path: string): Promise<string> => readFile(join(packageRoot, path), 'utf8');
 const page = await read('docs/spaces.md');

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { Batcher, type Operation, type ReadCall, type Wanted } from '../../../src/records/batcher.js';
+import { Batcher, type Operation, type ReadCall, type PendingRead } from '../../../src/records/batcher.js';
 import type { ReadMode } from '../../../src/records/read-mode.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';
@@ -7,16 +7,16 @@ import { leaderMode, nodeMode, replicaMode } from '../../support/read-modes.js';
 
 let replicaSet: FakeReplicaSet;
 let calls: (ReadCall & { readonly items: readonly number[] })[];
-let run: (wanted: readonly Wanted<number, string>[]) => Promise<void>;
+let run: (reads: readonly PendingRead<number, string>[]) => Promise<void>;
 let batcher: Batcher<number, string>;
 
 beforeEach(() => {
   replicaSet = new FakeReplicaSet(new ManualClock());
   calls = [];
-  run = async (wanted) => wanted.forEach(({ item, resolve }) => resolve(`row ${item}`));
-  batcher = new Batcher(replicaSet, (wanted, call) => {
-    calls.push({ ...call, items: wanted.map(({ item }) => item) });
-    return run(wanted);
+  run = async (reads) => reads.forEach(({ item, resolve }) => resolve(`row ${item}`));
+  batcher = new Batcher(replicaSet, (reads, call) => {
+    calls.push({ ...call, items: reads.map(({ item }) => item) });
+    return run(reads);
   });
 });
 
@@ -42,9 +42,9 @@ test('a client that disconnects cancels a call that is only its own', async () =
 
 test('a read after a call was sent gets a call of its own: no result is older than its request', async () => {
   let again: Promise<string> | undefined;
-  run = async ([wanted]) => {
+  run = async ([reads]) => {
     again ??= read(1, { deadlineAt: 5 });
-    wanted?.resolve(`call ${calls.length}`);
+    reads?.resolve(`call ${calls.length}`);
   };
   expect(await read(1, { deadlineAt: 5 })).toBe('call 1');
   expect(await again).toBe('call 2');
@@ -68,8 +68,8 @@ test('each read mode has its own call', async () => {
 });
 
 test('a call that fails rejects the reads that have no result yet', async () => {
-  run = async ([wanted]) => {
-    wanted?.resolve('found');
+  run = async ([reads]) => {
+    reads?.resolve('found');
     throw new Error('No response');
   };
   const results = await Promise.allSettled([1, 2, 3].map((id) => read(id, { deadlineAt: 5 })));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseDeclaration } from '../../../src/records/declaration.js';
-import { scalarNameOf } from '../../../src/records/scalars.js';
+import { fieldTypeOf } from '../../../src/records/field-types.js';
 import { relationNameOf } from '../../../src/records/space.js';
 import { declare } from '../../support/spaces.js';
 import { fieldWith } from './declared.js';
@@ -11,7 +11,7 @@ const id = { name: 'id', type: 'unsigned' };
 
 const limited = (keys: object) => {
   const field = fieldWith(keys);
-  return [field.min, field.max, scalarNameOf(field)];
+  return [field.min, field.max, fieldTypeOf(field).scalar.name];
 };
 
 test('a field has the limits and the scalar of its type, unless it declares others', () => {

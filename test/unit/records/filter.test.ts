@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { matchesNothing, parseFilter } from '../../../src/records/filter.js';
+import { matchesNothing, parseFilter, withEqual } from '../../../src/records/filter.js';
 import { spaceWith } from './declared.js';
 
 const things = spaceWith(
@@ -11,7 +11,7 @@ const things = spaceWith(
   { name: 'parent_id', type: 'unsigned', references: 'things', is_nullable: true },
 );
 
-test('a filter has the names of the declaration, and its tests in a fixed order', () => {
+test('a filter has the names of the declaration, and its operators in a fixed order', () => {
   const filter = parseFilter(things, {
     parentId: { in: ['7', '8'] },
     madeAt: { gt: new Date(0) },
@@ -36,7 +36,7 @@ test('no filter and an empty one are the same', () => {
   for (const given of [undefined, null, {}]) expect(parseFilter(things, given)).toEqual({});
 });
 
-test('a test for one of no values matches nothing', () => {
+test('an empty list matches nothing', () => {
   expect(matchesNothing(parseFilter(things, { size: { in: [], gt: 1 } }))).toBe(true);
   expect(matchesNothing(parseFilter(things, { size: { in: [1] }, fullName: { eq: '' } }))).toBe(false);
 });
@@ -67,4 +67,9 @@ test.each<[object, field: string, reason: string]>([
   expect(() => parseFilter(things, filter)).toThrow(
     expect.objectContaining({ name: 'BadInputError', field, reason }),
   );
+});
+
+test('the condition of a relation is added to those of the client, whatever their operators', () => {
+  const filter = { id: { new_operator: 7 }, size: { gt: 1 } };
+  expect(withEqual(filter, things.fields[0], 7)).toEqual({ ...filter, id: { new_operator: 7, eq: 7 } });
 });

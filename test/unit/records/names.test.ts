@@ -2,7 +2,7 @@ import { isObjectType } from 'graphql';
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { builtInNames, graphqlNamesOf, namesOf, singularOf } from '../../../src/records/names.js';
-import { typeNames } from '../../../src/records/space.js';
+import { typeNames } from '../../../src/records/field-types.js';
 import { likeVersion0_3, singulars } from '../../support/plurals.js';
 import { declare } from '../../support/spaces.js';
 

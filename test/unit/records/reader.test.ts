@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ScanTooLongError, ScanUnfinishedError } from '../../../src/records/errors.js';
 import type { RowFilter } from '../../../src/records/filter.js';
-import { RecordReader, type Walk } from '../../../src/records/reader.js';
+import { RecordReader, type Scan } from '../../../src/records/reader.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeRecords } from '../../support/fake-records.js';
@@ -17,7 +17,7 @@ const things = spaceWith(
   { name: 'price', type: 'decimal', default: 1.5 },
 );
 const rows = Array.from({ length: 50 }, (_, index) => [index + 1, (index + 1) % 5] as const);
-const byId: Walk = {
+const byId: Scan = {
   space: 'things',
   order: 'id',
   descending: false,
@@ -41,9 +41,9 @@ beforeEach(() => {
   operation = { deadlineAt: clock.now() + 1000 };
 });
 
-const walk = (changes: Partial<Walk> = {}, mode = leaderMode) =>
-  reader.walk(things, { ...byId, ...changes }, mode, operation);
-const idsOf = async (walking: ReturnType<typeof walk>) => (await walking).rows.map(({ id }) => id);
+const scan = (changes: Partial<Scan> = {}, mode = leaderMode) =>
+  reader.scan(things, { ...byId, ...changes }, mode, operation);
+const idsOf = async (scanning: ReturnType<typeof scan>) => (await scanning).rows.map(({ id }) => id);
 
 /** Every call of the reader gets these replies, in turn; the last one for ever. */
 function respondWith(...replies: readonly Reply[]): void {
@@ -96,8 +96,8 @@ describe('rows that are too large for one reply', () => {
     const { records } = replicaSet;
     const call = records.call.bind(records);
     records.call = (fn, argument, now) =>
-      Object(argument).some(({ limit }: Walk) => limit === 10) ? tooLarge : call(fn, argument, now);
-    const [large, small] = await Promise.allSettled([walk(), walk({ limit: 2 })]);
+      Object(argument).some(({ limit }: Scan) => limit === 10) ? tooLarge : call(fn, argument, now);
+    const [large, small] = await Promise.allSettled([scan(), scan({ limit: 2 })]);
     expect(large).toMatchObject({ reason: limited('replyBytes', 1000) });
     expect(small).toMatchObject({ status: 'fulfilled' });
   });
@@ -106,27 +106,27 @@ describe('rows that are too large for one reply', () => {
     const page = { rows: [[1, 1]], scanned_to: null, bytes: 20 * 2 ** 20 };
     respondWith({ status: 'ok', pages: [page] });
     const max = 32 * 2 ** 20;
-    await walk();
-    await expect(walk()).rejects.toMatchObject(limited('responseBytes', max));
-    await reader.walk(things, byId, leaderMode, { ...operation });
+    await scan();
+    await expect(scan()).rejects.toMatchObject(limited('responseBytes', max));
+    await reader.scan(things, byId, leaderMode, { ...operation });
   });
 });
 
 describe('a list', () => {
   test('continues where a node stopped, until it is full', async () => {
     replicaSet.records.examinedPerCall = 3;
-    expect(await idsOf(walk({ filter: { size: { eq: 0 } }, limit: 4 }))).toEqual([5, 10, 15, 20]);
+    expect(await idsOf(scan({ filter: { size: { eq: 0 } }, limit: 4 }))).toEqual([5, 10, 15, 20]);
     expect(replicaSet.calls).toHaveLength(7);
   });
 
   test('ends at its other bound', async () => {
-    expect(await idsOf(walk({ descending: true, after: [7], before: [4] }))).toEqual([6, 5]);
+    expect(await idsOf(scan({ descending: true, after: [7], before: [4] }))).toEqual([6, 5]);
   });
 
   test('shares calls with others: up to 50 pages each, and a node may return fewer', async () => {
     replicaSet.records.examinedPerCall = 40;
     const starts = Array.from({ length: 60 }, (_, index) => index);
-    const lists = await Promise.all(starts.map((start) => idsOf(walk({ after: [start], limit: 1 }))));
+    const lists = await Promise.all(starts.map((start) => idsOf(scan({ after: [start], limit: 1 }))));
     expect(lists).toEqual(starts.map((start) => (start < 50 ? [start + 1] : [])));
     expect(replicaSet.calls.map(({ argument }) => [argument].flat().length)).toEqual([50, 20]);
   });
@@ -140,8 +140,8 @@ describe('a list', () => {
       const reply = call(fn, argument, time);
       return { ...reply, status: 'ok', pages: Object(reply)['pages'].slice(0, 1) };
     };
-    const long = walk({ filter: none });
-    await walk({ limit: 1 });
+    const long = scan({ filter: none });
+    await scan({ limit: 1 });
     // The third call continues the other one.
     expect(replicaSet.calls).toHaveLength(3);
     await long;
@@ -149,7 +149,7 @@ describe('a list', () => {
   });
 
   test('is not read if nothing can match', async () => {
-    expect(await walk({ filter: { size: { in: [] } } })).toEqual({ rows: [], answeredBy: null });
+    expect(await scan({ filter: { size: { in: [] } } })).toEqual({ rows: [], answeredBy: null });
     expect(await reader.count(things, { size: { in: [] } }, leaderMode, operation)).toBe(0);
     expect(replicaSet.calls).toEqual([]);
   });
@@ -157,13 +157,13 @@ describe('a list', () => {
   test('fails if its deadline passes between two calls', async () => {
     replicaSet.records.examinedPerCall = 3;
     replicaSet.beforeCall = () => clock.advance(400);
-    await expect(walk({ filter: none })).rejects.toThrow(ScanUnfinishedError);
+    await expect(scan({ filter: none })).rejects.toThrow(ScanUnfinishedError);
     expect(replicaSet.calls).toHaveLength(3);
   });
 
   test('fails if a node does not continue', async () => {
     respondWith({ status: 'ok', pages: [{ rows: [], scanned_to: [7] }] });
-    await expect(walk()).rejects.toThrow('A walk that does not go forward');
+    await expect(scan()).rejects.toThrow('A scan that makes no progress');
     expect(replicaSet.calls).toHaveLength(2);
   });
 });
@@ -181,7 +181,7 @@ describe('linearizable lists and counts', () => {
         ? { status: 'rejected', code: 'TOO_MANY_EXAMINED', max: 50 }
         : { status: 'ok', pages: [{ rows: [] }] };
     const count = reader.count(things, none, linearizableMode, operation);
-    const lists = [walk({ filter: none }, linearizableMode), walk({ limit: 1 }, linearizableMode)];
+    const lists = [scan({ filter: none }, linearizableMode), scan({ limit: 1 }, linearizableMode)];
     const [tooLong, list, counted] = await Promise.allSettled([...lists, count]);
     expect(list).toMatchObject({ status: 'fulfilled', value: { answeredBy: 'instance001' } });
     for (const result of [tooLong, counted]) {
@@ -191,7 +191,7 @@ describe('linearizable lists and counts', () => {
 
   test('fail if they come in parts: these are of several moments, and from an older node', async () => {
     replicaSet.records.examinedPerCall = 3;
-    await expect(walk({ filter: none }, linearizableMode)).rejects.toThrow(NodeOutdatedError);
+    await expect(scan({ filter: none }, linearizableMode)).rejects.toThrow(NodeOutdatedError);
     await expect(reader.count(things, none, linearizableMode, operation)).rejects.toThrow(NodeOutdatedError);
     expect(replicaSet.calls).toHaveLength(2);
   });
@@ -208,7 +208,7 @@ describe('each read sends its consistency and bookmark', () => {
     [{ ...nodeMode('instance002'), bookmark }, sent],
   ])('%j', async (mode, options) => {
     await reader.find(things, 1, mode, operation);
-    await walk({}, mode);
+    await scan({}, mode);
     await reader.count(things, {}, mode, operation);
     const expected = { target: mode.target, ...operation, options };
     expect(replicaSet.calls).toMatchObject([
@@ -221,7 +221,7 @@ describe('each read sends its consistency and bookmark', () => {
 
 test('a bookmark that the cluster does not know is bad input', async () => {
   respondWith({ status: 'rejected', code: 'BOOKMARK_UNKNOWN' });
-  await expect(walk({}, replicaMode)).rejects.toMatchObject({
+  await expect(scan({}, replicaMode)).rejects.toMatchObject({
     name: 'BadInputError',
     field: 'read.bookmark',
   });
@@ -235,5 +235,5 @@ test.each<[string, Reply]>([
   ['with an unknown rejection', { status: 'rejected', code: 'EMPLOYEE_NOT_FOUND' }],
 ])('a reply %s is an error, which has no values for the log', async (_name, reply) => {
   respondWith(reply);
-  await expect(walk()).rejects.toThrow(/^[^\d]+$/);
+  await expect(scan()).rejects.toThrow(/^[^\d]+$/);
 });

@@ -1,9 +1,8 @@
 import * as fc from 'fast-check';
 import { parseValue as parseLiteral } from 'graphql';
 import { describe, expect, test } from 'vitest';
-import { scalars } from '../../../src/records/scalars.js';
-
-const { BigInt: bigInt, DateTime: dateTime, Decimal: decimal } = scalars;
+import { dateTime } from '../../../src/records/date-time.js';
+import { bigIntScalar as bigInt, decimalScalar as decimal } from '../../../src/records/scalars.js';
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 const seeded = { seed: 8, numRuns: 200 };
 

@@ -7,10 +7,12 @@ import {
   parseValue as parseLiteral,
   type GraphQLScalarType,
 } from 'graphql';
+import { GraphQLUUID } from 'graphql-scalars';
 import { expect, test } from 'vitest';
 import { decodeCursor, encodeCursor, fingerprintOf } from '../../../src/records/cursor.js';
 import { parseFilter } from '../../../src/records/filter.js';
-import { scalars } from '../../../src/records/scalars.js';
+import { dateTime } from '../../../src/records/date-time.js';
+import { bigIntScalar, decimalScalar } from '../../../src/records/scalars.js';
 import { problemWithText } from '../../../src/records/texts.js';
 import { keyOfValue, parseValue } from '../../../src/records/values.js';
 import { fieldWith, spaceWith } from './declared.js';
@@ -28,12 +30,12 @@ const time = fc
 test.each<[declared: object, scalar: GraphQLScalarType, values: fc.Arbitrary<unknown>]>([
   [{ type: 'string', multiline: true }, GraphQLString, text],
   [{ type: 'integer' }, GraphQLInt, fc.integer()],
-  [{ type: 'integer', min: -(2 ** 63), max: 2 ** 63 }, scalars.BigInt, fc.maxSafeInteger()],
+  [{ type: 'integer', min: -(2 ** 63), max: 2 ** 63 }, bigIntScalar, fc.maxSafeInteger()],
   [{ type: 'double' }, GraphQLFloat, fc.double({ noNaN: true, noDefaultInfinity: true })],
   [{ type: 'boolean' }, GraphQLBoolean, fc.boolean()],
-  [{ type: 'uuid' }, scalars.UUID, fc.uuid()],
-  [{ type: 'decimal' }, scalars.Decimal, decimal],
-  [{ type: 'datetime' }, scalars.DateTime, time],
+  [{ type: 'uuid' }, GraphQLUUID, fc.uuid()],
+  [{ type: 'decimal' }, decimalScalar, decimal],
+  [{ type: 'datetime' }, dateTime, time],
 ])('%j: a value is equal by every way in and out', (declared, scalar, values) => {
   const field = fieldWith(declared);
   const space = spaceWith({ name: 'value', ...declared });

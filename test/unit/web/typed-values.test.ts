@@ -4,7 +4,7 @@ import { parseValue, problemOf, suggestionFor } from '../../../web/console/state
 
 /* What people type into the inputs of the console, on any keyboard. */
 
-const numberTypes = ['Int', 'BigInt', 'Float', 'Decimal'] as const;
+const numberInputs = ['integer', 'bigInteger', 'float', 'decimal'] as const;
 
 test.each([
   ['5000,50', '5000.50'],
@@ -19,10 +19,10 @@ test.each([
   ['５０００．５', '5000.5'],
   ['5000.125', '5000.125'],
 ])('%j is the decimal %s', (typed, text) => {
-  expect(parseValue(typed, { type: 'Decimal' })).toBe(text);
-  expect(parseValue(typed, { type: 'Float' })).toBe(Number(text));
-  expect(parseValue(typed, { type: 'Int' })).toBeNull();
-  expect(parseValue(typed, { type: 'BigInt' })).toBeNull();
+  expect(parseValue(typed, { input: 'decimal' })).toBe(text);
+  expect(parseValue(typed, { input: 'float' })).toBe(Number(text));
+  expect(parseValue(typed, { input: 'integer' })).toBeNull();
+  expect(parseValue(typed, { input: 'bigInteger' })).toBeNull();
 });
 
 test.each([
@@ -41,15 +41,15 @@ test.each([
   ['5,0', 5],
   ['007', 7],
 ])('%j is the integer %d', (typed, value) => {
-  expect(parseValue(typed, { type: 'Int' })).toBe(value);
-  expect(parseValue(typed, { type: 'Float' })).toBe(value);
-  expect(parseValue(typed, { type: 'BigInt' })).toBe(String(value));
-  expect(Number(parseValue(typed, { type: 'Decimal' }))).toBe(value);
+  expect(parseValue(typed, { input: 'integer' })).toBe(value);
+  expect(parseValue(typed, { input: 'float' })).toBe(value);
+  expect(parseValue(typed, { input: 'bigInteger' })).toBe(String(value));
+  expect(Number(parseValue(typed, { input: 'decimal' }))).toBe(value);
 });
 
 test('5e3 is 5000', () => {
-  expect(parseValue('5e3', { type: 'Int' })).toBe(5000);
-  expect(parseValue('5e3', { type: 'Decimal' })).toBe('5e3');
+  expect(parseValue('5e3', { input: 'integer' })).toBe(5000);
+  expect(parseValue('5e3', { input: 'decimal' })).toBe('5e3');
 });
 
 test.each([
@@ -57,11 +57,11 @@ test.each([
   ['5,000', '5000 or 5.0000', '5000 or 5'],
   ['-12,345', '-12345 or -12.3450', '-12345'],
 ])('%j has two meanings: the message names those that the field can have', (typed, numbers, integers) => {
-  for (const type of numberTypes) expect(parseValue(typed, { type })).toBeNull();
-  for (const type of ['Float', 'Decimal'] as const)
-    expect(problemOf({ type }, typed)).toBe(`Can have two meanings: enter ${numbers}.`);
-  for (const type of ['Int', 'BigInt'] as const)
-    expect(problemOf({ type }, typed)).toBe(`Enter it without a separator: ${integers}.`);
+  for (const input of numberInputs) expect(parseValue(typed, { input })).toBeNull();
+  for (const input of ['float', 'decimal'] as const)
+    expect(problemOf({ input }, typed)).toBe(`Can have two meanings: enter ${numbers}.`);
+  for (const input of ['integer', 'bigInteger'] as const)
+    expect(problemOf({ input }, typed)).toBe(`Enter it without a separator: ${integers}.`);
 });
 
 test.each([
@@ -80,9 +80,9 @@ test.each([
   '5 €',
   '1/2',
 ])('%j is no number', (typed) => {
-  for (const type of numberTypes) expect(parseValue(typed, { type })).toBeNull();
-  expect(problemOf({ type: 'Int' }, typed)).toBe('Must be an integer.');
-  expect(problemOf({ type: 'Decimal' }, typed)).toBe('Must be a number.');
+  for (const input of numberInputs) expect(parseValue(typed, { input })).toBeNull();
+  expect(problemOf({ input: 'integer' }, typed)).toBe('Must be an integer.');
+  expect(problemOf({ input: 'decimal' }, typed)).toBe('Must be a number.');
 });
 
 test('a number in the notation of any country is that number, or there is a message', () => {
@@ -95,7 +95,7 @@ test('a number in the notation of any country is that number, or there is a mess
       (locale, digits, places) => {
         const value = digits / 10 ** places;
         const typed = value.toLocaleString(locale, { minimumFractionDigits: places });
-        expect([value, null]).toContain(parseValue(typed, { type: 'Float' }));
+        expect([value, null]).toContain(parseValue(typed, { input: 'float' }));
       },
     ),
     { seed: 16, numRuns: 500 },
@@ -108,14 +108,14 @@ describe('a time', () => {
     ['2026-01-31 12:00:05', '2026-01-31T12:00:05.000Z'],
     ['2026-01-31T12:00:05.123456', '2026-01-31T12:00:05.123456Z'],
   ])('%s', (typed, value) => {
-    expect(parseValue(typed, { type: 'DateTime' })).toBe(value);
+    expect(parseValue(typed, { input: 'time' })).toBe(value);
   });
 
   test.each(['', '01.02.2026 12:00', '2/1/2026', '2026-02-30T12:00', '2026-01-31', '12:00'])(
     'is not %j',
     (typed) => {
-      expect(parseValue(typed, { type: 'DateTime' })).toBeNull();
-      expect(problemOf({ type: 'DateTime' }, typed)).toMatch(/^Must be a date with a time/);
+      expect(parseValue(typed, { input: 'time' })).toBeNull();
+      expect(problemOf({ input: 'time' }, typed)).toMatch(/^Must be a date with a time/);
     },
   );
 });

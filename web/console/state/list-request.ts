@@ -1,5 +1,6 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import { fieldTitle, isNumber, parseValue, problemOf } from './values.js';
+import { inputOf } from './inputs.js';
+import { fieldTitle, parseValue, problemOf } from './values.js';
 
 /** The consistency of a read, or the node to read from. */
 export type ReadSource = 'LEADER' | 'LINEARIZABLE' | 'REPLICA' | { readonly node: string };
@@ -74,8 +75,8 @@ export interface FilterInput {
   readonly key: string;
   readonly label: string;
   readonly field: FieldDescription;
-  /** The test in GraphQL. */
-  readonly test: 'contains' | 'eq' | 'gte' | 'lte';
+  /** The operator in GraphQL. */
+  readonly operator: 'contains' | 'eq' | 'gte' | 'lte';
 }
 
 /** Texts by a part, numbers and times by a range, others by their value. Pure. */
@@ -84,20 +85,20 @@ export const filterInputsOf = ({ fields }: SpaceDescription): readonly FilterInp
     .slice(1)
     .filter(({ isReadable }) => isReadable)
     .flatMap((field): readonly FilterInput[] => {
-      const { name, type } = field;
+      const { filter } = inputOf(field);
       const title = fieldTitle(field);
-      const input = (test: FilterInput['test'], label: string) => ({
-        key: filterKey(name, test),
+      const input = (operator: FilterInput['operator'], label: string) => ({
+        key: filterKey(field.name, operator),
         label,
         field,
-        test,
+        operator,
       });
-      if (type === 'String') return [input('contains', `${title} contains`)];
-      if (isNumber(field) || type === 'DateTime') return [input('gte', `${title} from`), input('lte', 'to')];
+      if (filter === 'part') return [input('contains', `${title} contains`)];
+      if (filter === 'range') return [input('gte', `${title} from`), input('lte', 'to')];
       return [input('eq', title)];
     });
 
-export const filterKey = (field: string, test: FilterInput['test']): string => `${field}-${test}`;
+export const filterKey = (field: string, operator: FilterInput['operator']): string => `${field}-${operator}`;
 
 /** Why typed values cannot be sent, by the key of their input. Pure. */
 export const filterProblemsOf = (space: SpaceDescription, text: FilterText): FilterText =>
@@ -111,10 +112,10 @@ export const filterProblemsOf = (space: SpaceDescription, text: FilterText): Fil
 
 function filterOf(space: SpaceDescription, text: FilterText): object {
   const filter: Record<string, Record<string, unknown>> = {};
-  for (const { key, field, test } of filterInputsOf(space)) {
+  for (const { key, field, operator } of filterInputsOf(space)) {
     const typed = text[key] ?? '';
     const value = typed === '' ? null : parseValue(typed, field);
-    if (value !== null) filter[field.name] = { ...filter[field.name], [test]: value };
+    if (value !== null) filter[field.name] = { ...filter[field.name], [operator]: value };
   }
   return filter;
 }

@@ -2,7 +2,8 @@ import { useEffect, useState } from 'preact/hooks';
 import type { FieldDescription, RelationDescription } from '../../spaces.js';
 import { query } from '../api/query.js';
 import { searchOperation, valueOf } from '../api/records.js';
-import { isNumber, parseValue, referenceText, suggestionFor } from '../state/values.js';
+import { inputOf } from '../state/inputs.js';
+import { parseValue, referenceText, suggestionFor } from '../state/values.js';
 
 interface Props {
   readonly id?: string;
@@ -35,6 +36,7 @@ export const unreadableInputs = (form: HTMLFormElement): Readonly<Record<string,
 /** The input for values of a field. For a reference it suggests rows whose label contains the text. */
 export function ValueInput({ field, value, onInput, type = 'text', ...attributes }: Props) {
   const { relation } = field;
+  const { control } = inputOf(field);
   const [isUsed, setIsUsed] = useState(false);
   const suggestions = useSuggestions(isUsed ? relation : null, value);
   const input = ({
@@ -42,7 +44,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   }: {
     currentTarget: HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement;
   }) => onInput(currentTarget.value);
-  if (field.type === 'Boolean') {
+  if (control === 'choice') {
     return (
       <select {...attributes} value={value} onInput={input}>
         <option value="" />
@@ -54,7 +56,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   // Filters look for a part of a line.
   if (field.isMultiline && type === 'text')
     return <textarea {...attributes} rows={5} value={value} onInput={input} />;
-  const isTime = field.type === 'DateTime';
+  const isTime = control === 'time';
   const listId = `${attributes.name}-suggestions`;
   return (
     <>
@@ -64,7 +66,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
         value={isTime ? value.replace(/(\.\d{3})\d+$/, '$1') : value}
         type={isTime ? 'datetime-local' : type}
         step={isTime ? 1 : undefined}
-        inputMode={isNumber(field) ? 'decimal' : 'text'}
+        inputMode={control === 'number' ? 'decimal' : 'text'}
         autocomplete="off"
         list={relation === null ? undefined : listId}
         onFocus={() => setIsUsed(true)}
@@ -88,7 +90,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
 /** The first rows with this text in their label. */
 function useSuggestions(relation: RelationDescription | null, text: string): readonly string[] {
   const [suggestions, setSuggestions] = useState<readonly string[]>([]);
-  const isChosen = parseValue(text, { type: 'ID' }) !== null;
+  const isChosen = parseValue(text, { input: 'id' }) !== null;
   useEffect(() => {
     const label = relation?.label ?? null;
     if (relation === null || label === null || isChosen) return undefined;

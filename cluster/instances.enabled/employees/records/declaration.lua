@@ -5,33 +5,28 @@
 -- min, max, references, default}. `type` is an entry of records/types.lua.
 local first_rows = require('records.first_rows')
 local names = require('records.names')
-local texts = require('records.texts')
 local types = require('records.types')
 local validation = require('records.validation')
-local utf8 = require('utf8')
 
 local declaration = {}
 
-local TYPE_NAMES = {'string', 'unsigned', 'integer', 'number', 'double', 'boolean', 'uuid', 'decimal', 'datetime'}
 local SPACE_KEYS = {description = 'string', fields = 'any', rows = 'list', singular = 'string'}
 local FIELD_KEYS = {
     default = 'any', description = 'string', index = 'boolean', is_nullable = 'boolean', max = 'number', min = 'number',
     multiline = 'boolean', name = 'any', permission = 'string', references = 'string', type = 'any', unique = 'boolean',
 }
 local PRIMARY_KEY_KEYS = {description = 'string', name = 'any', type = 'any'}
--- Names that other programs have for a type.
-local OTHER_NAMES = {bool = 'boolean', float = 'double', int = 'integer', text = 'string'}
--- Of other spaces, of permissions, and of what payloads and inputs have beside the rows.
+-- Used by internal spaces, permissions, and fields of payloads and inputs.
 local RESERVED_NAMES = validation.set({
     'bookmark', 'changes', 'cluster', 'constructor', 'election_terms', 'idempotency_key', 'requests',
 })
 local NAME_RULE = 'must have lower-case letters, digits and single underscores, and begin with a letter'
 local MAX_FIELDS = 100
--- More than people declare: each field costs memory for the schema.
+-- Each field costs the gateway memory for its schema.
 local MAX_FIELDS_IN_ALL = 5000
--- Of a space, in Tarantool.
+-- Tarantool's limit per space.
 local MAX_INDEXES = 128
--- Doubles have all integers up to here: the gateway's ids, and the numbers that it reads in YAML.
+-- The gateway has ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1
 
 local function is_name(name)
@@ -74,21 +69,8 @@ local function check_keys(map, known, path, report)
     return valid
 end
 
--- As check_value() below.
-local function check_text(field, given)
-    local text = texts.normal(given)
-    local length = utf8.len(text)
-    if text == '' and given ~= '' and field.min > 0 then
-        return 'must not be blank', nil
-    elseif length < field.min or length > field.max then
-        return ('must be %d to %d characters long'):format(field.min, field.max), nil
-    end
-    local problem = texts.problem(text, field.is_multiline)
-    return problem, problem == nil and text or nil
-end
-
 local function type_problem(field)
-    return ('must be of type %s%s'):format(field.type_name, field.type.notation or '')
+    return ('must be of type %s%s'):format(field.type_name, field.type.example and (', such as "%s"'):format(field.type.example) or '')
 end
 
 -- Returns why a field cannot have this value, or nil; and the value as it is stored.
@@ -99,9 +81,8 @@ function declaration.check_value(field, value)
     local parsed = field.type.parse(value)
     if parsed == nil then
         return type_problem(field), nil
-    end
-    if field.type_name == 'string' then
-        return check_text(field, parsed)
+    elseif field.type.check ~= nil then
+        return field.type.check(field, parsed)
     end
     local min, max = field.min, field.max
     if (min ~= nil and field.type.less(parsed, min)) or (max ~= nil and field.type.less(max, parsed)) then
@@ -110,23 +91,15 @@ function declaration.check_value(field, value)
     return nil, parsed
 end
 
--- Is a number of config.yaml the one that was written? isExactNumber() in src/records/exact-number.ts does the same.
-local function is_exact(value)
-    local number = type(value) ~= 'string' and tonumber(value) or math.huge
-    return math.abs(number) <= MAX_ID and (number == math.floor(number) or tonumber(('%.15g'):format(number)) == number)
-end
-
--- As check_value(), for what config.yaml has. Only the gateway sends integers as text.
+-- Like check_value(), for a value in config.yaml.
 local function check_declared(field, value)
-    local is_integer = field.type_name == 'unsigned' or field.type_name == 'integer'
-    local must_be_exact = is_integer or (field.type_name == 'decimal' and type(value) ~= 'string')
-    if value ~= nil and must_be_exact and not is_exact(value) then
+    if value ~= nil and field.type.is_declarable ~= nil and not field.type.is_declarable(value) then
         return type_problem(field), nil
     end
     return declaration.check_value(field, value)
 end
 
--- Returns a row as it is stored, from {number -> value}; and what is wrong with its values, by their numbers.
+-- Returns the row to store, and the problems of its values by field number.
 function declaration.parse_row(fields, given, check)
     check = check or declaration.check_value
     local row, problems = {}, {}
@@ -142,41 +115,35 @@ end
 
 -- Returns why a field cannot have its type, or nil.
 local function problem_with_type(given, is_primary_key)
-    local type_name, meant = given.type, OTHER_NAMES[given.type]
+    local type_name = given.type
     if is_primary_key or given.references ~= nil then
         local reason = is_primary_key and ': the first field is the primary key' or ', as the primary key that it refers to'
         return type_name ~= 'unsigned' and 'must be unsigned' .. reason or nil
     elseif types[type_name] ~= nil then
-        return nil
-    elseif type_name == 'datetime' then
-        return 'datetime needs Tarantool 2.10 or later'
+        return types[type_name].unavailable
     end
-    return meant and ('must be %s, not %s'):format(meant, type_name) or 'must be one of ' .. table.concat(TYPE_NAMES, ', ')
+    for name, field_type in pairs(types) do
+        if type_name ~= nil and field_type.alias == type_name then
+            return ('must be %s, not %s'):format(name, type_name)
+        end
+    end
+    return 'must be one of ' .. table.concat(sorted_keys(types), ', ')
 end
 
--- The limits of a field: those that are declared, or those of its type.
-local function parse_limits(given, type_name, path, report)
-    local field_type = types[type_name]
-    local is_decimal = type_name == 'decimal'
-    local has_fraction = is_decimal or field_type == types.number
-    if given.references ~= nil or not (has_fraction or field_type.max) then
+-- Returns the declared min and max of a field, or the defaults of its type.
+local function parse_limits(given, limits, path, report)
+    if limits == nil or given.references ~= nil then
         report(path, (given.min or given.max) and 'min and max are for strings and numbers only, not for references')
         return given.references and 1, given.references and MAX_ID
     end
-    -- As the gateway reads them: rounded beyond 2^53. Such a limit means all that the type can have.
-    local min, max = tonumber(given.min) or field_type.min, tonumber(given.max) or field_type.max
+    local min, max = tonumber(given.min) or limits.min, tonumber(given.max) or limits.max
     report(path, min and max and min > max and 'min is greater than max')
-    local lowest = type_name == 'integer' and -math.huge or 0
-    if not has_fraction and (min ~= math.floor(min) or max ~= math.floor(max) or math.min(min, max) < lowest) then
-        report(path, 'min and max must be whole numbers' .. (lowest == 0 and ' from 0 on' or ''))
+    local problem = limits.check and (min and limits.check(min) or max and limits.check(max))
+    report(path, problem and 'min and max ' .. problem)
+    if limits.convert ~= nil then
+        return limits.convert(min, max)
     end
-    if is_decimal then
-        report(path, not (is_exact(min or 0) and is_exact(max or 0)) and 'min and max must have up to 15 digits')
-        return min and field_type.parse(min), max and field_type.parse(max)
-    elseif has_fraction or type_name == 'string' then
-        return min, max
-    end
-    return min >= -MAX_ID and min or nil, max <= MAX_ID and max or nil
+    return min, max
 end
 
 local function parse_field(given, number, path, report)
@@ -190,18 +157,18 @@ local function parse_field(given, number, path, report)
     report(path .. '.type', wrong_type)
     local is_permission = given.permission == nil or given.permission:match('^[%w_-]+:[%w_-]+$')
     report(path .. '.permission', not is_permission and 'must have the form salaries:read')
-    -- Limits and values of another type would only be reported for the same mistake.
+    -- Checks of limits and values would report the same mistake again.
     if wrong_type ~= nil then
         return nil
     end
-    local min, max = parse_limits(given, type_name, path, report)
+    local min, max = parse_limits(given, types[type_name].limits, path, report)
     report(path .. '.multiline', given.multiline and type_name ~= 'string' and 'is for strings only')
     local field = {
         name = given.name,
         number = number,
         type = types[type_name],
         type_name = type_name,
-        -- The cluster numbers what has no id.
+        -- A missing id is generated.
         is_nullable = given.is_nullable == true or is_primary_key,
         is_unique = given.unique == true,
         is_multiline = given.multiline == true,
@@ -219,7 +186,7 @@ local function parse_field(given, number, path, report)
     return is_name(given.name) and field or nil
 end
 
--- Has false for invalid rows.
+-- Returns the rows, with false in place of each invalid one.
 local function parse_rows(fields, given, path, report)
     local rows = {}
     for i, values in ipairs(given) do
@@ -274,7 +241,7 @@ end
 -- Returns the spaces in the order of their names, and all problems as texts that begin with the path of an entry.
 function declaration.parse(given)
     local problems, spaces = {}, {}
-    -- Does nothing without a problem.
+    -- Ignores nil and false.
     local function report(path, problem)
         if problem then
             table.insert(problems, ('%s: %s'):format(path, problem))

@@ -1,14 +1,15 @@
 -- The names that declared spaces have in GraphQL, as in src/records/names.ts. Here they are only checked: a node refuses a declaration
 -- that no gateway can serve.
+local types = require('records.types')
+
 local names = {}
 
-local SCALARS = {'BigInt', 'Boolean', 'DateTime', 'Decimal', 'Float', 'ID', 'Int', 'String', 'UUID'}
--- Other names of a gateway without spaces.
+-- The names that the gateway uses itself, besides the scalars and their filters.
 local BUILT_IN = {
     'ClusterNode', 'Consistency', 'DeclarationProblem', 'LeadershipChange', 'LeadershipChangeKind', 'Mutation', 'NodeRole', 'OrderDirection',
     'PageInfo', 'Query', 'ReadOptions', 'ReplicationLink', 'ReplicationStream', 'Subscription', 'Topology', 'Query.topology', 'Query.leadershipHistory',
 }
--- The primary key has the first, inputs have two more beside the fields, and every object of JavaScript has the others.
+-- Used by the primary key, by the inputs of mutations, and by every JavaScript object.
 local RESERVED_FIELDS = {
     'id', 'expected', 'idempotencyKey', 'constructor', 'hasOwnProperty', 'isPrototypeOf', 'propertyIsEnumerable', 'toLocaleString',
     'toString', 'valueOf',
@@ -24,8 +25,7 @@ local function pascal(name)
     return (camel(name):gsub('^%l', string.upper))
 end
 
--- Endings of plurals, each with that of the singular; the first that fits counts. ^ is the beginning of a word. src/records/names.ts has
--- the same list.
+-- Pairs of a plural ending and its singular; the first match is used. ^ is the start of a word. src/records/names.ts has the same list.
 local ENDINGS = [[
     people person  children child  women woman  ^men man  smen sman  ^mice mouse  ^geese goose  ^feet foot  ^teeth tooth
     criteria criterion  phenomena phenomenon  alumni alumnus
@@ -91,8 +91,10 @@ local function reserved_names(declared)
     for _, name in ipairs(BUILT_IN) do
         owners[name] = 'the gateway'
     end
-    for _, scalar in ipairs(SCALARS) do
-        owners[scalar], owners[scalar .. 'Filter'], owners['Nullable' .. scalar .. 'Filter'] = 'the gateway', 'the gateway', 'the gateway'
+    for _, field_type in pairs(types) do
+        for _, name in ipairs(field_type.scalars) do
+            owners[name], owners[name .. 'Filter'], owners['Nullable' .. name .. 'Filter'] = 'the gateway', 'the gateway', 'the gateway'
+        end
     end
     for space_name in pairs(declared) do
         for _, field_name in ipairs(RESERVED_FIELDS) do
@@ -106,8 +108,7 @@ local function path_of(space, field)
     return ('spaces.%s.fields[%d]'):format(space.name, field.number - 1)
 end
 
--- Reports references to nothing, and names that two spaces, or two fields or relations of a type would have. `declared` has the entries of
--- all spaces by their names, also of those with mistakes.
+-- Reports references to unknown spaces, and conflicts of GraphQL names. `declared` has all spaces by name, including invalid ones.
 function names.check(spaces, declared, report)
     local owners = reserved_names(declared)
     local function take(name, path)

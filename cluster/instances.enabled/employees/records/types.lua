@@ -1,29 +1,83 @@
--- The types of fields. Names are Tarantool's own. Each type has:
+-- The field types, by their names in Tarantool. A new one is an entry here, and one in src/records/field-types.ts for the gateway.
 --
---   parse(value)    the value as it is stored, from what the gateway sends or config.yaml has; nil when it is invalid
---   less(a, b)      the order of its index; neither is null
---   key(value)      the same for equal values, as the key of a table
---   text(value)     how the gateway gets it; nil: as it is
---   forms(value)    other values that rows can have instead, and that count as equal: for a look-up in an index
---   notation        how values are written, where the name of the type does not say it: for messages
---   has_range       may filters use gt, gte, lt and lte?
---   min, max        limits of a field that declares none, of a number or of the length of a string
+--   scalars             its names in GraphQL, which no space can have
+--   operators           the set of its groups of filter operators (records/filter.lua)
+--   parse(value)        converts a value from the gateway or config.yaml; nil if it has another type
+--   less(a, b)          the order of an index; neither value is null
+--   key(value)          a table key that is the same for equal values
 --
--- uuid, decimal, datetime and integers beyond 2^53 are sent as text. Integers beyond 10^14 are cdata in Lua, without a loss.
+-- Optional:
+--
+--   text(value)         converts a value for the gateway
+--   check(field, value) returns why a parsed value cannot be stored, or nil and the stored form; replaces the check of min and max
+--   forms(value)        all stored values that count as equal to it
+--   is_declarable(value)  false if config.yaml cannot have this value
+--   limits              if fields can declare min and max: {min, max: the defaults; check(limit): a problem or nil; convert(min, max)}
+--   lowest              an index rejects keys below it
+--   alias, example      for messages: its name in other programs, and a value
+--   unavailable         why this Tarantool lacks the type
+--
+-- The gateway sends integers beyond 2^53 as text. Lua has integers beyond 10^14 as cdata, which is exact.
+local decimal = require('decimal')
 local ffi = require('ffi')
 local texts = require('records.texts')
 local utf8 = require('utf8')
 local uuid = require('uuid')
-local has_decimal, decimal = pcall(require, 'decimal')
 local has_datetime, datetime = pcall(require, 'datetime')
 
-local MAX_INT = 2 ^ 31 - 1
+local types = {}
+
+local MAX_INT, MAX_SAFE = 2 ^ 31 - 1, 2 ^ 53 - 1
+local UNORDERED = {equality = true, list = true}
+local ORDERED = {equality = true, list = true, range = true}
 
 local function less(a, b)
     return a < b
 end
 
--- A double is a whole number as well, if it has no fraction and is not rounded.
+-- True if YAML has not rounded this number. The same as isExactNumber() in src/records/exact-number.ts.
+local function is_exact(value)
+    local number = type(value) ~= 'string' and tonumber(value) or math.huge
+    return math.abs(number) <= MAX_SAFE and (number == math.floor(number) or tonumber(('%.15g'):format(number)) == number)
+end
+
+local function check_whole(limit)
+    return limit ~= math.floor(limit) and 'must be whole numbers' or nil
+end
+
+local function check_natural(limit)
+    return (limit < 0 or check_whole(limit)) and 'must be whole numbers from 0 on' or nil
+end
+
+types.string = {
+    scalars = {'String'},
+    operators = {equality = true, list = true, text = true},
+    parse = function(value) return type(value) == 'string' and utf8.len(value) ~= nil and value or nil end,
+    less = less,
+    key = texts.normal,
+    check = function(field, given)
+        local text = texts.normal(given)
+        local length = utf8.len(text)
+        if text == '' and given ~= '' and field.min > 0 then
+            return 'must not be blank', nil
+        elseif length < field.min or length > field.max then
+            return ('must be %d to %d characters long'):format(field.min, field.max), nil
+        end
+        local problem = texts.problem(text, field.is_multiline)
+        return problem, problem == nil and text or nil
+    end,
+    forms = function(value)
+        local forms, normal = texts.forms(value)
+        -- Version 0.3 did not trim texts.
+        table.insert(forms, normal .. ' ')
+        table.insert(forms, ' ' .. normal)
+        return forms
+    end,
+    limits = {min = 1, max = 200, check = check_natural},
+    alias = 'text',
+}
+
+-- Accepts a double if it is whole and cannot have been rounded.
 local function parse_integer(value)
     if type(value) == 'string' and value:match('^-?%d+$') then
         value = tonumber64(value)
@@ -38,140 +92,144 @@ local function integer_key(value)
     return type(value) == 'cdata' and tostring(value):match('^-?%d+') or ('%.17g'):format(value)
 end
 
-local types = {
-    string = {
-        parse = function(value) return type(value) == 'string' and utf8.len(value) ~= nil and value or nil end,
-        less = less,
-        key = texts.normal,
-        -- Version 0.3 stored a space at an end, too.
-        forms = function(value)
-            local forms = texts.forms(value)
-            forms[1] = value .. ' '
-            table.insert(forms, ' ' .. value)
-            return forms
-        end,
-        min = 1,
-        max = 200,
-    },
-    unsigned = {
-        parse = function(value)
-            value = parse_integer(value)
-            return value ~= nil and not (value < 0) and value or nil
-        end,
-        less = less,
-        key = integer_key,
-        has_range = true,
-        min = 0,
-        max = MAX_INT,
-    },
-    integer = {
-        parse = parse_integer,
-        -- LuaJIT would convert a negative number to unsigned for a comparison with an unsigned one.
-        less = function(a, b)
-            if (a < 0) ~= (b < 0) then
-                return a < 0
-            end
-            return a < b
-        end,
-        key = integer_key,
-        has_range = true,
-        min = -MAX_INT - 1,
-        max = MAX_INT,
-    },
-    boolean = {
-        parse = function(value) if type(value) == 'boolean' then return value end end,
-        less = function(a, b) return not a and b end,
-        key = tostring,
-    },
-    uuid = {
-        parse = function(value) return type(value) == 'string' and uuid.fromstr(value) or nil end,
-        less = function(a, b) return tostring(a) < tostring(b) end,
-        key = tostring,
-        text = tostring,
-        notation = ', such as "6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234"',
-    },
+-- The gateway rounds integers beyond 2^53 in YAML, so such a limit stands for the whole range of the type.
+local function integer_limits(min, max)
+    return min >= -MAX_SAFE and min or nil, max <= MAX_SAFE and max or nil
+end
+
+types.unsigned = {
+    scalars = {'Int', 'BigInt', 'ID'},
+    operators = ORDERED,
+    parse = function(value)
+        value = parse_integer(value)
+        return value ~= nil and not (value < 0) and value or nil
+    end,
+    less = less,
+    key = integer_key,
+    is_declarable = is_exact,
+    limits = {min = 0, max = MAX_INT, check = check_natural, convert = integer_limits},
+    lowest = 0,
+}
+
+types.integer = {
+    scalars = {'Int', 'BigInt'},
+    operators = ORDERED,
+    parse = parse_integer,
+    -- LuaJIT converts a negative number to unsigned when it compares it with an unsigned one.
+    less = function(a, b)
+        if (a < 0) ~= (b < 0) then
+            return a < 0
+        end
+        return a < b
+    end,
+    key = integer_key,
+    is_declarable = is_exact,
+    limits = {min = -MAX_INT - 1, max = MAX_INT, check = check_whole, convert = integer_limits},
+    alias = 'int',
 }
 
 types.number = {
-    -- As cdata. Tarantool 2.6 takes the Lua numbers 1 and 1e20 for integers, which type double has not, and the latter is not.
+    scalars = {'Float'},
+    operators = ORDERED,
+    -- Returns cdata: Tarantool 2.6 encodes whole Lua numbers as integers, which a double field rejects, and 1e20 overflows.
     parse = function(value)
         value = type(value) ~= 'string' and tonumber(value) or nil
         return value ~= nil and math.abs(value) < math.huge and ffi.cast('double', value) or nil
     end,
-    -- LuaJIT compares as integers when one of the two is cdata.
+    -- LuaJIT compares as integers if one value is cdata.
     less = function(a, b) return tonumber(a) < tonumber(b) end,
     key = tonumber,
-    has_range = true,
+    limits = {},
 }
-types.double = types.number
 
--- The digits without zeros at the ends.
-local function digits_of(number)
+types.double = setmetatable({alias = 'float'}, {__index = types.number})
+
+types.boolean = {
+    scalars = {'Boolean'},
+    operators = UNORDERED,
+    parse = function(value) if type(value) == 'boolean' then return value end end,
+    less = function(a, b) return not a and b end,
+    key = tostring,
+    alias = 'bool',
+}
+
+types.uuid = {
+    scalars = {'UUID'},
+    operators = UNORDERED,
+    parse = function(value) return type(value) == 'string' and uuid.fromstr(value) or nil end,
+    less = function(a, b) return tostring(a) < tostring(b) end,
+    key = tostring,
+    text = tostring,
+    example = '6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234',
+}
+
+local function significant_digits(number)
     return (number:gsub('[eE].*', ''):gsub('%D', ''):gsub('^0+', ''):gsub('0+$', ''))
 end
 
--- Numbers are rounded to the 15 digits that are certain: own operations compute them.
+-- Rounds a fraction to the 15 digits that a double guarantees: custom mutations send computed numbers.
 local function number_text(value)
     if type(value) == 'cdata' then
         return tostring(value):match('^-?%d+')
     end
-    local is_whole = type(value) == 'number' and value == math.floor(value) and math.abs(value) <= 2 ^ 53
-    return type(value) == 'number' and (is_whole and '%.0f' or '%.15g'):format(value) or nil
+    return type(value) == 'number' and (parse_integer(value) and '%.0f' or '%.15g'):format(value) or nil
 end
 
-if has_decimal then
-    types.decimal = {
-        -- decimal.new() would round texts.
-        parse = function(value)
-            local text = type(value) == 'string' and texts.normal(value) or number_text(value)
-            local mantissa = text and text:gsub('[eE][+-]?%d+$', '') or ''
-            if not (mantissa:match('^[+-]?%d+%.?%d*$') or mantissa:match('^[+-]?%.%d+$')) then
-                return nil
-            end
-            local done, number = pcall(decimal.new, text)
-            return done and digits_of(tostring(number)) == digits_of(text) and number or nil
-        end,
-        less = less,
-        -- Tarantool has a negative zero.
-        key = function(value) return value == 0 and '0' or tostring(decimal.trim(value)) end,
-        text = tostring,
-        notation = ', such as "12.50"',
-        has_range = true,
-    }
-end
-
--- As the gateway writes times (src/records/date-time.ts): years beyond 9999 have a sign and six digits, which datetime.parse() does not take.
-local TIME = '^([+-]?)0*(%d%d%d%d+)(%-%d%d%-%d%dT%d%d:%d%d:%d%d%.?%d*)([Z+-][%d:]*)$'
-
-local function parse_time(value)
-    local sign, year, rest, zone = tostring(value):upper():match(TIME)
-    local is_zone = zone == 'Z' or (zone ~= nil and zone:match('^[+-]%d%d:%d%d$'))
-    if not is_zone or rest:match('%.%d%d%d%d%d%d%d%d%d%d') then
+-- Rejects a text that decimal.new() rounds.
+local function parse_decimal(value)
+    local text = type(value) == 'string' and texts.normal(value) or number_text(value)
+    local mantissa = text and text:gsub('[eE][+-]?%d+$', '') or ''
+    if not (mantissa:match('^[+-]?%d+%.?%d*$') or mantissa:match('^[+-]?%.%d+$')) then
         return nil
     end
-    local done, time = pcall(datetime.parse, (sign == '-' and sign or '') .. year .. rest .. zone)
-    return done and time or nil
+    local done, number = pcall(decimal.new, text)
+    return done and significant_digits(tostring(number)) == significant_digits(text) and number or nil
 end
 
--- In UTC, whatever the time zone that it was written with.
-local function time_text(value)
-    local text = datetime.new({timestamp = value.epoch, nsec = value.nsec}):format()
-    if text:match('^%d%d%d%d%-') then
-        return text
-    end
-    local sign, year, rest = text:match('^(%-?)(%d+)(.*)$')
-    return ('%s%06d%s'):format(sign == '' and '+' or sign, year, rest)
-end
+types.decimal = {
+    scalars = {'Decimal'},
+    operators = ORDERED,
+    parse = parse_decimal,
+    less = less,
+    -- Tarantool has a negative zero.
+    key = function(value) return value == 0 and '0' or tostring(decimal.trim(value)) end,
+    text = tostring,
+    is_declarable = function(value) return type(value) == 'string' or is_exact(value) end,
+    limits = {
+        check = function(limit) return not is_exact(limit) and 'must have up to 15 digits' or nil end,
+        convert = function(min, max) return parse_decimal(min), parse_decimal(max) end,
+    },
+    example = '12.50',
+}
 
-if has_datetime then
-    types.datetime = {
-        parse = parse_time,
-        less = less,
-        key = function(value) return ('%.0f.%09d'):format(value.epoch, value.nsec) end,
-        text = time_text,
-        notation = ': date, time and offset, such as "2026-01-31T12:00:00+01:00"',
-        has_range = true,
-    }
-end
+-- The format of src/records/date-time.ts. Years beyond 9999 have a sign and six digits there, which datetime.parse() rejects.
+local TIME = '^([+-]?)0*(%d%d%d%d+)(%-%d%d%-%d%dT%d%d:%d%d:%d%d%.?%d*)([Z+-][%d:]*)$'
+
+types.datetime = {
+    scalars = {'DateTime'},
+    operators = ORDERED,
+    parse = function(value)
+        local sign, year, rest, zone = tostring(value):upper():match(TIME)
+        local is_zone = zone == 'Z' or (zone ~= nil and zone:match('^[+-]%d%d:%d%d$'))
+        if not is_zone or rest:match('%.%d%d%d%d%d%d%d%d%d%d') then
+            return nil
+        end
+        local done, time = pcall(datetime.parse, (sign == '-' and sign or '') .. year .. rest .. zone)
+        return done and time or nil
+    end,
+    less = less,
+    key = function(value) return ('%.0f.%09d'):format(value.epoch, value.nsec) end,
+    -- Always in UTC.
+    text = function(value)
+        local text = datetime.new({timestamp = value.epoch, nsec = value.nsec}):format()
+        if text:match('^%d%d%d%d%-') then
+            return text
+        end
+        local sign, year, rest = text:match('^(%-?)(%d+)(.*)$')
+        return ('%s%06d%s'):format(sign == '' and '+' or sign, year, rest)
+    end,
+    example = '2026-01-31T12:00:00+01:00',
+    unavailable = not has_datetime and 'datetime needs Tarantool 2.10 or later' or nil,
+}
 
 return types

@@ -1,0 +1,235 @@
+import {
+  GraphQLBoolean,
+  GraphQLFloat,
+  GraphQLID,
+  GraphQLInt,
+  GraphQLString,
+  type GraphQLScalarType,
+} from 'graphql';
+import { GraphQLUUID } from 'graphql-scalars';
+import { dateTime } from './date-time.js';
+import { isDecimalWithin, isExactNumber } from './exact-number.js';
+import type { OperatorGroup } from './operators.js';
+import { bigIntScalar, decimalScalar, isAcceptedBy } from './scalars.js';
+import type { Limits, StoredValue } from './stored-value.js';
+import { loneSurrogate, normalText, problemWithSearchText, problemWithText } from './texts.js';
+
+/* The field types. A new one is an entry in `fieldTypes`, and one in records/types.lua for the nodes. */
+
+type Value = NonNullable<StoredValue>;
+/** Returns why a value is invalid, or null. */
+type Check = (value: Value, limits: Limits) => string | null;
+
+export interface FieldType {
+  readonly scalar: GraphQLScalarType;
+  /** The filter operators. */
+  readonly operators: readonly OperatorGroup[];
+  /** The input of the console: web/console/state/inputs.ts. */
+  readonly input:
+    'bigInteger' | 'boolean' | 'code' | 'decimal' | 'float' | 'id' | 'integer' | 'text' | 'time';
+  /** The name of the type in other programs, for the message about a mistake. */
+  readonly alias?: string;
+  /** For messages and example operations, if the name of the type does not tell how a value is written. */
+  readonly example?: string;
+  /** True if a value has this type. For values that GraphQL has not checked: those of cursors and of config.yaml. */
+  readonly accepts: (value: unknown) => boolean;
+  /** Replaces `accepts` for config.yaml. */
+  readonly acceptsDeclared?: (value: unknown) => boolean;
+  /** Absent if fields cannot declare `min` and `max`. */
+  readonly limits?: LimitRules;
+  /** Checks a value that is to be stored. */
+  readonly check?: Check;
+  /** Checks a value of a filter, which can be outside the limits of the field. */
+  readonly checkOperand?: Check;
+  /** Converts a checked value for the nodes. */
+  readonly write?: (value: Value) => Value;
+  /** Converts a value from a node for the scalar. */
+  readonly read?: (value: unknown) => unknown;
+  /** The value as the nodes store it. */
+  readonly normalize?: (value: Value) => Value;
+  /** The same text for normalized values that are equal. */
+  readonly key?: (text: string) => string;
+  /** Replaces this entry for fields whose limits exceed those of `Int`. */
+  readonly wide?: FieldType;
+}
+
+interface LimitRules {
+  readonly of: 'length' | 'value';
+  readonly defaults: Limits;
+  /** Returns why a declared limit is invalid, or null. */
+  readonly check?: (limit: number) => string | null;
+  /** The description of an input field. */
+  readonly describe?: (limits: Limits) => string;
+}
+
+export const noLimits: Limits = { min: null, max: null };
+export const idLimits = { min: 1, max: Number.MAX_SAFE_INTEGER };
+const int = { min: -(2 ** 31), max: 2 ** 31 - 1 };
+
+function rangeRule(noun: string, min: number | bigint | null, max: number | bigint | null): string {
+  if (min === null) return `must be a ${noun} up to ${max}`;
+  return `must be a ${noun} from ${min} ${max === null ? 'on' : `to ${max}`}`;
+}
+
+const checkWhole = (limit: number) => (Number.isInteger(limit) ? null : 'must be whole numbers');
+const checkNatural = (limit: number) =>
+  Number.isInteger(limit) && limit >= 0 ? null : 'must be whole numbers from 0 on';
+// GraphQL reads `1e400` as infinity.
+const checkFinite = (value: Value) =>
+  Number.isFinite(value) ? null : rangeRule('number', null, Number.MAX_VALUE);
+
+function integerType(lowest: bigint, highest: bigint): FieldType {
+  const check: Check = (value, { min, max }) => {
+    const [from, to] = [min ?? lowest, max ?? highest];
+    return BigInt(value) >= from && BigInt(value) <= to ? null : rangeRule('whole number', from, to);
+  };
+  const accepts = (value: unknown): boolean => {
+    const text = typeof value === 'number' && Math.abs(value) <= 2 ** 53 ? String(value) : value;
+    return typeof text === 'string' && /^-?\d{1,20}$/.test(text) && check(text, noLimits) === null;
+  };
+  const shared = { operators: ['equality', 'list', 'range'], accepts, check } as const;
+  return {
+    ...shared,
+    scalar: GraphQLInt,
+    input: 'integer',
+    // YAML rounds larger integers.
+    acceptsDeclared: (value) => Number.isSafeInteger(value) && accepts(value),
+    limits: {
+      of: 'value',
+      defaults: { min: Math.max(Number(lowest), int.min), max: int.max },
+      check: lowest < 0 ? checkWhole : checkNatural,
+      describe: ({ min, max }) => `From ${min} to ${max}.`,
+    },
+    wide: {
+      ...shared,
+      scalar: bigIntScalar,
+      input: 'bigInteger',
+      checkOperand: (value) => check(value, noLimits),
+      write: (value) => (Number.isSafeInteger(Number(value)) ? Number(value) : value),
+    },
+  };
+}
+
+const float: FieldType = {
+  scalar: GraphQLFloat,
+  operators: ['equality', 'list', 'range'],
+  input: 'float',
+  accepts: Number.isFinite,
+  limits: { of: 'value', defaults: noLimits },
+  check: (value, { min, max }) => {
+    const isWithin = Number(value) >= (min ?? -Infinity) && Number(value) <= (max ?? Infinity);
+    return checkFinite(value) ?? (isWithin ? null : rangeRule('number', min, max));
+  },
+  checkOperand: checkFinite,
+  // Tarantool sends whole numbers as integers.
+  read: (value) => (typeof value === 'bigint' ? Number(value) : value),
+};
+
+/** Infers the names of the types. */
+const table = <Name extends string>(types: Record<Name, FieldType>): Readonly<Record<Name, FieldType>> =>
+  types;
+
+/** By their names in config.yaml, which are those of Tarantool. */
+export const fieldTypes = table({
+  string: {
+    scalar: GraphQLString,
+    operators: ['equality', 'list', 'text'],
+    input: 'text',
+    alias: 'text',
+    accepts: (value) => typeof value === 'string' && !loneSurrogate.test(value),
+    limits: {
+      of: 'length',
+      defaults: { min: 1, max: 200 },
+      check: checkNatural,
+      describe: ({ min, max, isMultiline = false }) =>
+        `${min} to ${max} characters${min === 0 ? '' : ', not blank'}, no control characters${isMultiline ? ' except line breaks and tabs' : ''}.`,
+    },
+    check: (value, limits) => problemWithText(String(value), limits),
+    checkOperand: (value, limits) => problemWithSearchText(String(value), limits),
+    normalize: (value) => normalText(String(value)),
+  },
+  unsigned: integerType(0n, 2n ** 64n - 1n),
+  integer: { ...integerType(-(2n ** 63n), 2n ** 63n - 1n), alias: 'int' },
+  number: float,
+  double: { ...float, alias: 'float' },
+  boolean: {
+    scalar: GraphQLBoolean,
+    operators: ['equality'],
+    input: 'boolean',
+    alias: 'bool',
+    accepts: (value) => typeof value === 'boolean',
+  },
+  uuid: {
+    scalar: GraphQLUUID,
+    operators: ['equality', 'list'],
+    input: 'code',
+    example: '6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234',
+    // The scalar also accepts braces, which the nodes do not.
+    accepts: (value) => typeof value === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value),
+    normalize: (value) => String(value).toLowerCase(),
+  },
+  decimal: {
+    scalar: decimalScalar,
+    operators: ['equality', 'list', 'range'],
+    input: 'decimal',
+    example: '12.50',
+    accepts: (value) => isAcceptedBy(decimalScalar, value),
+    limits: {
+      of: 'value',
+      defaults: noLimits,
+      check: (limit) => (isExactNumber(limit) ? null : 'must have up to 15 digits'),
+    },
+    check: (value, limits) =>
+      isDecimalWithin(String(value), limits) ? null : rangeRule('number', limits.min, limits.max),
+    normalize: (value) => String(decimalScalar.parseValue(value)),
+    key: (text) => text.replace(/(\.\d*?)0+$/, '$1').replace(/\.$/, ''),
+  },
+  datetime: {
+    scalar: dateTime,
+    operators: ['equality', 'list', 'range'],
+    input: 'time',
+    example: '2026-01-31T12:00:00+01:00',
+    accepts: (value) => typeof value === 'string' && isAcceptedBy(dateTime, value),
+    normalize: (value) => dateTime.parseValue(value).toISOString(),
+  },
+});
+
+export type TypeName = keyof typeof fieldTypes;
+
+export const isTypeName = (name: unknown): name is TypeName =>
+  typeof name === 'string' && Object.hasOwn(fieldTypes, name);
+
+export const typeNames = Object.keys(fieldTypes).filter(isTypeName).toSorted();
+
+/** Plain digits only: `1e3`, `01` and `1.0` would give one row several ids in the cache of a client. */
+export const checkId = (value: Value): string | null =>
+  /^[1-9]\d{0,15}$/.test(String(value)) && Number.isSafeInteger(Number(value))
+    ? null
+    : rangeRule('whole number', idLimits.min, idLimits.max);
+
+/** Primary keys and references. */
+const id: FieldType = {
+  scalar: GraphQLID,
+  operators: ['equality', 'list'],
+  input: 'id',
+  example: '1',
+  accepts: fieldTypes.unsigned.accepts,
+  check: checkId,
+  checkOperand: checkId,
+  write: Number,
+};
+
+/** All scalars that fields can have. */
+export const fieldScalars = new Set(
+  [id, ...Object.values(fieldTypes)].flatMap(({ scalar, wide }) => [scalar, wide?.scalar ?? scalar]),
+);
+
+/** The type of a field in GraphQL: that of its declaration, unless it is an id or a wide integer. */
+export function fieldTypeOf(
+  field: Limits & { readonly type: TypeName; readonly index: number; readonly references: string | null },
+): FieldType {
+  if (field.index === 0 || field.references !== null) return id;
+  const type = fieldTypes[field.type];
+  const fitsInt = (field.min ?? -Infinity) >= int.min && (field.max ?? Infinity) <= int.max;
+  return fitsInt ? type : (type.wide ?? type);
+}

@@ -1,0 +1,83 @@
+import type { FieldDescription } from '../../spaces.js';
+import type { Value } from '../api/records.js';
+import { readNumber } from './number-text.js';
+
+/* The kinds of inputs. Each field type names one of them (src/records/field-types.ts). */
+
+interface InputKind {
+  readonly control: 'choice' | 'number' | 'text' | 'time';
+  /** A filter asks for a part of the text, for a range, or for one value. */
+  readonly filter: 'part' | 'range' | 'value';
+  /** Returns null if the text is no such value. The gateway checks the limits. */
+  readonly parse: (text: string) => Value;
+  /** Says why `parse` returned null. */
+  readonly problem?: (text: string) => string;
+}
+
+/** `convert` gets a number without separators; `explain` the meanings of an ambiguous one. */
+const numberInput = (
+  convert: (text: string) => Value,
+  explain: (meanings: readonly string[]) => string,
+): InputKind => ({
+  control: 'number',
+  filter: 'range',
+  parse: (text) => {
+    const read = readNumber(text);
+    return read.kind === 'number' ? convert(read.text) : null;
+  },
+  problem: (text) => {
+    const read = readNumber(text);
+    return explain(read.kind === 'ambiguous' ? read.meanings : []);
+  },
+});
+
+const explainFraction = (meanings: readonly string[]): string =>
+  meanings.length === 0 ? 'Must be a number.' : `Can have two meanings: enter ${meanings.join(' or ')}.`;
+
+function explainInteger(meanings: readonly string[]): string {
+  const integers = meanings.flatMap((meaning) => inputs.integer.parse(meaning) ?? []);
+  return integers.length === 0
+    ? 'Must be an integer.'
+    : `Enter it without a separator: ${integers.join(' or ')}.`;
+}
+
+function toBigInteger(text: string): Value {
+  const [, whole = null] = /^(-?\d+)(?:\.0+)?$/.exec(text) ?? [];
+  return whole === null ? null : String(BigInt(whole));
+}
+
+/** As `datetime-local` has it, or typed in a browser without that input. */
+function parseTime(typed: string): string | null {
+  const text = typed.trim().replace(' ', 'T');
+  if (!/^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,9})?)?$/.test(text)) return null;
+  const time = new Date(`${text.slice(0, 23)}Z`);
+  // JavaScript takes February 30 for March 2.
+  const isValid = !Number.isNaN(time.getTime()) && time.toISOString().startsWith(text.slice(0, 10));
+  return isValid ? time.toISOString().replace('Z', `${text.slice(23)}Z`) : null;
+}
+
+const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
+  text: { control: 'text', filter: 'part', parse: (text) => text },
+  code: { control: 'text', filter: 'value', parse: (text) => text.trim() },
+  boolean: { control: 'choice', filter: 'value', parse: (text) => (text === '' ? null : text === 'true') },
+  integer: numberInput((text) => (Number.isSafeInteger(Number(text)) ? Number(text) : null), explainInteger),
+  bigInteger: numberInput(toBigInteger, explainInteger),
+  float: numberInput((text) => (Number.isFinite(Number(text)) ? Number(text) : null), explainFraction),
+  decimal: numberInput((text) => text, explainFraction),
+  time: {
+    control: 'time',
+    filter: 'range',
+    parse: parseTime,
+    problem: () => 'Must be a date with a time, such as 2026-01-31 12:00.',
+  },
+  id: {
+    control: 'text',
+    filter: 'value',
+    parse: (text) => /^(\d+)(?: · |$)/.exec(text.trim())?.[1] ?? null,
+    problem: () => 'Choose one from the list, or enter its id.',
+  },
+};
+
+/** A gateway of another version can name an input that this page lacks. */
+export const inputOf = ({ input }: Pick<FieldDescription, 'input'>): InputKind =>
+  inputs[input] ?? inputs.code;
