@@ -1,26 +1,26 @@
--- Steps towards a declaration that can fail because of the data. They are repeated until they succeed, and the reason is reported meanwhile.
+-- Retries schema changes that can fail because of the stored rows, and keeps the last error message of each.
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 
 local attempts = {}
 
--- Seconds between two attempts; or so many times what an attempt takes, so that a large space does not keep the node busy.
+-- A retry waits INTERVAL seconds, or BACKOFF_FACTOR times the last duration: a large space must not keep the node busy.
 local INTERVAL = 1
-local REST = 20
+local BACKOFF_FACTOR = 20
 -- errcode.h
 local TUPLE_FOUND = 3
 
 -- {name -> {message, due_at}} of steps that have failed.
 local failed = {}
 
--- Tarantool's message for an equal key has the rows, which are private.
+-- Tarantool's message for a duplicate key contains both rows, which can have private fields.
 local function message_of(err)
     local is_duplicate = type(err) == 'cdata' and err.code == TUPLE_FOUND
     return is_duplicate and 'two rows have the same value in a unique index' or tostring(err)
 end
 
--- Runs `step`, which returns a message or raises an error if it fails. Returns the message, or nil. Between two attempts it is the last one.
--- Raises an error if this node no longer leads.
+-- Runs `step`, which fails by returning a message or raising an error. Returns that message, or nil on success. Until
+-- the retry is due, returns the last message without running `step`. Raises an error if this node no longer leads.
 function attempts.run(name, step)
     local last, started_at = failed[name], fiber.clock()
     if last ~= nil and started_at < last.due_at then
@@ -36,7 +36,7 @@ function attempts.run(name, step)
         result = message_of(result)
     end
     local now = fiber.clock()
-    failed[name] = result and {message = result, due_at = now + math.max(INTERVAL, REST * (now - started_at))}
+    failed[name] = result and {message = result, due_at = now + math.max(INTERVAL, BACKOFF_FACTOR * (now - started_at))}
     return result
 end
 

@@ -1,12 +1,12 @@
--- How fresh a read must be. Each reading function takes, as its second argument, a map of options:
+-- How fresh a read must be. The second argument of each read function is a map of options:
 --
---   consistency  'leader'        this node leads, and what it shows stands on a majority
---                'linearizable'  the same, proved by a majority that is asked after the call
---                'any'           what this node has; also when there are no options
---   bookmark     {request_id, applied_at} of a write that the answer must include; waited for a short while
+--   consistency  'leader'        this node leads, and a majority has the rows that it returns
+--                'linearizable'  the same, and a majority confirms the leader after the call has arrived
+--                'any'           the rows of this node, however stale; the default
+--   bookmark     {request_id, applied_at} of a write that the reply must include; the node waits briefly for it
 --
--- A node that cannot answer so says `not_applied`, and the gateway asks another; so does one that does not know an option. A
--- bookmark that the leader does not know is rejected.
+-- A node that cannot meet the options, or does not know one, replies `not_applied`: the gateway then tries another
+-- node. The leader rejects a bookmark that it does not know.
 local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
@@ -15,11 +15,11 @@ local validation = require('records.validation')
 
 local consistency = {}
 
--- Seconds. A follower gets its rows within milliseconds; one that does not for this long is not the one to ask.
+-- Seconds. Replication takes milliseconds; if a follower lags for this long, another node should serve the read.
 local BOOKMARK_TIMEOUT = 0.25
--- Between two looks; doubled each time up to the longest.
+-- Seconds between two checks for the bookmark, doubled each time.
 local SHORTEST_PAUSE, LONGEST_PAUSE = 0.0005, 0.016
--- Within which a leader that cannot confirm has turned read-only.
+-- Seconds. A leader without a quorum becomes read-only within this time.
 local CONFIRMATION_TIMEOUT = 1
 
 local LEVELS = {
@@ -28,11 +28,11 @@ local LEVELS = {
     any = leadership.read_here,
 }
 
--- Gateways of the version before send a deadline, which is not used.
+-- Older gateways send `deadline`, which is ignored.
 local OPTIONS = validation.set({'consistency', 'bookmark', 'deadline'})
 local BOOKMARK = validation.set({'request_id', 'applied_at'})
 
--- Refuses what this version does not know.
+-- Refuses unknown options.
 function consistency.check(options)
     validation.check_keys(options, OPTIONS, 'the options of a read')
     validation.check_keys(options and options.bookmark, BOOKMARK, 'a bookmark')
@@ -41,30 +41,26 @@ function consistency.check(options)
     end
 end
 
-local function not_applied(code, message)
-    return {status = 'not_applied', code = code, message = message}
-end
-
--- Returns nothing when this node has the write of the bookmark; else the reply that says why not.
-local function wait_for(bookmark)
-    local function is_here()
+-- Waits until this node has the bookmark's write. Returns nil, or an error reply.
+local function wait_for_bookmark(bookmark)
+    local function is_applied()
         return outcomes.has(bookmark.request_id, bookmark.applied_at)
     end
-    if is_here() then
+    if is_applied() then
         return nil
     end
-    -- A leader has every write that was acknowledged. Without any record it cannot tell: those of the version before removed all.
+    -- A leader has every acknowledged write. If `requests` is empty, any bookmark is accepted: older versions removed all outcomes.
     local is_known = leadership.read_as_leader(function()
-        return is_here() or box.space.requests:len() == 0
+        return is_applied() or box.space.requests:len() == 0
     end, CONFIRMATION_TIMEOUT)
     if is_known ~= nil then
         return not is_known and {status = 'rejected', code = 'BOOKMARK_UNKNOWN'} or nil
     end
     local deadline = clock.monotonic() + BOOKMARK_TIMEOUT
     local pause = SHORTEST_PAUSE
-    while not is_here() do
+    while not is_applied() do
         if clock.monotonic() >= deadline then
-            return not_applied('BEHIND', 'This node does not have the write of the bookmark yet')
+            return {status = 'not_applied', code = 'BEHIND', message = 'This node does not have the write of the bookmark yet'}
         end
         fiber.sleep(pause)
         pause = math.min(2 * pause, LONGEST_PAUSE)
@@ -72,15 +68,15 @@ local function wait_for(bookmark)
     return nil
 end
 
--- Returns what `read` returns, which must not yield, or why it cannot be as fresh as these options say.
+-- Returns the result of `read`, which must not yield; or an error reply if this node cannot meet the options.
 function consistency.read(read, options)
     options = options or {}
-    local refusal = options.bookmark ~= nil and wait_for(options.bookmark)
+    local refusal = options.bookmark ~= nil and wait_for_bookmark(options.bookmark)
     if refusal then
         return refusal
     end
     local reply, code, message = LEVELS[options.consistency or 'any'](read, CONFIRMATION_TIMEOUT)
-    return reply or not_applied(code, message)
+    return reply or {status = 'not_applied', code = code, message = message}
 end
 
 return consistency

@@ -1,26 +1,27 @@
--- Rows that are older than a rule of the declaration, and break it: references to rows that do not exist, and equal values in a unique field.
--- The rule holds for every new write; these rows stay as they are, and are reported until they are corrected.
+-- Finds rows that violate a constraint that was declared later: dangling references, and duplicates in a unique field.
+-- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
 local fiber = require('fiber')
 local garbage = require('records.garbage')
 local problems = require('records.problems')
+local key_of = require('records.rows').key_of
 
 local contradictions = {}
 
--- Rows that are looked at without a yield: some 0.3 ms of Tarantool's thread.
+-- Rows examined between two yields: about 0.3 ms of Tarantool's thread.
 local CHUNK = 300
 
-local function rest()
+local function collect_and_yield()
     garbage.collect_after(CHUNK)
     fiber.yield()
 end
 
--- Returns a message if rows have the id of no row of the other space, or nil.
+-- Returns a message if rows refer to a missing row, or nil.
 function contradictions.in_reference(space, field)
     local index, target = box.space[space.name].index[field.name], box.space[field.references]
     if target == nil then
         return ('%s refers to %s, which does not exist yet'):format(field.name, field.references)
     end
-    local ids, count, looked_at = {}, 0, 0
+    local ids, count, examined = {}, 0, 0
     local row = index:min()
     while row ~= nil do
         local value = row[field.number]
@@ -30,11 +31,11 @@ function contradictions.in_reference(space, field)
             end
             count = count + index:count({value})
         end
-        looked_at = looked_at + 1
-        if looked_at % CHUNK == 0 then
-            rest()
+        examined = examined + 1
+        if examined % CHUNK == 0 then
+            collect_and_yield()
         end
-        -- The next id, whatever the number of rows that have this one.
+        -- Skips all other rows with the same value.
         row = index:select({value == nil and box.NULL or value}, {iterator = 'GT', limit = 1})[1]
     end
     return count > 0
@@ -63,9 +64,8 @@ function contradictions.in_unique(space, field)
             end
             previous, is_in_group = row, is_equal
         end
-        rest()
-        local value = previous[number]
-        rows = index:select({value == nil and box.NULL or value, previous[1]}, {iterator = 'GT', limit = CHUNK})
+        collect_and_yield()
+        rows = index:select(key_of(field, previous), {iterator = 'GT', limit = CHUNK})
     end
     return count > 0 and ('%s is unique, but %s have equal values'):format(field.name, problems.rows(ids, count)) or nil
 end

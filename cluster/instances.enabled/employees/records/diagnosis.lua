@@ -1,21 +1,20 @@
--- records.diagnosis(): how this node is set up. Reads only;
--- `employee-gateway check` asks for it, as the gateway's user.
+-- records.diagnosis(): the configuration and state of this node, for `employee-gateway check`. Changes nothing.
 local clock = require('clock')
 local leadership = require('replicaset.leadership')
-local declared = require('records.spaces')
 local problems = require('records.problems')
 local public_role = require('records.public_role')
 local schema = require('records.schema')
+local spaces = require('records.spaces')
 
--- What the user may do who asks, what comes with its roles included: {privileges, object, name}.
-local function rights_of(user)
-    local rights = {}
+-- The privileges of a user, including those of its roles: a list of {privileges, object, name}.
+local function privileges_of(user)
+    local found = {}
     local seen = {}
     local function collect(list)
-        for _, right in ipairs(list) do
-            local privileges, object, name = unpack(right)
+        for _, grant in ipairs(list) do
+            local privileges, object, name = unpack(grant)
             if object ~= 'role' then
-                table.insert(rights, {privileges = privileges, object = object, name = tostring(name)})
+                table.insert(found, {privileges = privileges, object = object, name = tostring(name)})
             elseif not seen[name] then
                 seen[name] = true
                 collect(box.schema.role.info(name))
@@ -23,26 +22,26 @@ local function rights_of(user)
         end
     end
     collect(box.schema.user.info(user))
-    return setmetatable(rights, {__serialize = 'seq'})
+    return found
 end
 
 -- The spaces whose rows must not be lost: {name, is_synchronous}.
-local function spaces()
+local function durable_spaces()
     local list = {}
     local names = {'requests'}
-    for name in pairs(declared.declared) do
+    for name in pairs(spaces.declared) do
         table.insert(names, name)
     end
     table.sort(names)
     for _, name in ipairs(names) do
         local space = box.space[name]
         if space ~= nil then
-            -- On Tarantool 2.6 the election commits by itself.
+            -- On Tarantool 2.6, tarantool2/commitment.lua makes every write wait for a majority.
             local is_synchronous = not leadership.has_synchronous_spaces() or space.is_sync
             table.insert(list, {name = name, is_synchronous = is_synchronous})
         end
     end
-    return setmetatable(list, {__serialize = 'seq'})
+    return list
 end
 
 local function problem_texts()
@@ -50,7 +49,7 @@ local function problem_texts()
     for i, problem in ipairs(schema.problems()) do
         texts[i] = problems.text(problem)
     end
-    return setmetatable(texts, {__serialize = 'seq'})
+    return texts
 end
 
 local function diagnosis()
@@ -58,13 +57,13 @@ local function diagnosis()
     local user = box.session.user()
     return {
         status = 'ok',
-        -- Seconds since 1970, by the clock that deadlines of writes are held against.
+        -- Wall clock, in seconds since 1970.
         time = clock.time(),
         user = user,
-        rights = rights_of(user),
-        -- What every user may do, also without a login, beyond reading the catalogue.
-        public_rights = public_role.wide_rights(),
-        spaces = spaces(),
+        rights = privileges_of(user),
+        -- Privileges that every user has, even without a login.
+        public_rights = public_role.excess_privileges(),
+        spaces = durable_spaces(),
         schema = {version = schema.version, stored = schema.stored_version(), problems = problem_texts()},
         fencing = leadership.fencing(),
         quorum = box.info.synchro and box.info.synchro.quorum,

@@ -1,5 +1,5 @@
--- Checks the first rows of each space together, as src/records/first-rows.ts does. Each row is a list of stored values; false if it is
--- invalid by itself. References are checked when the rows are stored: they can point to rows that clients have added.
+-- Checks the initial `rows` of each space for duplicates, as src/records/first-rows.ts does. A row is a list of stored values,
+-- or false if it is invalid. References are checked later, in the database: they can point to rows that clients have added.
 local first_rows = {}
 
 -- Reports rows with the same id, or with equal values in a unique field.

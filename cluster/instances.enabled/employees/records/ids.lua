@@ -1,38 +1,37 @@
--- The ids that the cluster generates. None is given twice: also not after its row was removed, `singular` was changed, or another node was
--- elected.
+-- Generates ids. An id is never reused, even after its row is removed, `singular` is changed, or the leader changes.
 --
--- `_schema` has a record for each space: the name of its sequence, because `singular` can change; and ids that clients have chosen, and whose
--- rows were removed, before the sequence has reached them. Version 0.3.0 named the sequence after `singular`, and its nodes can lead during an
--- upgrade: so a sequence of theirs is used on.
+-- `_schema` has an entry for each space. It holds the name of the sequence, because `singular` can change, and the ids
+-- of removed rows that the sequence has not reached yet (clients can choose ids). Version 0.3.0 names the sequence
+-- after `singular`, and its nodes can lead during an upgrade, so an existing sequence keeps that name.
 local leadership = require('replicaset.leadership')
 local spaces = require('records.spaces')
 
 local ids = {}
 
 local MAX_ID = 2 ^ 53 - 1
--- No sequence counts up to here, so ids above it must not move one: few would be left behind them.
+-- No sequence counts this far. Higher ids, chosen by clients, never advance a sequence: too few ids would remain.
 local UNREACHABLE = 2 ^ 52
--- Taken ids that are tried before a long range of them is skipped.
+-- After this many ids that are in use, the sequence skips past the highest id.
 local MAX_TRIES = 100
--- Removed ids that are recorded. If there are more, the sequence goes on behind them.
+-- Removed ids that an entry can hold. With more, the sequence skips past them.
 local MAX_REMOVED = 100
 -- Seconds.
 local COMMIT_TIMEOUT = 5
 
-local function record_of(space)
+local function entry_of(space)
     return box.space._schema:get(space.name .. '_sequence')
 end
 
--- As Lua numbers: those beyond 10^14 would be cdata.
-local function removed_in(space)
+-- Converts to Lua numbers: Tarantool decodes integers above 10^14 as cdata.
+local function removed_ids(space)
     local removed = {}
-    for i, id in ipairs((record_of(space) or {})[3] or {}) do
+    for i, id in ipairs((entry_of(space) or {})[3] or {}) do
         removed[i] = tonumber(id)
     end
     return removed
 end
 
-local function record(space, name, removed)
+local function store_entry(space, name, removed)
     box.space._schema:replace({space.name .. '_sequence', name, removed})
 end
 
@@ -48,8 +47,8 @@ local function old_singular(name)
 end
 
 -- Nil if the space has no sequence yet.
-local function name_of(space)
-    local found = record_of(space)
+local function sequence_name(space)
+    local found = entry_of(space)
     if found ~= nil then
         return found[2]
     end
@@ -61,20 +60,20 @@ local function name_of(space)
     return nil
 end
 
--- Raises an error that has the gateway try again: a new leader has the sequence within milliseconds.
+-- Raises a retryable error if there is no sequence yet: a new leader creates it within milliseconds.
 local function sequence_of(space)
-    local name = name_of(space)
+    local name = sequence_name(space)
     return name and box.sequence[name] or box.error(box.error.TRANSACTION_CONFLICT)
 end
 
--- Has the sequence reached this id? Not by its value in memory, which counts rolled back transactions: it would be lost with this node.
+-- Compares with the stored value. The value in memory also counts rolled back transactions, and is lost with this node.
 local function has_reached(sequence, id)
     local stored = box.space._sequence_data:get(sequence.id)
     return stored ~= nil and stored.value >= id
 end
 
--- In the open transaction.
-local function move_past(sequence, id)
+-- Advances the sequence to `id` or further. Must run in a transaction.
+local function advance_to(sequence, id)
     if not has_reached(sequence, id) then
         local has_started, current = pcall(sequence.current, sequence)
         sequence:set(has_started and current > id and current or id)
@@ -86,12 +85,12 @@ local function last_id(space)
     return row and tonumber(row[1]) or 0
 end
 
--- The last id of all sequences that are known to belong to no space: one can be that of a space whose `singular` was changed before there
--- were records.
+-- The highest value of the sequences that belong to no space. Version 0.3.0 leaves one behind when `singular` is
+-- changed.
 local function last_abandoned_id()
     local used, last = {}, 0
     for _, space in pairs(spaces.declared) do
-        used[name_of(space) or ''] = true
+        used[sequence_name(space) or ''] = true
     end
     for _, row in box.space._schema:pairs() do
         if row[1]:match('_sequence$') then
@@ -107,28 +106,28 @@ local function last_abandoned_id()
     return last
 end
 
--- Gives a space its sequence, on the leader. In a space that others have created, it begins behind the last row.
+-- Creates the sequence of a space, on the leader. If the space existed before, the sequence starts after its highest id.
 function ids.ensure(space, is_new)
-    if record_of(space) ~= nil then
+    if entry_of(space) ~= nil then
         return
     end
-    local name = name_of(space)
+    local name = sequence_name(space)
     local last = is_new and 0 or math.max(last_id(space), name and 0 or last_abandoned_id())
     name = name or space.singular .. '_ids'
-    -- Begins there from the first moment: clients may be writing.
+    -- `start` is needed because clients can write before the transaction below.
     local sequence = box.schema.sequence.create(name, {start = last + 1, max = MAX_ID, if_not_exists = true})
     box.begin()
     if last > 0 then
-        move_past(sequence, last)
+        advance_to(sequence, last)
     end
-    record(space, name, {})
+    store_entry(space, name, {})
     leadership.commit(COMMIT_TIMEOUT)
 end
 
 -- Returns an id for a new row, or nil if there is none. Skips those that clients have chosen.
 function ids.next(space)
     local sequence, rows = sequence_of(space), box.space[space.name]
-    local removed, id = removed_in(space), nil
+    local removed, id = removed_ids(space), nil
     local function is_free()
         for _, other in ipairs(removed) do
             if other == id then
@@ -151,23 +150,23 @@ function ids.next(space)
     return id
 end
 
--- Called when a row is removed, in its transaction.
+-- Keeps the id of a removed row from being generated. Must run in the transaction that removes the row.
 function ids.retire(space, id)
     local sequence = sequence_of(space)
     if id >= UNREACHABLE or has_reached(sequence, id) then
         return
     end
     local removed = {tonumber(id)}
-    for _, other in ipairs(removed_in(space)) do
+    for _, other in ipairs(removed_ids(space)) do
         if not has_reached(sequence, other) then
             table.insert(removed, other)
         end
     end
     if #removed > MAX_REMOVED then
-        move_past(sequence, math.max(unpack(removed)))
+        advance_to(sequence, math.max(unpack(removed)))
         removed = {}
     end
-    record(space, name_of(space), removed)
+    store_entry(space, sequence_name(space), removed)
 end
 
 return ids

@@ -1,16 +1,15 @@
--- Changes of the schema after its first version, which schema.lua makes. Each is a file in migrations/ named by the version that
--- it leads to, such as 0002_department.lua. The file returns a function, which the leader runs. It may be run again, when a
--- leader dies before its end, so each of its steps looks whether it is needed. Nodes and gateways of the version before go on
--- working meanwhile and afterwards: a migration adds. docs/operations.md has a recipe.
+-- Loads the schema migrations. Each is a file in migrations/, named after its version, such as 0002_department.lua. It
+-- returns a function that the leader runs. The function must be idempotent: it runs again if the leader fails midway.
+-- It may only add, because nodes and gateways of the previous version keep running. docs/operations.md has an example.
 local fio = require('fio')
 
 local DIRECTORY = fio.pathjoin(fio.dirname(fio.abspath(debug.getinfo(1, 'S').source:sub(2))), 'migrations')
--- What schema.lua makes.
+-- The version that schema.lua creates.
 local FIRST_VERSION = 1
 
 local migrations = {}
 
--- {version, name, run} of each, in order. Raises a text that says which file is wrong.
+-- Returns {version, name, run} of each migration, in order. Raises an error that names an invalid file.
 local function load_all()
     local paths = fio.glob(fio.pathjoin(DIRECTORY, '*.lua'))
     table.sort(paths)

@@ -1,8 +1,8 @@
--- What a write can do to a declared space: add, update, remove, or a batch of these. parse() checks the arguments before the
--- transaction, and returns a function that runs inside of it.
+-- The write operations: add, update, remove, and a batch of these. parse() validates the arguments before the
+-- transaction, and returns a function to run inside it.
 --
--- Nothing yields between the first statement of the transaction and its commit. So what that function checks still holds when it is
--- committed, and a row never refers to one that another transaction removes (test/cluster/spaces/references.test.ts).
+-- The transaction does not yield before its commit, so its checks still hold at the commit: a row never refers to a row
+-- that a concurrent transaction removes (test/cluster/spaces/references.test.ts).
 local declaration = require('records.declaration')
 local ids = require('records.ids')
 local spaces = require('records.spaces')
@@ -11,23 +11,23 @@ local write_pause = require('records.write_pause')
 
 local operations = {}
 
--- Some 2 ms of Tarantool's thread in one transaction.
+-- Per transaction: about 2 ms of Tarantool's thread.
 local MAX_ROWS = 100
 
--- A code such as EMPLOYEE_EXISTS, for the space `employees`.
+-- Returns a rejection with a code such as EMPLOYEE_EXISTS, for the space `employees`.
 local function rejected(space_name, suffix, details)
     details.status = 'rejected'
     details.code = spaces.declared[space_name].singular:upper() .. suffix
     return details
 end
 
--- Nil for null.
+-- Returns a key that is the same for equal values; nil for null.
 local function key_of(field, value)
     return value ~= nil and field.type.key(value) or nil
 end
 
--- Returns another row with this value. By the ordered index: the unique one may be missing (records/contradictions.lua).
-local function find_equal(space, field, value, id)
+-- Returns another row with this value. Uses the sort index, because the unique index can be missing (records/contradictions.lua).
+local function find_duplicate(space, field, value, id)
     local forms = field.type.forms and field.type.forms(value) or {}
     table.insert(forms, value)
     for _, form in ipairs(forms) do
@@ -40,13 +40,13 @@ local function find_equal(space, field, value, id)
     return nil
 end
 
--- Does another row have a value that must be unique, or does a reference point to nothing? `place` says where it was given. Values that the
--- `previous` row has already are not checked: it can be older than the declaration, and must be editable.
-local function conflict_in(space, row, place, previous)
+-- Returns a rejection for a duplicate in a unique field, or a dangling reference. `place` is the row's index in the
+-- request. Values unchanged from `previous` are not checked: a row that is older than a constraint must stay editable.
+local function check_constraints(space, row, place, previous)
     for number, field in ipairs(space.fields) do
         local value, target = row[number], field.references
         local is_new = value ~= nil and (previous == nil or key_of(field, previous[number]) ~= key_of(field, value))
-        local other = is_new and field.is_unique and find_equal(space, field, value, row[1])
+        local other = is_new and field.is_unique and find_duplicate(space, field, value, row[1])
         if other then
             return rejected(space.name, '_EXISTS', {id = other[1], field = field.name, place = place})
         end
@@ -58,7 +58,7 @@ local function conflict_in(space, row, place, previous)
     return nil
 end
 
-local function is_used(space, id)
+local function is_referenced(space, id)
     for _, referrer in ipairs(space.referrers) do
         for _, row in box.space[referrer.space].index[referrer.field]:pairs({id}) do
             if referrer.space ~= space.name or row[1] ~= id then
@@ -81,7 +81,7 @@ local function add(space, rows)
         elseif box.space[space.name]:get(row[1]) ~= nil then
             return rejected(space.name, '_EXISTS', {id = row[1], place = i - 1})
         end
-        local conflict = conflict_in(space, row, i - 1)
+        local conflict = check_constraints(space, row, i - 1)
         if conflict ~= nil then
             return conflict
         end
@@ -90,7 +90,7 @@ local function add(space, rows)
     return {status = 'ok', rows = spaces.to_wire(space, added)}
 end
 
--- `expected` has {field, key}.
+-- `expected` is a list of {field, key}: the values that the row must still have.
 local function update(space, id, changes, expected)
     local row = box.space[space.name]:get(id)
     if row == nil then
@@ -106,12 +106,12 @@ local function update(space, id, changes, expected)
         end
     end
     local changed = spaces.change(space, row, changes)
-    return conflict_in(space, changed, nil, row)
+    return check_constraints(space, changed, nil, row)
         or {status = 'ok', rows = spaces.to_wire(space, {box.space[space.name]:replace(changed)})}
 end
 
 local function remove(space, id)
-    if is_used(space, id) then
+    if is_referenced(space, id) then
         return rejected(space.name, '_IN_USE', {id = id})
     end
     local row = box.space[space.name]:delete(id)
@@ -122,7 +122,7 @@ local function remove(space, id)
     return {status = 'ok', rows = spaces.to_wire(space, {row})}
 end
 
--- All or none; the rows of each in turn.
+-- Returns the rows of each write, or the first rejection; the caller then rolls back all writes.
 local function apply_all(writes)
     local rows = {}
     for i, apply in ipairs(writes) do
@@ -136,7 +136,7 @@ local function apply_all(writes)
     return {status = 'ok', rows = rows}
 end
 
--- Each returns a function that applies the arguments; or nil and which value is invalid. Refuses what this node does not know.
+-- One parser per operation. Each returns a function that applies the write, or nil and a message about an invalid value.
 local parse = {}
 
 local function invalid(field, problem)
@@ -215,8 +215,8 @@ local function parse_write(write)
     return parse[operation](space, write.arguments)
 end
 
--- The gateway computes a batch from rows, which may be others for a repetition. So an invalid one has an outcome like any other, and a
--- repetition gets that.
+-- The gateway computes a batch from rows that can change before a retry. An invalid batch is therefore rejected inside
+-- the transaction, so that every retry gets the stored outcome of the first attempt.
 function parse.batch(_, given)
     if #given.writes > MAX_ROWS then
         return function() return {status = 'rejected', code = 'TOO_MANY_WRITES'} end
@@ -232,8 +232,8 @@ function parse.batch(_, given)
     return function() return apply_all(writes) end
 end
 
--- Returns the function that applies a write. The gateway has checked the values, too: so one that is invalid here is of another
--- declaration.
+-- Returns the function that applies a write. The gateway validates values too, so an invalid value means that its
+-- declaration differs from this node's.
 function operations.parse(write)
     local apply, problem = parse_write(write)
     return apply or validation.refuse('%s', problem)

@@ -1,18 +1,18 @@
--- What keeps a declaration from being carried out: {space, path, message}. Nodes report it in this form only, and never only in a log.
+-- A problem, {space, path, message}, is a reason why a declaration cannot be applied. It is always reported, never just logged.
 local problems = {
-    -- That a message names.
+    -- Row ids that one message lists.
     MAX_IDS = 10,
 }
 
--- Bytes. The gateway takes texts below 500, of path and message together.
-local LONGEST_MESSAGE = 400
+-- Bytes. The gateway accepts less than 500 for path and message together.
+local MAX_MESSAGE_BYTES = 400
 
--- Of a field by its number, or of the whole space without one. The message must have no values of rows.
+-- A problem of the field `number`, or of the whole space if that is nil. The message must not contain values of rows.
 function problems.new(space, number, message)
     local path = 'spaces.' .. space.name .. (number and ('.fields[%d]'):format(number - 1) or '')
-    if #message > LONGEST_MESSAGE then
-        -- Not in the middle of a character.
-        message = message:sub(1, LONGEST_MESSAGE):gsub('[\192-\255][\128-\191]*$', '') .. '...'
+    if #message > MAX_MESSAGE_BYTES then
+        -- Cuts at a UTF-8 character boundary.
+        message = message:sub(1, MAX_MESSAGE_BYTES):gsub('[\192-\255][\128-\191]*$', '') .. '...'
     end
     return {space = space.name, path = path, message = message}
 end
@@ -22,7 +22,7 @@ function problems.text(problem)
     return ('%s: %s'):format(problem.path, problem.message)
 end
 
--- 'row 7', 'rows 7 and 9', or 'rows 1, 2, ... and 10, and 90 more', for the first ids and the number of all.
+-- Formats the first ids of `count` rows: 'row 7', 'rows 7 and 9', or 'rows 1, 2, ..., 10 and 90 more'.
 function problems.rows(ids, count)
     local texts = {}
     for i = 1, math.min(#ids, problems.MAX_IDS) do
@@ -35,13 +35,11 @@ function problems.rows(ids, count)
     return count == 1 and 'row ' .. last or ('rows %s and %s'):format(table.concat(texts, ', '), last)
 end
 
--- Both lists in one, sorted.
+-- Merges two lists into a new, sorted list.
 function problems.sorted(first, second)
-    local all = {}
-    for _, list in ipairs({first, second}) do
-        for _, problem in ipairs(list) do
-            table.insert(all, problem)
-        end
+    local all = table.copy(first)
+    for _, problem in ipairs(second) do
+        table.insert(all, problem)
     end
     table.sort(all, function(a, b) return problems.text(a) < problems.text(b) end)
     return all

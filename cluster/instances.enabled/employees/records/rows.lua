@@ -1,16 +1,16 @@
--- Sources of rows out of the indexes: functions that return the next row, or nil at the end. None yields.
+-- Iterators over indexes: functions that return the next row, or nil at the end. They never yield.
 --
--- A walk is {space, order, descending, after, examined}. Its order is a field: the first one, or one with an index that ends in the
--- first, so that it is total. Nulls come first. A key is a place in it: {id}, or {value, id}; `after` is where the walk begins, or nil.
--- `examined` counts the rows that are taken from Tarantool.
+-- A scan is {space, order, descending, after, examined}. `order` is the id field, or a field whose index ends in the
+-- id, so there are no ties. Nulls sort first. A key is a position in that order: {id} or {value, id}. The scan starts
+-- after the key `after`, if there is one. `examined` counts the rows read from Tarantool.
 --
 -- A range of an index is {low, high, is_one_value}. Its bounds are {value, is_exclusive}, or nil.
 local rows = {}
 
-local UPWARDS = {sign = 1, from = 'GE', behind = 'GT', only = 'EQ'}
-local DOWNWARDS = {sign = -1, from = 'LE', behind = 'LT', only = 'REQ'}
--- Some 0.3 ms of Tarantool's thread, with the sorting.
-local FEW_ROWS = 350
+local ASCENDING = {sign = 1, inclusive = 'GE', exclusive = 'GT', equal = 'EQ'}
+local DESCENDING = {sign = -1, inclusive = 'LE', exclusive = 'LT', equal = 'REQ'}
+-- Reading and sorting this many rows takes about 0.3 ms of Tarantool's thread.
+local MAX_SORTED_ROWS = 350
 
 local function index_of(space, field)
     local indexes = box.space[space.name].index
@@ -26,7 +26,7 @@ local function compare(field, a, b)
     return less(a, b) and -1 or (less(b, a) and 1 or 0)
 end
 
--- Does a value lie outside of a bound? `sign` is 1 for an upper one.
+-- True if a value is outside a bound. `sign` is 1 for an upper bound, -1 for a lower bound.
 local function is_beyond(field, bound, value, sign)
     if bound == nil then
         return false
@@ -35,35 +35,35 @@ local function is_beyond(field, bound, value, sign)
     return difference > 0 or (difference == 0 and bound.is_exclusive == true)
 end
 
--- Where to begin in a range: a key and an iterator.
-local function start_of(field, range, first, way, after)
-    if after ~= nil and not is_beyond(field, first, after[1], -way.sign) then
-        return after, way.behind
+-- Returns the key and the iterator type with which to start reading a range.
+local function start_of(field, range, first, direction, after)
+    if after ~= nil and not is_beyond(field, first, after[1], -direction.sign) then
+        return after, direction.exclusive
     end
     if first == nil then
-        return {}, way.from
+        return {}, direction.inclusive
     end
-    return {first.value}, range.is_one_value and way.only or (first.is_exclusive and way.behind or way.from)
+    return {first.value}, range.is_one_value and direction.equal or (first.is_exclusive and direction.exclusive or direction.inclusive)
 end
 
--- The rows of `ranges` (ascending) of one field in the order of its index, from behind the key `after`.
-function rows.along(walk, field, ranges, after)
-    local index, number = index_of(walk.space, field), field.number
-    local way = walk.descending and DOWNWARDS or UPWARDS
+-- Iterates over the `ranges` of a field in index order, starting after the key `after`. `ranges` must be ascending.
+function rows.in_ranges(scan, field, ranges, after)
+    local index, number = index_of(scan.space, field), field.number
+    local direction = scan.descending and DESCENDING or ASCENDING
     local opened = 0
     local last, next_row, param, state
 
     local function open_next_range()
         while opened < #ranges do
             opened = opened + 1
-            local range = ranges[walk.descending and #ranges + 1 - opened or opened]
+            local range = ranges[scan.descending and #ranges + 1 - opened or opened]
             local first = range.low
             last = range.high
-            if walk.descending then
+            if scan.descending then
                 first, last = last, first
             end
-            if after == nil or not is_beyond(field, last, after[1], way.sign) then
-                local key, iterator = start_of(field, range, first, way, after)
+            if after == nil or not is_beyond(field, last, after[1], direction.sign) then
+                local key, iterator = start_of(field, range, first, direction, after)
                 next_row, param, state = index:pairs(key, {iterator = iterator}):unwrap()
                 return true
             end
@@ -76,9 +76,9 @@ function rows.along(walk, field, ranges, after)
             local row
             state, row = next_row(param, state)
             if row ~= nil then
-                walk.examined = walk.examined + 1
-                -- Taking a value out of a row is most of the work here.
-                if last == nil or not is_beyond(field, last, row[number], way.sign) then
+                scan.examined = scan.examined + 1
+                -- Decodes the field only if there is a bound: decoding is most of the cost here.
+                if last == nil or not is_beyond(field, last, row[number], direction.sign) then
                     return row
                 end
             end
@@ -88,16 +88,16 @@ function rows.along(walk, field, ranges, after)
     end
 end
 
--- The rows that have one of several values in a field, ordered by their ids. Its index ends in the id, so each value gives its rows in
--- that order.
-function rows.merged(walk, field, ranges)
+-- Iterates in id order over the rows that have one of several values in a field. The index ends in the id, so the rows
+-- of each value are sorted already, and only need to be merged.
+function rows.merged(scan, field, ranges)
     local heads = {}
     for _, range in ipairs(ranges) do
-        local after = walk.after and {range.low.value, walk.after[1]}
-        local head = {next_row = rows.along(walk, field, {range}, after)}
+        local after = scan.after and {range.low.value, scan.after[1]}
+        local head = {next_row = rows.in_ranges(scan, field, {range}, after)}
         head.row = head.next_row()
         if head.row ~= nil then
-            -- The id is taken out of the row once, not in each comparison.
+            -- Decodes the id once, not in each comparison.
             head.id = head.row[1]
             table.insert(heads, head)
         end
@@ -106,7 +106,7 @@ function rows.merged(walk, field, ranges)
     return function()
         local first
         for i, head in ipairs(heads) do
-            if first == nil or (head.id < heads[first].id) ~= walk.descending then
+            if first == nil or (head.id < heads[first].id) ~= scan.descending then
                 first = i
             end
         end
@@ -125,13 +125,13 @@ function rows.merged(walk, field, ranges)
     end
 end
 
--- Do the ranges hold so few rows, and so few of the space, that it is best to sort them? Tarantool skips rows far faster than Lua
--- takes them.
+-- True if sorting the rows of the ranges is cheaper than a scan: they are few, and at most a tenth of the space. Probes
+-- with `offset`, because Tarantool skips rows much faster than Lua reads them.
 function rows.are_few(space, field, ranges)
     local index = index_of(space, field)
-    local left = math.floor(math.min(FEW_ROWS, index:len() / 10))
+    local left = math.floor(math.min(MAX_SORTED_ROWS, index:len() / 10))
     for _, range in ipairs(ranges) do
-        local key, iterator = start_of(field, range, range.low, UPWARDS)
+        local key, iterator = start_of(field, range, range.low, ASCENDING)
         local row = index:select(key, {iterator = iterator, offset = left, limit = 1})[1]
         if row ~= nil and not is_beyond(field, range.high, row[field.number], 1) then
             return false
@@ -149,29 +149,29 @@ function rows.key_of(order, row)
     return {value == nil and box.NULL or value, row[1]}
 end
 
--- Does the key `a` come before `b`, in the direction of the walk?
-function rows.is_before(walk, a, b)
-    if walk.descending then
+-- True if the key `a` comes before `b` in the direction of the scan.
+function rows.is_before(scan, a, b)
+    if scan.descending then
         a, b = b, a
     end
-    local difference = compare(walk.order, a[1], b[1])
+    local difference = compare(scan.order, a[1], b[1])
     return difference < 0 or (difference == 0 and #a > 1 and a[2] < b[2])
 end
 
--- The rows of `ranges` of a field, all of them taken, in the order of the walk.
-function rows.sorted(walk, field, ranges)
-    local places = {}
-    for row in rows.along(walk, field, ranges) do
-        local key = rows.key_of(walk.order, row)
-        if walk.after == nil or rows.is_before(walk, walk.after, key) then
-            table.insert(places, {key = key, row = row})
+-- Reads all rows in the `ranges` of a field, and iterates over them in the order of the scan.
+function rows.sorted(scan, field, ranges)
+    local entries = {}
+    for row in rows.in_ranges(scan, field, ranges) do
+        local key = rows.key_of(scan.order, row)
+        if scan.after == nil or rows.is_before(scan, scan.after, key) then
+            table.insert(entries, {key = key, row = row})
         end
     end
-    table.sort(places, function(a, b) return rows.is_before(walk, a.key, b.key) end)
+    table.sort(entries, function(a, b) return rows.is_before(scan, a.key, b.key) end)
     local taken = 0
     return function()
         taken = taken + 1
-        return places[taken] and places[taken].row
+        return entries[taken] and entries[taken].row
     end
 end
 

@@ -1,5 +1,5 @@
--- The spaces, indexes, functions and first rows. Made on the leader, in steps that each may be repeated: several
--- nodes may start at once, a leader may die between two steps, and a later version may add an index.
+-- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
+-- start at once, a leader can fail between two steps, and a later version can add an index.
 local fiber = require('fiber')
 local log = require('log')
 local leadership = require('replicaset.leadership')
@@ -13,17 +13,17 @@ local write_pause = require('records.write_pause')
 
 local schema = {}
 
--- Of what ensure() makes.
+-- The schema version after ensure().
 schema.version = migrations.last_version
 
--- Seconds; the leader may be deposed while it waits, then the next one goes on.
+-- Seconds. If the leader is deposed while it waits, the next leader continues.
 local COMMIT_TIMEOUT = 5
 local FIRST_JOINS_TIMEOUT = 10
 
--- What this node could not carry out as the leader; {text -> true}; and what problems() returned last.
-local unsolved, logged, known = {}, {}, {}
+-- The problems that ensure() found last; {text -> true} of those in the log; the cached result of problems().
+local failures, logged, cached = {}, {}, {}
 
--- The outcome of each write beside its data, so that a repetition gets the same answer.
+-- The space for the outcomes of writes (records/outcomes.lua).
 local function ensure_requests()
     local requests = space_schema.create('requests')
     space_schema.extend_format(requests, {
@@ -37,37 +37,49 @@ local function ensure_requests()
     requests:create_index('applied_at', {parts = {'applied_at', 'id'}, if_not_exists = true})
 end
 
--- Creates the functions by name; they run with their creator's rights, so who may call one needs no right on a space.
--- Who may call them stands in config.yaml. Tarantool 3 grants by itself when a function appears, but a leader that dies
--- right then would leave that undone.
-local function ensure_functions(names)
+local function create_function(name)
+    box.schema.func.create(name, {setuid = true, if_not_exists = true})
+end
+
+local function grant(user, name)
+    if box.space._func.index.name:get(name) ~= nil then
+        box.schema.user.grant(user, 'execute', 'function', name, {if_not_exists = true})
+    end
+end
+
+-- Creates the functions with setuid, so that callers need no privilege on a space, and grants them as config.yaml says.
+-- Tarantool 3 grants a new function by itself, but not if the leader fails at that moment. A grant of a former name in
+-- `renamed` covers the current name too.
+local function ensure_functions(names, renamed)
     for _, name in ipairs(names) do
-        box.schema.func.create(name, {setuid = true, if_not_exists = true})
+        create_function(name)
     end
     for user, settings in pairs(members.users()) do
         for _, privilege in ipairs(settings.privileges or {}) do
             for _, name in ipairs(privilege.functions or {}) do
-                if box.space._func.index.name:get(name) ~= nil then
-                    box.schema.user.grant(user, 'execute', 'function', name, {if_not_exists = true})
+                if renamed[name] ~= nil then
+                    create_function(name)
+                    grant(user, renamed[name])
                 end
+                grant(user, name)
             end
         end
     end
 end
 
--- What keeps spaces from being as they are declared, sorted: all that this node knows. A leader knows more than what differs. Costs nothing
--- while nothing has changed.
+-- Returns all problems that this node knows, sorted. Every node knows where spaces differ from their declaration; the
+-- leader also knows which schema changes failed. Cached, because every status poll calls it.
 function schema.problems()
-    local differences, own = spaces.problems(), leadership.may_write() and unsolved or {}
-    if known.differences ~= differences or known.own ~= own then
-        known = {differences = differences, own = own, list = problems.sorted(differences, own)}
+    local differences, own = spaces.problems(), leadership.may_write() and failures
+    if cached.differences ~= differences or cached.own ~= own then
+        cached = {differences = differences, own = own, list = problems.sorted(differences, own or {})}
     end
-    return known.list
+    return cached.list
 end
 
--- Each is logged once.
+-- Stores the problems that ensure() found, and logs the new ones.
 local function report(found)
-    unsolved = found
+    failures = found
     local texts = {}
     for _, problem in ipairs(schema.problems()) do
         local text = problems.text(problem)
@@ -79,13 +91,13 @@ local function report(found)
     logged = texts
 end
 
--- The version that a leader has made last; nil before the first.
+-- The schema version in the database; nil until the first leader has stored it.
 function schema.stored_version()
     local row = box.space._schema:get('employees_version')
     return row and row[2]
 end
 
--- Never lowered: while nodes are upgraded one by one, the older ones may lead as well.
+-- Never lowers the version: during a rolling upgrade, an older node can lead.
 local function store_version(version)
     if (schema.stored_version() or 0) < version then
         box.begin()
@@ -94,7 +106,7 @@ local function store_version(version)
     end
 end
 
--- A version is stored when a majority has all that leads to it.
+-- Runs pending migrations. A version is stored only when a majority has all of its changes.
 local function migrate()
     store_version(migrations.first_version)
     for _, migration in ipairs(migrations.all) do
@@ -117,8 +129,8 @@ local function all_members_follow()
     return following >= #members.peers()
 end
 
--- A node that joins while synchronous rows wait for their quorum gives up and exits (measured on 3.3.0, 4 of 10 first
--- starts): the first rows wait until all have joined, or for the time that a first start may take.
+-- A node exits if it joins while synchronous rows wait for their quorum (measured on 3.3.0: 4 of 10 first starts). The
+-- first schema therefore waits until all nodes have joined, or for FIRST_JOINS_TIMEOUT.
 local function wait_for_first_joins()
     local deadline = fiber.clock() + FIRST_JOINS_TIMEOUT
     while box.space.requests == nil and not all_members_follow() and fiber.clock() < deadline do
@@ -126,32 +138,27 @@ local function wait_for_first_joins()
     end
 end
 
--- Runs `step` for each declared space that is served. Returns the problems of all.
-local function for_each_space(step)
-    local found = {}
+-- Runs `step` for each space that does not conflict with its declaration. `step` adds its problems to `found`.
+local function for_each_space(step, found)
     for name, space in pairs(spaces.declared) do
         if spaces.differences()[name] == nil then
-            for _, problem in ipairs(step(space)) do
-                table.insert(found, problem)
-            end
+            step(space, found)
         end
     end
-    return found
 end
 
--- Brings the schema up to date. Only on a writable leader; raises what Tarantool raises. Returns false while a space has a problem, which
--- does not keep the others from being served.
-function schema.ensure(function_names)
+-- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
+-- problem; the other spaces are still served.
+function schema.ensure(function_names, renamed)
     wait_for_first_joins()
-    public_role.close_new_cluster()
+    public_role.revoke_public_privileges()
     ensure_requests()
-    spaces.compare_again()
-    local found = for_each_space(space_schema.ensure)
-    -- After the first rows: a client that is already waiting would otherwise write before them, and get their ids.
-    ensure_functions(function_names)
-    for _, problem in ipairs(for_each_space(space_schema.check_rows)) do
-        table.insert(found, problem)
-    end
+    spaces.invalidate()
+    local found = {}
+    for_each_space(space_schema.ensure, found)
+    -- After the initial rows: otherwise a waiting client could write first, and take their ids.
+    ensure_functions(function_names, renamed)
+    for_each_space(space_schema.check_rows, found)
     report(found)
     migrate()
     return #found == 0 and next(spaces.differences()) == nil

@@ -1,5 +1,5 @@
--- Carries out the declaration of a space, on the leader: creates it, or adds what it lacks. Each step can be repeated: a leader can fail
--- between two of them. A step that fails is reported, and does not keep the others from being done.
+-- Applies the declaration of a space, on the leader: creates the space, or adds what it lacks. Each step is idempotent,
+-- because a leader can fail between two steps. A failed step is reported, and the other steps still run.
 local attempts = require('records.attempts')
 local contradictions = require('records.contradictions')
 local ids = require('records.ids')
@@ -10,12 +10,12 @@ local write_pause = require('records.write_pause')
 
 local space_schema = {}
 
--- Seconds; the leader may be deposed while it waits, then the next one goes on.
+-- Seconds. If the leader is deposed while it waits, the next leader continues.
 local COMMIT_TIMEOUT = 5
--- Rows that a transaction changes at once while a default is filled in.
+-- Rows per transaction in fill_default().
 local BATCH = 100
 
--- What must not be lost is synchronous: an acknowledged write stands on a majority.
+-- Creates a synchronous space, or makes an existing one synchronous: an acknowledged write must be on a majority.
 function space_schema.create(name)
     local is_sync = leadership.has_synchronous_spaces() or nil
     local space = box.schema.space.create(name, {if_not_exists = true, is_sync = is_sync})
@@ -25,7 +25,7 @@ function space_schema.create(name)
     return space
 end
 
--- Adds fields, and references to fields. What else a format has stays: a later declaration may have made it.
+-- Adds fields and references to the format. Removes nothing: a node with a newer declaration may have added it.
 function space_schema.extend_format(space, wanted)
     local format, is_changed = space:format(), false
     for number, field in ipairs(wanted) do
@@ -33,7 +33,7 @@ function space_schema.extend_format(space, wanted)
         if format[number] == nil or is_new_reference then
             format[number], is_changed = format[number] or field, true
             format[number].references = field.references
-            -- Until check_rows() has found no row that refers to nothing, whichever node leads.
+            -- Set until check_rows() finds no dangling reference. Stored in the format, so that the next leader sees it.
             format[number].has_unchecked_rows = is_new_reference or nil
         end
     end
@@ -54,10 +54,10 @@ local function ensure_index(space, name, numbers)
     write_pause.alter(space.name, function() existing:create_index(name, {parts = parts}) end)
 end
 
--- Rows that are older than an indexed field get its default, so that the index has their place.
+-- Writes the default of an indexed field into older rows, so that the index sorts them correctly.
 local function fill_default(space, field)
     local existing = box.space[space.name]
-    -- Without the index there is another problem, which is reported.
+    -- A missing index is reported by the step that creates it.
     local index = field.is_indexed and existing.index[field.name]
     local is_unfinished = index and field.default ~= nil
     while is_unfinished do
@@ -71,7 +71,7 @@ local function fill_default(space, field)
     end
 end
 
--- The first rows of a new space, once.
+-- Inserts the initial rows, only once and only into an empty space.
 local function ensure_first_rows(space)
     local mark = space.name .. '_sample'
     if #space.rows == 0 or box.space._schema:get(mark) ~= nil then
@@ -98,7 +98,7 @@ local function try(found, space, number, name, step)
     return message == nil
 end
 
--- The format comes last: with it, nodes begin to serve a new field. It ends before a field that cannot be prepared.
+-- Extends the format last, because nodes serve a field as soon as it is in the format. Stops at a new field that is not ready.
 local function add_fields(space, found)
     local format = {}
     for number, field in ipairs(spaces.format_of(space)) do
@@ -121,7 +121,7 @@ local function add_fields(space, found)
     return try(found, space, nil, 'format', function()
         space_schema.extend_format(box.space[space.name], format)
         for number in ipairs(format) do
-            -- For rows that were added in between.
+            -- Again, for rows that were added since the first pass.
             fill_default(space, space.fields[number])
         end
     end)
@@ -153,9 +153,8 @@ local function ensure_unique(space, field)
     return message
 end
 
--- Returns a list of problems.
-function space_schema.ensure(space)
-    local found = {}
+-- Creates the space with its fields, indexes and initial rows. Adds problems to `found`.
+function space_schema.ensure(space, found)
     local is_created = try(found, space, nil, 'space', function()
         local is_new = box.space[space.name] == nil
         space_schema.create(space.name)
@@ -165,17 +164,14 @@ function space_schema.ensure(space)
     if is_created and add_fields(space, found) then
         try(found, space, nil, 'rows', function() ensure_first_rows(space) end)
     end
-    return found
 end
 
--- Looks for rows that contradict the declaration. Returns a list of problems.
-function space_schema.check_rows(space)
-    local found = {}
+-- Checks existing rows against references and unique fields, and creates the unique indexes. Adds problems to `found`.
+function space_schema.check_rows(space, found)
     for number, field in ipairs(space.fields) do
         try(found, space, number, 'references', function() return check_references(space, field) end)
         try(found, space, number, 'unique', function() return ensure_unique(space, field) end)
     end
-    return found
 end
 
 return space_schema

@@ -1,5 +1,5 @@
--- The declared spaces, as this node has them. What counts is the database, to which the leader adds what is declared (records/schema.lua):
--- while config.yaml is changed node by node, a node can lead whose declaration is older than its spaces, or newer.
+-- The declared spaces, compared with the database. The database decides what is served: while config.yaml is changed node
+-- by node, a node's declaration can be older or newer than the spaces that the leader has created (records/schema.lua).
 local problems = require('records.problems')
 local types = require('records.types')
 local validation = require('records.validation')
@@ -7,17 +7,17 @@ local validation = require('records.validation')
 local spaces = {
     -- {name -> space}, as records/declaration.lua describes them.
     declared = {},
-    -- The only one of version 0.2.
+    -- The only space of version 0.2.
     FIRST = 'employees',
 }
 
--- Those that are served: as declared, but only with the fields and indexes that are there. Also `referrers`, the {space, field} names that
--- refer to the space, and `texts`, {number of a field -> its function text()}.
+-- {name -> space} of the served spaces, with only the fields and indexes that exist. Each also has `referrers`, the
+-- {space, field} names that refer to it, and `texts`, {field number -> text() of the field's type}.
 local served = {}
--- {name -> list of problems} of spaces that are not served, because they are not as they are declared.
+-- {name -> list of problems} of the spaces that conflict with their declaration, and are not served.
 local differences = {}
--- All of these in one list, and what else is wrong with a declaration.
-local reported = {}
+-- The same problems as one sorted list.
+local all_problems = {}
 local schema_version
 
 function spaces.configure(declared)
@@ -27,7 +27,7 @@ function spaces.configure(declared)
     end
 end
 
--- A field with a default may be missing in rows that are older than the field.
+-- The declared format. A field with a default is nullable, because rows that are older than the field lack it.
 function spaces.format_of(space)
     local format = {}
     for number, field in ipairs(space.fields) do
@@ -37,7 +37,7 @@ function spaces.format_of(space)
     return format
 end
 
--- The indexes of a field: {name -> numbers of fields}. Orders end in the id, so that a page can go on behind any row.
+-- The indexes of a field: {name -> field numbers}. A sort index ends in the id, so that a page can continue after any row.
 function spaces.indexes_of(field)
     if field.number == 1 then
         return {[field.name] = {1}}
@@ -53,7 +53,7 @@ function spaces.find_index(existing, name, numbers)
     return numbers[1] == 1 and existing.index[0] or existing.index[name]
 end
 
-local function numbers_in(index)
+local function field_numbers(index)
     local numbers = {}
     for i, part in ipairs(index.parts) do
         numbers[i] = part.fieldno
@@ -65,7 +65,7 @@ local function describe(field)
     return ('%s, %s%s'):format(field.name, field.type, field.is_nullable and ', nullable' or '')
 end
 
--- Returns a message, or nil. Compares only what a declaration has: a format may have more keys.
+-- Returns a message if the field or its indexes conflict with the declaration, or nil. Ignores other keys of the format.
 local function difference_in_field(existing, format, field, wanted)
     local found = format[field.number]
     if found ~= nil and describe(found) ~= describe(wanted) then
@@ -75,11 +75,11 @@ local function difference_in_field(existing, format, field, wanted)
     end
     for name, numbers in pairs(spaces.indexes_of(field)) do
         local index = spaces.find_index(existing, name, numbers)
-        -- With the id, each entry is unique anyway.
+        -- An index that ends in the id has no duplicates anyway.
         local is_unique = index ~= nil and (index.unique or #numbers > 1)
-        if index ~= nil and (numbers_in(index) ~= table.concat(numbers, ', ') or index.type ~= 'TREE' or not is_unique) then
+        if index ~= nil and (field_numbers(index) ~= table.concat(numbers, ', ') or index.type ~= 'TREE' or not is_unique) then
             return ('needs a unique tree index of the fields %s, but %s is a %s index of %s'):format(
-                table.concat(numbers, ', '), index.name, index.type, numbers_in(index))
+                table.concat(numbers, ', '), index.name, index.type, field_numbers(index))
         end
     end
     return nil
@@ -104,7 +104,7 @@ local function existing_part(space, existing)
         if space.fields[number] ~= nil then
             local field = table.copy(space.fields[number])
             field.is_indexed = field.is_indexed and existing.index[field.name] ~= nil
-            -- Also while rows with equal values keep the unique index from being there: new ones are checked.
+            -- New values are checked even while existing duplicates prevent the unique index.
             field.is_unique = field.is_unique and field.is_indexed
             found.fields[number], found.by_name[field.name] = field, field
         end
@@ -113,13 +113,13 @@ local function existing_part(space, existing)
 end
 
 local function refresh()
-    served, differences, reported = {}, {}, {}
+    served, differences, all_problems = {}, {}, {}
     for name, space in pairs(spaces.declared) do
         local existing = box.space[name]
         if existing ~= nil then
             differences[name] = differences_in(space, existing)
             served[name] = differences[name] == nil and existing_part(space, existing) or nil
-            reported = problems.sorted(reported, differences[name] or {})
+            all_problems = problems.sorted(all_problems, differences[name] or {})
         end
     end
     for _, row in box.space._space:pairs() do
@@ -133,7 +133,7 @@ local function refresh()
 end
 
 local function refresh_if_changed()
-    -- Tarantool 2.6 has the second.
+    -- Tarantool 2.6 has no box.info.schema_version.
     local version = box.info.schema_version or box.internal.schema_version()
     if version ~= schema_version then
         refresh()
@@ -141,12 +141,12 @@ local function refresh_if_changed()
     end
 end
 
--- Compares all spaces again: a difference can also end because rows were removed.
-function spaces.compare_again()
+-- Discards the cached comparison: removing rows can resolve a conflict without a schema change.
+function spaces.invalidate()
     schema_version = nil
 end
 
--- The space that a request names, or nil. Refuses one that is declared, but cannot be served, with the reason.
+-- Returns a served space, or nil if it is not declared. Refuses the request if the space is declared but not served.
 function spaces.find(name)
     refresh_if_changed()
     if served[name] == nil and spaces.declared[name] ~= nil then
@@ -156,19 +156,19 @@ function spaces.find(name)
     return served[name]
 end
 
--- {name -> list of problems}: where spaces are not as they are declared. They are not served.
+-- {name -> list of problems} of the spaces that conflict with their declaration.
 function spaces.differences()
     refresh_if_changed()
     return differences
 end
 
--- The problems of all declared spaces, as far as any node can know them.
+-- The problems of differences() as one sorted list.
 function spaces.problems()
     refresh_if_changed()
-    return reported
+    return all_problems
 end
 
--- Returns a row with changes, as tuple:update() takes them. Before version 2.8.1, that changes no field behind the end of a short row.
+-- Like tuple:update(), but pads a short row first: before Tarantool 2.8.1, an update cannot skip missing fields.
 function spaces.change(space, row, changes)
     local missing = {}
     for number = #row + 1, #space.fields do
@@ -177,7 +177,7 @@ function spaces.change(space, row, changes)
     return row:update(missing):update(changes)
 end
 
--- Rows of a space for the gateway, with text where its MessagePack has no such type.
+-- Converts rows for a reply. Values of types that the gateway's MessagePack decoder lacks become text.
 function spaces.to_wire(space, rows)
     if next(space.texts) == nil then
         return rows
@@ -192,7 +192,7 @@ function spaces.to_wire(space, rows)
     return converted
 end
 
--- The place of a row in an order, for the gateway.
+-- Converts a key of a scan (records/rows.lua) for a reply.
 function spaces.key_to_wire(order, key)
     local text = order.number > 1 and key[1] ~= nil and order.type.text
     return text and {text(key[1]), key[2]} or key

@@ -1,5 +1,5 @@
--- Texts are stored in one form: Unicode's NFC, with \n as line break, and without spaces at the ends. The gateway has the same rules
--- (src/records/texts.ts). Rows that other programs or earlier versions have stored can have other forms: they count as equal.
+-- Normalizes texts for storage: Unicode NFC, \n as the line break, no leading or trailing spaces. The gateway has the same
+-- rules (src/records/texts.ts). Other programs and older versions can have stored other forms, which compare as equal.
 local data = require('records.unicode')
 local utf8 = require('utf8')
 
@@ -10,8 +10,8 @@ local NOT_ASCII = '[\194-\244][\128-\191]*'
 
 -- {character -> its decomposition}, {letter .. mark -> character}, {mark -> its class}.
 local decomposed, composed, classes = {}, {}, {}
--- {character -> ''} for those that a text in NFC does not have, or not at every place; and their first bytes.
-local unsettled, unsettled_bytes = {}, {}
+-- {character -> ''} of the characters that normalization can change, and the set of their first bytes.
+local unstable, unstable_bytes = {}, {}
 local spaces, invisible = {}, {}
 
 -- Calls `add` for each character of ranges of code points, such as '9-d 20'.
@@ -26,24 +26,24 @@ end
 local function read_pairs(lines, add)
     for line in lines:gmatch('[^\n]+') do
         local mark, rest = line:match('^(' .. ANY .. ')(.*)$')
-        for letter, both in rest:gmatch('(' .. ANY .. ')(' .. ANY .. ')') do
-            add(letter .. mark, both, mark)
+        for letter, composite in rest:gmatch('(' .. ANY .. ')(' .. ANY .. ')') do
+            add(letter .. mark, composite, mark)
         end
     end
 end
 
-read_pairs(data.composed, function(parts, both, mark)
-    decomposed[both], composed[parts], unsettled[mark] = parts, both, ''
+read_pairs(data.composed, function(parts, composite, mark)
+    decomposed[composite], composed[parts], unstable[mark] = parts, composite, ''
 end)
-read_pairs(data.excluded, function(parts, both)
-    decomposed[both], unsettled[both] = parts, ''
+read_pairs(data.excluded, function(parts, composite)
+    decomposed[composite], unstable[composite] = parts, ''
 end)
 for char, other in data.replaced:gsub('\n', ''):gmatch('(' .. ANY .. ')(' .. ANY .. ')') do
-    decomposed[char], unsettled[char] = other, ''
+    decomposed[char], unstable[char] = other, ''
 end
 for class, ranges in data.classes:gmatch('(%d+) ([^\n]+)') do
     read_ranges(ranges, function(char)
-        classes[char], unsettled[char] = tonumber(class), ''
+        classes[char], unstable[char] = tonumber(class), ''
     end)
 end
 read_ranges(data.spaces, function(char)
@@ -53,23 +53,23 @@ read_ranges(data.invisible, function(char)
     invisible[char] = true
 end)
 
--- Syllables of Hangul are computed: 19 first consonants, 21 vowels, 27 last consonants or none.
-local SYLLABLE, FIRST, VOWEL, LAST = 0xAC00, 0x1100, 0x1161, 0x11A7
-for code = VOWEL, LAST + 27 do
-    unsettled[utf8.char(code)] = ''
+-- Hangul syllables are computed from 19 leading consonants, 21 vowels, and 27 optional trailing consonants.
+local SYLLABLE, LEADING, VOWEL, TRAILING = 0xAC00, 0x1100, 0x1161, 0x11A7
+for code = VOWEL, TRAILING + 27 do
+    unstable[utf8.char(code)] = ''
 end
 
--- Line breaks, too, are made one.
+-- Unicode line breaks become \n.
 local BREAKS = {['\194\133'] = '\n', ['\226\128\168'] = '\n', ['\226\128\169'] = '\n'}
 for char in pairs(BREAKS) do
-    unsettled[char] = ''
+    unstable[char] = ''
 end
 -- \v is a soft line break of Office programs.
 for _, char in ipairs({'\r', '\v', '\f'}) do
-    unsettled_bytes[char:byte()] = true
+    unstable_bytes[char:byte()] = true
 end
-for char in pairs(unsettled) do
-    unsettled_bytes[char:byte()] = true
+for char in pairs(unstable) do
+    unstable_bytes[char:byte()] = true
 end
 
 local function code_of(char)
@@ -77,13 +77,13 @@ local function code_of(char)
 end
 
 local function decompose_syllable(char)
-    local place = code_of(char) - SYLLABLE
-    if place < 0 or place >= 19 * 21 * 28 then
+    local index = code_of(char) - SYLLABLE
+    if index < 0 or index >= 19 * 21 * 28 then
         return nil
     end
-    local last = place % 28
-    return utf8.char(FIRST + math.floor(place / 588), VOWEL + math.floor(place % 588 / 28))
-        .. (last > 0 and utf8.char(LAST + last) or '')
+    local last = index % 28
+    return utf8.char(LEADING + math.floor(index / 588), VOWEL + math.floor(index % 588 / 28))
+        .. (last > 0 and utf8.char(TRAILING + last) or '')
 end
 
 local function compose_syllable(a, b)
@@ -91,37 +91,37 @@ local function compose_syllable(a, b)
         return nil
     end
     local first, second = code_of(a), code_of(b)
-    if first >= FIRST and first < FIRST + 19 and second >= VOWEL and second < VOWEL + 21 then
-        return utf8.char(SYLLABLE + ((first - FIRST) * 21 + second - VOWEL) * 28)
+    if first >= LEADING and first < LEADING + 19 and second >= VOWEL and second < VOWEL + 21 then
+        return utf8.char(SYLLABLE + ((first - LEADING) * 21 + second - VOWEL) * 28)
     end
-    local place = first - SYLLABLE
-    if place >= 0 and place < 19 * 21 * 28 and place % 28 == 0 and second > LAST and second <= LAST + 27 then
-        return utf8.char(first + second - LAST)
+    local index = first - SYLLABLE
+    if index >= 0 and index < 19 * 21 * 28 and index % 28 == 0 and second > TRAILING and second <= TRAILING + 27 then
+        return utf8.char(first + second - TRAILING)
     end
     return nil
 end
 
--- Sorts the marks of each letter by their classes; equal ones keep their order.
+-- Sorts the marks of each letter by combining class. The sort is stable.
 local function sort_marks(chars)
     local marks = {}
     for i = 1, #chars + 1 do
         local class = classes[chars[i]]
         if class ~= nil then
-            table.insert(marks, {char = chars[i], class = class, place = i})
+            table.insert(marks, {char = chars[i], class = class, index = i})
         elseif #marks > 0 then
-            local first = marks[1].place
+            local first = marks[1].index
             table.sort(marks, function(a, b)
-                return a.class < b.class or (a.class == b.class and a.place < b.place)
+                return a.class < b.class or (a.class == b.class and a.index < b.index)
             end)
-            for place, mark in ipairs(marks) do
-                chars[first + place - 1] = mark.char
+            for index, mark in ipairs(marks) do
+                chars[first + index - 1] = mark.char
             end
             marks = {}
         end
     end
 end
 
--- Characters of NFD, as a list.
+-- Returns the text in NFD, as a list of characters.
 local function decompose(text)
     local before
     repeat
@@ -140,11 +140,11 @@ local function compose(chars)
     local result, letter, last_class = {}, nil, 0
     for _, char in ipairs(chars) do
         local class = classes[char] or 0
-        -- A mark of the same class stands between the letter and this one.
+        -- A mark cannot combine with the letter across another mark of the same class.
         local is_blocked = letter == nil or (#result > letter and last_class >= class)
-        local both = not is_blocked and (composed[result[letter] .. char] or compose_syllable(result[letter], char))
-        if both then
-            result[letter] = both
+        local composite = not is_blocked and (composed[result[letter] .. char] or compose_syllable(result[letter], char))
+        if composite then
+            result[letter] = composite
         else
             table.insert(result, char)
             letter, last_class = class == 0 and #result or letter, class
@@ -153,29 +153,29 @@ local function compose(chars)
     return table.concat(result)
 end
 
--- Most texts are settled, and this is compiled.
-local function is_settled(text)
+-- True if normalization cannot change the text. The fast path for most texts: LuaJIT compiles this loop.
+local function is_stable(text)
     for i = 1, #text do
-        if unsettled_bytes[text:byte(i)] then
+        if unstable_bytes[text:byte(i)] then
             return false
         end
     end
     return true
 end
 
--- The text in NFC, with one kind of line breaks.
-function texts.settle(text)
-    if is_settled(text) then
+-- Returns the text in NFC, with \n for every line break.
+local function to_nfc(text)
+    if is_stable(text) then
         return text
     end
     text = text:gsub('\r\n?', '\n'):gsub('[\v\f]', '\n')
-    if #text:gsub(NOT_ASCII, unsettled) == #text then
+    if #text:gsub(NOT_ASCII, unstable) == #text then
         return text
     end
     return compose(decompose((text:gsub(NOT_ASCII, BREAKS))))
 end
 
--- The character that ends at a byte.
+-- The character that ends at the byte position `last`.
 local function char_before(text, last)
     local first = last
     while first > 1 and text:byte(first) >= 128 and text:byte(first) < 192 do
@@ -184,21 +184,21 @@ local function char_before(text, last)
     return text:sub(first, last)
 end
 
--- The text as it is stored. Empty without a visible character.
+-- Returns the text as it is stored; '' if it has no visible character.
 function texts.normal(text)
-    text = texts.settle(text)
+    text = to_nfc(text)
     local first, last = 1, #text
-    -- Visible from here on.
-    local seen = 1
-    while seen <= #text do
-        local char = text:match('^' .. ANY, seen)
+    -- Advances to the first visible character.
+    local visible = 1
+    while visible <= #text do
+        local char = text:match('^' .. ANY, visible)
         if not invisible[char] then
             break
         end
-        seen = seen + #char
-        first = first == seen - #char and spaces[char] and seen or first
+        visible = visible + #char
+        first = first == visible - #char and spaces[char] and visible or first
     end
-    if seen > #text then
+    if visible > #text then
         return ''
     end
     while spaces[char_before(text, last)] do
@@ -207,7 +207,7 @@ function texts.normal(text)
     return text:sub(first, last)
 end
 
--- Is there only one form? Visible ASCII, with spaces between.
+-- True for printable ASCII without leading or trailing spaces. Such a text has only one form.
 local function is_plain(text)
     local last = #text
     for i = 1, last do
@@ -219,12 +219,12 @@ local function is_plain(text)
     return true
 end
 
--- The forms in which equal texts can be stored, to look them up in an index: as given, NFC and NFD. `is_part`: of a part of a text, whose
--- spaces count. The second result is the form in which it is stored now.
+-- Returns the forms of a text to look up in an index (as given, NFC, NFD), and the form that a write would store. With
+-- `is_part`, the text is a prefix or substring, and keeps its leading and trailing spaces.
 function texts.forms(text, is_part)
     local forms, normal = {text}, text
     if not is_plain(text) then
-        normal = is_part and texts.settle(text) or texts.normal(text)
+        normal = is_part and to_nfc(text) or texts.normal(text)
         for _, form in ipairs({normal, table.concat(decompose(normal))}) do
             if form ~= forms[1] and form ~= forms[2] then
                 table.insert(forms, form)
@@ -236,7 +236,7 @@ end
 
 local MULTILINE_ONLY = {['\n'] = 'a line break', ['\t'] = 'a tab'}
 
--- Why a text in its stored form has a character that it cannot have, or nil.
+-- Returns a message if a normalized text contains a forbidden character, or nil.
 function texts.problem(text, is_multiline)
     local checked = is_multiline and text:gsub('[\n\t]', '') or text
     local char = checked:match('%c') or checked:match('\194[\128-\159]')

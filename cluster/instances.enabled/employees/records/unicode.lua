@@ -1,7 +1,7 @@
 -- What records/texts.lua needs of the Unicode Character Database, version 14.
 -- test/cluster/spaces/texts.test.ts compares the result with String.prototype.normalize().
 return {
-    -- Each line: a mark; then letters, each with what it becomes with that mark.
+    -- Each line: a combining mark, then pairs of a letter and its composition with that mark.
     composed = [[
 ̀AÀEÈIÌOÒUÙaàeèiìoòuùÜǛüǜNǸnǹЕЀИЍеѐиѝĒḔēḕŌṐōṑWẀwẁÂẦâầĂẰăằÊỀêềÔỒôồƠỜơờƯỪưừYỲyỳἀἂἁἃἈἊἉἋἐἒἑἓἘἚἙἛἠἢἡἣἨἪἩἫἰἲἱἳἸἺἹἻὀὂὁὃὈὊὉὋὐὒὑὓ
 ̀ὙὛὠὢὡὣὨὪὩὫαὰεὲηὴιὶοὸυὺωὼΑᾺΕῈΗῊ᾿῍ϊῒΙῚ῾῝ϋῢΥῪ¨῭ΟῸΩῺ
@@ -70,7 +70,7 @@ return {
 𑖯𑖸𑖺𑖹𑖻
 𑤰𑤵𑤸
 ]],
-    -- The same, but never composed.
+    -- Composition exclusions, in the same format: these are only decomposed.
     excluded = [[
 ́̈̈́
 ़कक़खख़गग़जज़डड़ढढ़फफ़यय़
@@ -98,7 +98,7 @@ return {
 𝅱𝅘𝅥𝅘𝅥𝅱
 𝅲𝅘𝅥𝅘𝅥𝅲
 ]],
-    -- Characters, each with the one that replaces it.
+    -- Singletons: pairs of a character and its replacement.
     replaced = [[
 ̀̀́́̓̓ʹʹ;;··άάέέήήίίόόύύώώΆΆιιΈΈΉΉΐΐΊΊΰΰΎΎ΅΅``ΌΌΏΏ´´    ΩΩKKÅÅ〈〈〉〉豈豈更更車車賈賈滑滑串串句句龜龜龜龜契契金金喇喇奈奈懶懶癩癩羅羅蘿蘿螺螺裸裸邏邏樂樂洛洛烙烙珞珞落落酪酪駱駱
 亂亂卵卵欄欄爛爛蘭蘭鸞鸞嵐嵐濫濫藍藍襤襤拉拉臘臘蠟蠟廊廊朗朗浪浪狼狼郎郎來來冷冷勞勞擄擄櫓櫓爐爐盧盧老老蘆蘆虜虜路路露露魯魯鷺鷺碌碌祿祿綠綠菉菉錄錄鹿鹿論論壟壟弄弄籠籠聾聾牢牢磊磊賂賂雷雷壘壘屢屢樓樓淚淚漏漏累累縷縷陋陋勒勒肋肋凜凜凌凌稜稜
@@ -119,11 +119,11 @@ return {
 𧲨𧲨貫貫賁賁贛贛起起𧼯𧼯𠠄𠠄跋跋趼趼跰跰𠣞𠣞軔軔輸輸𨗒𨗒𨗭𨗭邔邔郱郱鄑鄑𨜮𨜮鄛鄛鈸鈸鋗鋗鋘鋘鉼鉼鏹鏹鐕鐕𨯺𨯺開開䦕䦕閷閷𨵷𨵷䧦䧦雃雃嶲嶲霣霣𩅅𩅅𩈚𩈚䩮䩮䩶䩶韠韠𩐊𩐊䪲䪲𩒖𩒖頋頋頋頋頩頩𩖶𩖶飢飢䬳䬳餩餩馧馧駂駂駾駾䯎䯎𩬰𩬰鬒鬒鱀鱀鳽鳽䳎䳎䳭䳭
 鵧鵧𪃎𪃎䳸䳸𪄅𪄅𪈎𪈎𪊑𪊑麻麻䵖䵖黹黹黾黾鼅鼅鼏鼏鼖鼖鼻鼻𪘀𪘀
 ]],
-    -- Code points that no text has at its ends, and other invisible ones.
+    -- `spaces` are trimmed from both ends of a text. `invisible` are the other code points without a glyph.
     spaces = '9-d 20 a0 1680 2000-200b 2028-2029 202f 205f 3000 feff',
     invisible = 'ad 34f 61c 115f-1160 17b4-17b5 180b-180f 200c-200f 202a-202e 2060-206f 2800 3164 fe00-fe0f ffa0 fff0-fff8 '
         .. '1bca0-1bca3 1d173-1d17a e0000-e0fff',
-    -- Each line: a class, which orders marks of the same letter; then code points that have it.
+    -- Each line: a combining class, then its code points.
     classes = [[
 1 334-338 1cd4 1ce2-1ce8 20d2-20d3 20d8-20da 20e5-20e6 20ea-20eb 10a39 16af0-16af4 1bc9e 1d167-1d169
 6 16ff0-16ff1

@@ -1,5 +1,5 @@
--- What a request says and this version does not know. It is refused, never dropped: the client of a newer gateway would take its value
--- for stored, or its filter for applied.
+-- Validates requests. Unknown keys are refused, never ignored: otherwise the client of a newer gateway would believe
+-- that its value was stored, or its filter applied.
 local validation = {}
 
 -- Makes a set of names, for check_keys().
@@ -11,12 +11,12 @@ function validation.set(names)
     return set
 end
 
--- Ends parse() below.
+-- Aborts parse() below. The arguments, as for string.format(), name what this version does not support.
 function validation.refuse(what, ...)
     error(what:format(...), 0)
 end
 
--- Ends parse() below with a message that says why something known cannot be served.
+-- Aborts parse() below with a complete message, for a valid request that cannot be served.
 function validation.explain(message)
     error({message = message}, 0)
 end
@@ -30,7 +30,7 @@ function validation.check_keys(given, known, where)
     end
 end
 
--- Returns what parse(...) returns; or nil and the reply to what it refuses.
+-- Returns the result of parse(...), or nil and an UNSUPPORTED reply if it raises an error.
 function validation.parse(parse, ...)
     local done, parsed = pcall(parse, ...)
     if done then

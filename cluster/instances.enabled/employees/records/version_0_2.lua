@@ -1,5 +1,4 @@
 -- The functions that gateways of versions 0.1 and 0.2 call, for a rolling upgrade. They know one space.
-local members = require('replicaset.members')
 local query = require('records.query')
 local write = require('records.write')
 local diagnosis = require('records.diagnosis')
@@ -23,7 +22,7 @@ local function page(request, options)
     return reply
 end
 
--- An update had its changes beside the id.
+-- In these versions, an update has its changed fields next to `id`, not in `changes`.
 local function write_employee(request, options)
     local given = request.arguments
     if request.operation == 'update' and type(given) == 'table' then
@@ -47,8 +46,8 @@ version_0_2.functions = {
     ['employees.diagnosis'] = diagnosis,
 }
 
--- {name -> name in version 0.3}
-local RENAMED = {
+-- {former name -> name in version 0.3}. A config.yaml of these versions grants functions by their former names.
+version_0_2.renamed = {
     ['employees.get'] = 'records.get',
     ['employees.page'] = 'records.pages',
     ['employees.count'] = 'records.count',
@@ -60,26 +59,5 @@ local RENAMED = {
     ['replicaset.is_handing_over'] = 'replicaset.is_transferring',
     ['replicaset.stand_for_election'] = 'replicaset.start_election',
 }
-
--- Lets a user call a function of version 0.1 or 0.2, and the one that replaces it.
-local function grant(user, name)
-    for _, granted in ipairs({name, RENAMED[name]}) do
-        box.schema.func.create(granted, {setuid = true, if_not_exists = true})
-        box.schema.user.grant(user, 'execute', 'function', granted, {if_not_exists = true})
-    end
-end
-
--- A config.yaml of these versions grants functions by their former names.
-function version_0_2.grant_functions()
-    for user, settings in pairs(members.users()) do
-        for _, privilege in ipairs(settings.privileges or {}) do
-            for _, name in ipairs(privilege.functions or {}) do
-                if RENAMED[name] ~= nil then
-                    grant(user, name)
-                end
-            end
-        end
-    end
-end
 
 return version_0_2

@@ -1,6 +1,6 @@
--- records.write: one call, one synchronous transaction, which holds the effect, the request id and the stored reply.
--- A repetition with the same id gets that reply again, on this leader or the next, be it "ok" or "rejected": so that an
--- attempt that is still on its way, when a later one has been answered, finds that answer and does nothing.
+-- records.write: one call is one synchronous transaction, which stores the change, the request id and the reply. A
+-- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
+-- finished request therefore changes nothing.
 local clock = require('clock')
 local digest = require('digest')
 local fiber = require('fiber')
@@ -16,13 +16,13 @@ local write = {}
 -- errcode.h
 local TUPLE_FOUND, MAX_TUPLE_SIZE = 3, 110
 local OPTIONS = validation.set({'expires_at'})
--- All of it but the id and the deadline must be in the fingerprint, too.
+-- Every key except `request_id` and `deadline` must be part of the fingerprint.
 local REQUEST = validation.set({'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity'})
 -- Bytes.
-local MAX_KEY = 128
+local MAX_KEY_BYTES = 128
 -- Seconds.
 local PENDING_PAUSE = 0.001
--- More rows are looked at in one turn of Tarantool's thread, and added in the next: each is some 2 ms with the longest texts.
+-- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
 local MANY_ROWS = 20
 
 local function parse(request, options)
@@ -39,33 +39,33 @@ local function unconfirmed(message)
     return {status = 'unknown', code = 'QUORUM_UNCONFIRMED', message = message}
 end
 
--- What makes two requests the same, as one short text. Lists only: a table's keys come in no fixed order. Required fields have a place each,
--- others are named when they are given: so a field that is added later changes no fingerprint, and version 0.2 makes the same ones.
+-- A hash that is equal for retries of one request. Encodes only lists, because map keys have no fixed order. Required fields
+-- are positional, optional ones are named if given: adding a field changes no fingerprint, and version 0.2 computes the same.
 local function fingerprint_of(request)
-    local a = request.arguments
-    local parts = {request.operation, a.rows or box.NULL, a.id or box.NULL}
+    local args = request.arguments
+    local parts = {request.operation, args.rows or box.NULL, args.id or box.NULL}
     local optional = {}
     local space = spaces.find(request.space)
-    for _, values in ipairs(space and {a.changes or {}, a.expected or {}} or {}) do
+    for _, values in ipairs(space and {args.changes or {}, args.expected or {}} or {}) do
         for number = 2, #space.fields do
             local field = space.fields[number]
             local value = values[field.name]
             if not field.is_nullable and field.default == nil then
                 table.insert(parts, value == nil and box.NULL or value)
             elseif type(value) ~= 'nil' then
-                table.insert(optional, {field.name, value, values == a.expected})
+                table.insert(optional, {field.name, value, values == args.expected})
             end
         end
     end
     if #optional > 0 then
         table.insert(parts, optional)
     end
-    -- What the client has asked for, where the arguments were computed from it.
+    -- If the gateway computed the arguments, they can differ in a retry. `identity` stands for the client's own input.
     if request.identity ~= nil then
         parts = {request.operation, request.identity}
-    elseif a.writes ~= nil then
+    elseif args.writes ~= nil then
         local writes = {}
-        for i, write in ipairs(a.writes) do
+        for i, write in ipairs(args.writes) do
             writes[i] = {write.space, fingerprint_of(write)}
         end
         table.insert(parts, writes)
@@ -74,14 +74,14 @@ local function fingerprint_of(request)
     if request.space ~= nil and request.space ~= spaces.FIRST then
         table.insert(parts, {'space', request.space})
     end
-    -- Who alone may repeat it. From others it is another request, so that the answer does not tell what it was.
+    -- Only this user can retry the write. Others get IDEMPOTENCY_KEY_REUSED, so they cannot guess what it contained.
     if request.repeatable_by ~= nil then
         table.insert(parts, request.repeatable_by)
     end
     return digest.base64_encode(digest.sha1(json.encode(parts)), {nowrap = true})
 end
 
--- Errors that leave nothing behind, by their numbers (errcode.h): the node could not, another may.
+-- Errors after which nothing was applied, by their numbers in errcode.h. The write can be retried, also on another node.
 local NOT_APPLIED = {
     [7] = 'READ_ONLY',    -- READONLY
     [40] = 'TRY_AGAIN',   -- WAL_IO
@@ -93,31 +93,31 @@ local NOT_APPLIED = {
     [228] = 'READ_ONLY',  -- SYNC_QUEUE_FOREIGN
 }
 
--- What to answer when a transaction fails; and whether it may soon succeed. `part` is the one that failed: 'request', 'row' or 'commit'.
-local function reply_to_error(err, part)
+-- Returns the reply for a failed transaction, and true to retry it on this node. `stage` is 'request', 'row' or 'commit'.
+local function reply_to_error(err, stage)
     local code, kind
     if type(err) == 'cdata' then
         code, kind = err.code, err.type
     end
-    -- The key exists, but what stands behind it is not confirmed yet: on Tarantool 3, MVCC hides it.
-    if code == TUPLE_FOUND and part == 'request' then
+    -- A duplicate key that get() did not find belongs to an unconfirmed transaction, which MVCC hides on Tarantool 3.
+    if code == TUPLE_FOUND and stage == 'request' then
         return unconfirmed('An earlier attempt at this request is not confirmed yet'), true
-    elseif code == TUPLE_FOUND and part == 'row' then
+    elseif code == TUPLE_FOUND and stage == 'row' then
         return not_applied('TRY_AGAIN', 'Another request for the same row is not confirmed yet'), true
     elseif code == MAX_TUPLE_SIZE then
         return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.memtx_max_tuple_size}, false
     elseif kind == 'OutOfMemory' or err == outcomes.NO_ROOM then
-        -- An error of the system, not of the client: its number is 0 or missing.
+        -- Matched by type: OutOfMemory is not a ClientError, so its code is 0 or missing.
         return not_applied('OUT_OF_MEMORY', tostring(err)), false
-    elseif NOT_APPLIED[code] == nil and part == 'commit' then
-        -- 216 and 217 above all: the row is in the log, and a later leader may confirm it.
+    elseif NOT_APPLIED[code] == nil and stage == 'commit' then
+        -- Mostly 216 (SYNC_QUORUM_TIMEOUT) and 217 (SYNC_ROLLBACK): the write is in the WAL, and a later leader can confirm it.
         return unconfirmed(tostring(err)), false
     end
     return not_applied(NOT_APPLIED[code] or 'NODE_FAILURE', tostring(err)), false
 end
 
--- What an earlier attempt stored counts only once its quorum has confirmed it.
-local function repeated(stored, fingerprint)
+-- Returns the reply that an earlier attempt stored, but only after a quorum has confirmed it.
+local function stored_reply(stored, fingerprint)
     if not leadership.confirm_reads() then
         return unconfirmed('The stored outcome is not confirmed yet')
     end
@@ -127,7 +127,7 @@ local function repeated(stored, fingerprint)
     return outcomes.reply_of(stored)
 end
 
--- The effect and its outcome, in the open transaction. A rejection leaves no effect, but is an outcome as well.
+-- Applies the write and stores its outcome, in the open transaction. A rejection changes no rows, but is stored too.
 local function apply(request_id, apply_operation, applied_at)
     local before = box.savepoint()
     local reply = apply_operation()
@@ -143,26 +143,26 @@ local function apply(request_id, apply_operation, applied_at)
     return reply
 end
 
--- Returns the reply, and whether another attempt may soon have another one.
+-- Returns the reply, and true if an unconfirmed transaction is in the way, so that a retry can succeed soon.
 local function attempt(request_id, fingerprint, apply_operation, expires_at)
     local requests = box.space.requests
     local stored = requests:get(request_id)
     if stored ~= nil then
-        return repeated(stored, fingerprint), false
+        return stored_reply(stored, fingerprint), false
     end
     if outcomes.is_full() then
         return not_applied('OUT_OF_MEMORY', outcomes.NO_ROOM), false
     end
     local applied_at = outcomes.next_applied_at()
     local time_left = math.max(0, expires_at - clock.monotonic())
-    local part = 'request'
+    local stage = 'request'
     box.begin()
     local done, reply = pcall(function()
-        -- First, so that of two attempts at one request the later one meets the earlier one here.
+        -- Inserted first, so that a concurrent attempt at the same request fails here.
         requests:insert({request_id, fingerprint, {}, applied_at, applied_at + math.floor(1000 * time_left)})
-        part = 'row'
+        stage = 'row'
         local outcome = apply(request_id, apply_operation, applied_at)
-        part = 'commit'
+        stage = 'commit'
         leadership.commit(time_left)
         return outcome
     end)
@@ -170,12 +170,12 @@ local function attempt(request_id, fingerprint, apply_operation, expires_at)
         return reply, false
     end
     box.rollback()
-    return reply_to_error(reply, part)
+    return reply_to_error(reply, stage)
 end
 
--- Applies one write, or says why not. Refused past its deadline, so that a request that slept in the socket of a frozen leader does
--- nothing when the leader wakes. `options.expires_at` is that deadline by this node's monotonic clock, in seconds. A gateway of the
--- version before sends only `request.deadline`: wall clock, milliseconds.
+-- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
+-- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
+-- Older gateways send only `request.deadline`: wall clock, in milliseconds.
 function write.write(request, options)
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
@@ -184,8 +184,8 @@ function write.write(request, options)
         return refusal
     end
     local key = request.request_id
-    if type(key) ~= 'string' or #key < 1 or #key > MAX_KEY then
-        return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(MAX_KEY))
+    if type(key) ~= 'string' or #key < 1 or #key > MAX_KEY_BYTES then
+        return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(MAX_KEY_BYTES))
     end
     local fingerprint = fingerprint_of(request)
     if #(request.arguments.rows or {}) > MANY_ROWS then

@@ -1,21 +1,21 @@
--- Writes to a space with rows wait while the leader changes its indexes or its format. With MVCC, each commit of a write would abort that
--- change, so under load it would never be complete.
+-- Pauses writes to a space while the leader changes its indexes or its format. With MVCC, each committed write aborts
+-- such a change, so under load it would never finish.
 local fiber = require('fiber')
 local busy_followers = require('replicaset.busy_followers')
 local leadership = require('replicaset.leadership')
 
 local ALL = {}
 
--- Seconds that a write waits at most. Afterwards its commit waits for the followers, which need as long as the leader for the same change,
--- and twice as long if they share its CPU. Together it must be less than a request may take: 10 s, unless REQUEST_TIMEOUT_MS is set.
+-- The longest pause, in seconds. The next commit then waits while the followers make the same change, which takes as
+-- long, or twice as long if they share the leader's CPU. The sum must stay below REQUEST_TIMEOUT_MS, 10 s by default.
 local LIMIT = 3
--- Seconds until writes wait once more for a space that needs longer: doubled each time, because it may be too large, or the node was busy.
--- In between, its changes succeed when no client writes.
-local FIRST_REST, LONGEST_REST = 60, 3600
--- Seconds. How soon writes go to the next leader when this one is deposed.
+-- Seconds until the next pause, after a change has exceeded LIMIT. The node may have been busy, or the space is too
+-- large, so the time doubles with each failure. Meanwhile, the change succeeds only if no client writes.
+local FIRST_BACKOFF, MAX_BACKOFF = 60, 3600
+-- Seconds until paused writes are released to the next leader, if this node is deposed.
 local POLL_INTERVAL = 0.02
 local SHORT_PAUSE = 0.001
--- Followers need less than 0.1 s for a change of a space with fewer rows, so the leader is not without their acknowledgements for long.
+-- Followers change a space with fewer rows in less than 0.1 s, so their acknowledgements are not delayed for long.
 local MANY_ROWS = 20000
 -- errcode.h
 local TRANSACTION_CONFLICT = 97
@@ -23,13 +23,13 @@ local TOO_LONG = 'its index or format takes longer than writes can wait (%d s); 
 
 local write_pause = {}
 
--- While a change is in progress: the name of its space or ALL, and when writes go on at the latest.
+-- During a pause: the name of the space or ALL, and the deadline of the pause.
 local paused, ends_at = nil, 0
 local ended = fiber.cond()
--- Writes that wait.
+-- The number of paused writes.
 local waiting = 0
--- {name of a space, or ALL -> {seconds, ends_at}} while no write waits for it.
-local rests = {}
+-- {name of a space, or ALL -> {seconds, ends_at}}: its writes are not paused again before `ends_at`.
+local backoffs = {}
 
 local function finish()
     paused = nil
@@ -45,7 +45,7 @@ local function watch()
 end
 
 local function begin(space_name)
-    -- No write waits for two changes.
+    -- Lets the writes of the previous pause proceed, so that no write waits for two changes.
     while waiting > 0 do
         fiber.sleep(SHORT_PAUSE)
     end
@@ -57,14 +57,14 @@ local function is_conflict(err)
     return type(err) == 'cdata' and err.code == TRANSACTION_CONFLICT
 end
 
--- Runs `change` while no write to the space begins. Writes that have begun before can abort it: then it is repeated. At the limit writes go
--- on, and the change succeeds only if there are none. Raises what it raises.
+-- Runs `change` while new writes to the space are paused, and retries it if a write in flight aborts it. After LIMIT,
+-- writes resume, and the change succeeds only if there are none. Raises the errors of `change`.
 local function run(space_name, change)
-    local rest = rests[space_name] or {seconds = FIRST_REST / 2, ends_at = 0}
-    if fiber.clock() >= rest.ends_at then
+    local backoff = backoffs[space_name] or {seconds = FIRST_BACKOFF / 2, ends_at = 0}
+    if fiber.clock() >= backoff.ends_at then
         begin(space_name)
-        local seconds = math.min(2 * rest.seconds, LONGEST_REST)
-        rest = {seconds = seconds, ends_at = ends_at + seconds}
+        local seconds = math.min(2 * backoff.seconds, MAX_BACKOFF)
+        backoff = {seconds = seconds, ends_at = ends_at + seconds}
     end
     local done, err
     repeat
@@ -72,13 +72,13 @@ local function run(space_name, change)
         if not done then
             box.rollback()
         end
-        local is_repeated = is_conflict(err) and paused ~= nil and fiber.clock() < ends_at
-        if is_repeated then
+        local should_retry = is_conflict(err) and paused ~= nil and fiber.clock() < ends_at
+        if should_retry then
             fiber.sleep(SHORT_PAUSE)
         end
-    until not is_repeated
+    until not should_retry
     finish()
-    rests[space_name] = is_conflict(err) and rest or nil
+    backoffs[space_name] = is_conflict(err) and backoff or nil
     if is_conflict(err) then
         error(TOO_LONG:format(LIMIT), 0)
     elseif not done then
@@ -86,8 +86,8 @@ local function run(space_name, change)
     end
 end
 
--- Changes the indexes or the format of a space in one statement. On Tarantool 3, a majority commits it. By itself it is asynchronous: if
--- the leader changed before the followers had finished it, replication would stop for good with ER_SPLIT_BRAIN.
+-- Changes the indexes or the format of a space in one statement. On Tarantool 3 the commit is made synchronous.
+-- Otherwise a leader change before the followers have finished would stop replication permanently, with ER_SPLIT_BRAIN.
 function write_pause.alter(space_name, change)
     run(space_name, leadership.has_synchronous_spaces() and function()
         local commit = box.space[space_name]:len() < MANY_ROWS and box.commit or busy_followers.prepare_commit()
@@ -96,15 +96,15 @@ function write_pause.alter(space_name, change)
         if not leadership.may_write() then
             error(leadership.NOT_LEADER, 0)
         end
-        -- Raises the conflict of a transaction that a write has aborted.
+        -- Any read raises the conflict error if a write has aborted this transaction.
         box.space._schema:get('version')
-        -- From here on writes are behind the change.
+        -- Writes can resume: they commit after the change.
         finish()
         commit()
     end or change)
 end
 
--- Runs a function that may change any space, and can be repeated. Writes wait for it only if they have aborted it.
+-- Runs an idempotent function that can change any space. Pauses all writes only if a write aborts the first attempt.
 function write_pause.run_if_needed(change)
     local done, err = pcall(change)
     if is_conflict(err) then

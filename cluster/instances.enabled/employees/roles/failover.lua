@@ -10,11 +10,11 @@ local replication_recovery = require('replicaset.replication_recovery')
 local RESIGN_TIMEOUT = 1
 
 local role = {}
--- Functions that end what apply() has started.
+-- Functions that stop what apply() has started.
 local running = {}
 
--- The next leader is writable about 5 ms later, instead of after four heartbeats. This node stays until then for its
--- vote: without it two candidates split the others' votes, which costs an election timeout (90 of 103, measured).
+-- The next leader is writable about 5 ms later, instead of after four heartbeats. This node stays up to vote: otherwise
+-- two candidates split the remaining votes, which costs an election timeout (measured: 90 of 103 times).
 local function resign()
     if box.info.election.state ~= 'leader' then
         return

@@ -58,20 +58,14 @@ end
 
 local SETTINGS = {idempotency_max_records = true, idempotency_ttl = true, spaces = true}
 
-local function ensure(names)
-    local is_complete = schema.ensure(names)
-    version_0_2.grant_functions()
-    return is_complete
-end
-
 local role = {}
 local running = {}
 
--- Raises one message with everything that is wrong.
+-- Raises one error that lists all problems.
 function role.validate(config)
     config = config or {}
     local _, problems = declaration.parse(config.spaces)
-    for _, problem in ipairs(outcomes.problems_in(config)) do
+    for _, problem in ipairs(outcomes.validate(config)) do
         table.insert(problems, problem)
     end
     for name in pairs(config) do
@@ -84,7 +78,7 @@ function role.validate(config)
     end
 end
 
--- `name` is that of the role in config.yaml.
+-- `name` is the name of the role in config.yaml.
 function role.apply_as(name, config)
     if running.name ~= nil and running.name ~= name then
         error('roles.employees is the former name of roles.records: remove it from `roles`', 0)
@@ -99,7 +93,7 @@ function role.apply_as(name, config)
     publish(version_0_1)
     local names = publish(API)
     running.stop = leadership.on_writable(function()
-        local done, result = pcall(ensure, names)
+        local done, result = pcall(schema.ensure, names, version_0_2.renamed)
         if not done then
             box.rollback()
             log.warn('The schema could not be updated; trying again: %s', result)
