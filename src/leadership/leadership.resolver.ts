@@ -23,10 +23,14 @@ export class LeadershipResolver {
   }
 
   @Query(() => [LeadershipChange], {
-    description: 'The last changes of leadership that this gateway observed, newest last. Kept in memory.',
+    description: 'Recent leadership changes that this gateway has observed since it started, oldest first.',
   })
   leadershipHistory(
-    @Arg('last', () => Int, { nullable: true, defaultValue: 20, description: '1 to 1000.' })
+    @Arg('last', () => Int, {
+      nullable: true,
+      defaultValue: 20,
+      description: 'Number of changes, 1 to 1000.',
+    })
     last: number | null,
     @Ctx() { leadership }: LeadershipContext,
   ): readonly LeadershipChange[] {
@@ -36,8 +40,8 @@ export class LeadershipResolver {
   @Mutation(() => Topology, {
     nullable: true,
     description:
-      'Transfers leadership to a node, and returns when that node is writable. Other requests wait some milliseconds; ' +
-      'none fails. TRANSFER_REFUSED, with a reason, if the node cannot lead now.',
+      'Makes a node the leader, and returns when it accepts writes. Other requests wait briefly, and do not fail. ' +
+      'Fails with TRANSFER_REFUSED and a reason if the node cannot lead now.',
   })
   async transferLeadership(
     @Arg('to', () => String, { description: 'Name of the new leader.' }) to: string,
@@ -50,7 +54,7 @@ export class LeadershipResolver {
 
   @Subscription(() => LeadershipChange, {
     description:
-      'The current leadership, then every loss and every election, in order. ' +
+      'Sends the current leader, then an event whenever a leader is lost or elected, in order. ' +
       'A slow subscriber gets only the newest event.',
     subscribe: ({ context }: Subscriber) => context.leadership.leadershipChanges(),
   })
@@ -60,8 +64,8 @@ export class LeadershipResolver {
 
   @Subscription(() => Topology, {
     description:
-      'The current topology, then again after each change of a role, reachability, writability, a term, the status ' +
-      'of a replication stream or the problems of declared spaces. A slow subscriber gets only the newest state.',
+      'Sends the current topology, and sends it again whenever it changes. Changes of only `lsn`, lag or other times ' +
+      'cause no event. A slow subscriber gets only the newest state.',
     subscribe: ({ context }: Subscriber) => context.leadership.topologyChanges(),
   })
   topologyChanged(@Root() topology: Topology): Topology {

@@ -8,10 +8,10 @@ registerEnumType(LeadershipChangeKind, {
   name: 'LeadershipChangeKind',
   valuesConfig: {
     CURRENT: {
-      description: 'The current state, without a change. Always the first event of a subscription.',
+      description: 'The current state, not a change. Always the first event of a subscription.',
     },
-    ELECTED: { description: 'A new leader is writable.' },
-    LOST: { description: 'There is no leader any more.' },
+    ELECTED: { description: 'A leader is available and accepts writes.' },
+    LOST: { description: 'The leader has become unavailable.' },
   },
 });
 
@@ -19,7 +19,7 @@ registerEnumType(LeadershipChangeKind, {
 export class LeadershipChange {
   @Field(() => Int, {
     description:
-      'Number of the change on this gateway, from 1. CURRENT has the number of the last change, or 0. ' +
+      'Counts the changes that this gateway has observed, starting at 1. CURRENT repeats the latest number, or has 0. ' +
       'A gap means that events were dropped because the subscriber was slow.',
   })
   readonly sequence!: number;
@@ -27,12 +27,12 @@ export class LeadershipChange {
   @Field(() => LeadershipChangeKind)
   readonly kind!: LeadershipChangeKind;
 
-  @Field(() => Int, { description: 'Election term. Never decreases.' })
+  @Field(() => Int, { description: 'The election term: a number that increases with each election.' })
   readonly term!: number;
 
   @Field(() => ClusterNode, {
     nullable: true,
-    description: 'The current state of the leader. Null if there is none.',
+    description: 'The leader after this change, with its current state. Null if there is none.',
   })
   readonly leader!: ClusterNode | null;
 
@@ -43,15 +43,15 @@ export class LeadershipChange {
   readonly previousLeader!: ClusterNode | null;
 
   @Field(() => GraphQLDateTime, {
-    description: 'When the gateway observed the change. For CURRENT: the time of the event.',
+    description: 'When the gateway observed the change. For CURRENT: when the subscription started.',
   })
   readonly at!: Date;
 
   @Field(() => Int, {
     nullable: true,
     description:
-      'ELECTED: time without a leader before this election. CURRENT: time without a leader so far, null if there ' +
-      'is a leader. Null if unknown.',
+      'Milliseconds without a leader: before the election for ELECTED, so far for CURRENT. ' +
+      'Null for LOST, for CURRENT with a leader, and if the time is unknown.',
   })
   readonly leaderlessMs!: number | null;
 }

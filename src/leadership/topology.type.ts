@@ -12,9 +12,9 @@ export type NodeRole = keyof typeof NodeRole;
 registerEnumType(NodeRole, {
   name: 'NodeRole',
   valuesConfig: {
-    LEADER: { description: 'Elected leader. Not always writable yet: see `writable`.' },
-    FOLLOWER: { description: 'Follows the leader, or waits for an election.' },
-    CANDIDATE: { description: 'Requests votes for itself.' },
+    LEADER: { description: 'Won an election. `writable` tells whether it accepts writes.' },
+    FOLLOWER: { description: 'Replicates from the leader, or waits for an election.' },
+    CANDIDATE: { description: 'Has started an election to become the leader.' },
     UNREACHABLE: { description: 'Does not respond to the gateway.' },
   },
 });
@@ -22,11 +22,12 @@ registerEnumType(NodeRole, {
 @ObjectType({ simpleResolvers: true, description: 'One direction of replication between two nodes.' })
 export class ReplicationStream {
   @Field(() => String, {
-    description: 'Status from `box.info.replication`. `follow`: works. `disconnected`, `stopped`: broken.',
+    description:
+      'The status that Tarantool reports. `follow` is healthy; `disconnected` and `stopped` are failures.',
   })
   readonly status!: string;
 
-  @Field(() => Float, { nullable: true, description: 'Delay of the last received transaction.' })
+  @Field(() => Float, { nullable: true, description: 'How long the last transaction took to arrive.' })
   readonly lagSeconds!: number | null;
 
   @Field(() => Float, { nullable: true, description: 'Time since the last received message.' })
@@ -38,7 +39,7 @@ export class ReplicationStream {
   @Field(() => Float, { nullable: true, deprecationReason: 'Use `idleSeconds`.' })
   readonly idle!: number | null;
 
-  @Field(() => String, { nullable: true, description: 'Error of a broken stream.' })
+  @Field(() => String, { nullable: true, description: 'The error message, if replication has failed.' })
   readonly message!: string | null;
 }
 
@@ -50,23 +51,23 @@ export class ReplicationLink {
   @Field(() => String, { description: 'Name of the peer.' })
   readonly peer!: string;
 
-  @Field(() => ReplicationStream, { nullable: true, description: 'What the node receives from the peer.' })
+  @Field(() => ReplicationStream, { nullable: true, description: 'Replication from the peer to this node.' })
   readonly upstream!: ReplicationStream | null;
 
-  @Field(() => ReplicationStream, { nullable: true, description: 'What the peer receives from the node.' })
+  @Field(() => ReplicationStream, { nullable: true, description: 'Replication from this node to the peer.' })
   readonly downstream!: ReplicationStream | null;
 }
 
 @ObjectType({
   simpleResolvers: true,
   description:
-    'A Tarantool node. While it is unreachable, `term`, `lsn` and `version` have their values of `lastSeenAt`.',
+    'A Tarantool node. While it is unreachable, `term`, `lsn` and `version` keep their last known values.',
 })
 export class ClusterNode {
   @Field(() => String)
   readonly name!: string;
 
-  @Field(() => String, { description: '`host:port`' })
+  @Field(() => String, { description: 'The address of the node, as `host:port`.' })
   readonly uri!: string;
 
   @Field(() => NodeRole)
@@ -80,7 +81,10 @@ export class ClusterNode {
   })
   readonly writable!: boolean;
 
-  @Field(() => String, { nullable: true, description: 'Why the node is read-only, as it reports.' })
+  @Field(() => String, {
+    nullable: true,
+    description: 'The reason that the node reports for being read-only.',
+  })
   readonly readOnlyReason!: string | null;
 
   @Field(() => Int, {
@@ -92,7 +96,7 @@ export class ClusterNode {
   @Field(() => Float, {
     nullable: true,
     description:
-      'Log sequence number of the last record. Comparable on the same node only. Null if the node has never responded.',
+      'Log sequence number of the last write on this node. Not comparable between nodes. Null if unknown.',
   })
   readonly lsn!: number | null;
 
@@ -102,19 +106,27 @@ export class ClusterNode {
   })
   readonly version!: string | null;
 
-  @Field(() => Float, { nullable: true, description: 'Null while the node is unreachable.' })
+  @Field(() => Float, {
+    nullable: true,
+    description: 'Time since the node started. Null while it is unreachable.',
+  })
   readonly uptimeSeconds!: number | null;
 
-  @Field(() => GraphQLDateTime, { nullable: true, description: 'Time of the last response.' })
+  @Field(() => GraphQLDateTime, {
+    nullable: true,
+    description: 'When the node last responded to the gateway.',
+  })
   readonly lastSeenAt!: Date | null;
 
-  @Field(() => [ReplicationLink], { description: 'One entry per peer. Empty while the node is unreachable.' })
+  @Field(() => [ReplicationLink], {
+    description: 'Replication with each other node. Empty while this node is unreachable.',
+  })
   readonly replication!: readonly ReplicationLink[];
 }
 
 @ObjectType({
   simpleResolvers: true,
-  description: 'What keeps a space from being as `config.yaml` declares it. Everything else is served.',
+  description: 'A part of a space declaration in `config.yaml` that the cluster cannot apply.',
 })
 export class DeclarationProblem {
   @Field(() => String, { description: 'Name of the space, as declared.' })
@@ -124,7 +136,7 @@ export class DeclarationProblem {
   readonly path!: string;
 
   @Field(() => String, {
-    description: 'What is wrong with this entry, with the ids of the rows that are the cause.',
+    description: 'What is wrong. If rows cause the problem, the message lists their ids.',
   })
   readonly message!: string;
 }
@@ -134,10 +146,13 @@ export class Topology {
   @Field(() => Int, { description: 'Highest known election term. Never decreases.' })
   readonly term!: number;
 
-  @Field(() => ClusterNode, { nullable: true, description: 'Null while there is no writable leader.' })
+  @Field(() => ClusterNode, {
+    nullable: true,
+    description: 'The node that accepts writes. Null if there is none.',
+  })
   readonly leader!: ClusterNode | null;
 
-  @Field(() => Boolean, { description: 'Whether there is a writable leader.' })
+  @Field(() => Boolean, { description: 'Whether a leader accepts writes now.' })
   readonly writable!: boolean;
 
   @Field(() => Int, { description: 'Number of nodes needed to elect a leader and to confirm a write.' })
@@ -146,7 +161,9 @@ export class Topology {
   @Field(() => [ClusterNode])
   readonly nodes!: readonly ClusterNode[];
 
-  @Field(() => [DeclarationProblem], { description: 'Problems of the declared spaces; at most 20.' })
+  @Field(() => [DeclarationProblem], {
+    description: 'Declarations that the cluster cannot apply. Lists at most 20.',
+  })
   readonly declarationProblems!: readonly DeclarationProblem[];
 
   @Field(() => GraphQLDateTime)
