@@ -10,7 +10,7 @@ export interface LogErrors {
 
 /** Diverged histories, and crashes of Tarantool itself. */
 const forbidden = /split-brain|assertion .* failed|segmentation fault|panicking/i;
-/** How Tarantool reports the corrupted queue (replicaset/stopped_replication.lua); the data is intact. */
+/** How Tarantool reports the corrupted queue (replicaset/replication_recovery.lua); the data is intact. */
 const corruptedQueue = /already processed range/;
 const repair = /Restarting to recover the synchronous queue/;
 

@@ -1,15 +1,18 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, extname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
 
-const pages = [
-  'README.md',
-  'CHANGELOG.md',
-  ...readdirSync(join(packageRoot, 'docs'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => join('docs', name)),
+const files = [
+  ...readdirSync(packageRoot),
+  ...['cluster', 'deploy', 'docs', 'examples', 'src', 'test', 'tools', 'web'].flatMap((folder) =>
+    readdirSync(join(packageRoot, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
+      join(folder, name),
+    ),
+  ),
 ];
+
+const pages = files.filter((path) => /^(?:README|CHANGELOG|docs\/.+)\.md$/.test(path));
 
 /** Without code blocks, which can contain anything. */
 const readPage = (path: string): string =>
@@ -37,4 +40,46 @@ test.each(pages)('the relative links of %s lead to existing files and headings',
   const links = [...readPage(page).matchAll(/\]\((?!\w+:)(?<link>[^)\s]+)\)/g)];
   const broken = links.map(({ groups }) => groups?.['link'] ?? '').filter((link) => isBroken(page, link));
   expect(broken).toEqual([]);
+});
+
+const slashComment = /(?<=^|\s)(?:\/\/.*|\/\*[^]*?\*\/)/gm;
+
+/** Where files are named, by extension: in comments, and in the code spans of a page. */
+const prosePatterns: Readonly<Record<string, RegExp>> = {
+  '.ts': slashComment,
+  '.tsx': slashComment,
+  '.mjs': slashComment,
+  '.lua': /(?<=^|\s)--.*/gm,
+  '.yaml': /(?<=^|\s)#.*/gm,
+  '.md': /`.+?`/g,
+};
+
+/** Such as `reducer.ts`, `cluster/…/records/texts.lua`, `docs/errors.md#limits` and `docs/decisions/0003`; no URLs. */
+function filesNamedIn(path: string): readonly string[] {
+  const pattern = prosePatterns[extname(path)];
+  const prose = pattern === undefined ? '' : (readPage(path).match(pattern) ?? []).join('\n');
+  return (
+    prose
+      .replaceAll(/\w+:\/\/\S+/g, '')
+      .match(/\w[\w./-]*\.(?:tsx?|mjs|lua|yaml|md)\b(?:#[\w-]+)?|decisions\/\d{4}/g) ?? []
+  );
+}
+
+/** A name can omit folders at its start; a decision needs only its number. */
+function isMissing(name: string): boolean {
+  const [path = '', anchor] = name.replace(/^.*\.\.\.\//, '').split('#');
+  const target = files.find((file) => `/${file}`.endsWith(`/${path}`) || file.startsWith(`docs/${path}-`));
+  return target === undefined || (anchor !== undefined && !anchorsOf(target).has(anchor));
+}
+
+test('comments and pages name only existing files and headings', () => {
+  const missing = files
+    // These files describe earlier versions.
+    .filter((path) => path !== 'CHANGELOG.md' && !path.startsWith('test/compatibility/releases/'))
+    .flatMap((path) =>
+      filesNamedIn(path)
+        .filter(isMissing)
+        .map((name) => `${path}: ${name}`),
+    );
+  expect(missing).toEqual([]);
 });
