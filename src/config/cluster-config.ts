@@ -46,7 +46,9 @@ export function chooseLogin(
     ]);
   }
   if (password === null) {
-    throw refuse(cluster.path, [`no password for user ${JSON.stringify(user)}: set TARANTOOL_PASSWORD`]);
+    throw refuse(cluster.path, [
+      `the password of user ${JSON.stringify(user)} is missing, or a {{ context }} variable that only nodes can read: set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD`,
+    ]);
   }
   return { user, password };
 }

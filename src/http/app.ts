@@ -11,7 +11,7 @@ import type { ErrorCode } from '../graphql/error-codes.js';
 import { formatError } from '../graphql/format-error.js';
 import { GraphQLHttpError } from '../graphql/http-error.js';
 import { errorBody, HttpRequestError, pathOf, requestIdOf } from './operation-request.js';
-import { endWithError } from './raw-response.js';
+import { closeLingering, endWithError } from './raw-response.js';
 import { readJsonBodies, tooLarge, unsupported } from './request-body.js';
 
 export interface AppOptions {
@@ -81,6 +81,7 @@ export function createApp(options: AppOptions): FastifyInstance {
     reject(reply, status, code, message);
 
   app.setErrorHandler((error: FastifyError, request, reply) => {
+    if (!request.raw.complete) closeLingering(request.raw.socket);
     if (error instanceof UnauthenticatedError) {
       void reply.header('www-authenticate', challengeOf(error));
       return reject(reply, 401, 'UNAUTHENTICATED', error.message);

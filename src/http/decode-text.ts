@@ -29,7 +29,8 @@ function decodeAs(charset: string, bytes: Buffer): string | Undecodable {
   const decoder = decoderOf(charset);
   if (decoder === null) return { problem: 'has an unknown charset: use UTF-8', isUnknownCharset: true };
   try {
-    return decoder.decode(bytes);
+    // Without `stream`, some versions of Node.js decode windows-1252 as Latin-1, which has no euro sign.
+    return decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
     const problem = `is not ${decoder.encoding.toUpperCase()}: encode it so, or name its charset in the content type`;
     return { problem, isUnknownCharset: false };

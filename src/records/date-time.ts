@@ -40,7 +40,7 @@ function parse(value: unknown, nodes: ValueNode | null = null): Date {
   const parsed = value instanceof Date ? value : typeof value === 'string' ? parseDateTime(value) : null;
   if (parsed !== null && !Number.isNaN(parsed.getTime())) return parsed;
   throw new GraphQLError(
-    'DateTime must be date, time and offset, such as "2026-01-31T12:00:00Z" or "2026-01-31T12:00:00+01:00", with up to 9 digits behind the seconds',
+    'DateTime must be an existing date with time and offset, such as "2026-01-31T12:00:00Z" or "2026-01-31T12:00:00+01:00", with up to 9 digits behind the seconds',
     { nodes },
   );
 }

@@ -111,7 +111,9 @@ function parseSpace(name: string, given: unknown, report: Report): ParsedSpace |
   const list: readonly unknown[] = Array.isArray(keys.fields) ? keys.fields : [];
   const { rows = [], singular = singularOf(name), description = null } = keys;
   const singularProblem =
-    singular === name ? `must be a name that differs from ${name}` : problemWithName(singular);
+    singular === name
+      ? `must be set to a name for one row that differs from ${name}`
+      : problemWithName(singular);
   report(`${path}.singular`, nameProblem === null && singularProblem);
   if (list.length < 2 || list.length > maxFields) {
     report(`${path}.fields`, `must be a list of 2 to ${maxFields} fields`);

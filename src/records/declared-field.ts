@@ -61,7 +61,8 @@ export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, 
       }
       const isValid =
         wanted === 'any' || (wanted === 'list' ? Array.isArray(value) : typeof value === wanted);
-      report(`${path}.${key}`, !isValid && `must be a ${wanted}`);
+      const rule = wanted === 'boolean' ? 'must be true or false, in lower case' : `must be a ${wanted}`;
+      report(`${path}.${key}`, !isValid && rule);
       return isValid;
     });
   return Object(Object.fromEntries(valid.map((key) => [key, given[key]])));

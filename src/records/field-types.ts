@@ -136,6 +136,7 @@ export const fieldTypes = table({
     operators: ['equality', 'list', 'text'],
     input: 'text',
     alias: 'text',
+    example: 'a text in quotes',
     accepts: (value) => typeof value === 'string' && !loneSurrogate.test(value),
     limits: {
       of: 'length',

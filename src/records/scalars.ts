@@ -49,7 +49,7 @@ export const bigIntScalar = textScalar({
 export const decimalScalar = textScalar({
   name: 'Decimal',
   description: 'An exact decimal number of up to 38 digits, as a string.',
-  rule: 'a number such as "12.50"',
+  rule: 'a number such as "12.50", with up to 38 digits',
   parse: plainNumber,
 });
 

@@ -189,6 +189,7 @@ test('the role public has no rights in a new cluster; what others grant to it st
   for (const name of cluster().names) {
     expect(await cluster().call(name, 'records.diagnosis')).toMatchObject({
       public_rights: [{ privileges: 'execute', object: 'function', name: 'shop_status' }],
+      rights: expect.not.arrayContaining([expect.objectContaining({ name: 'shop_status' })]),
     });
   }
 });

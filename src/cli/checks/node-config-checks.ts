@@ -207,10 +207,10 @@ const builtInPrivileges = (user: string): readonly Right[] => [
   { object: 'user', name: user, privileges: 'alter' },
 ];
 
-function missingPrivileges({ rights }: NodeDiagnosis): readonly string[] {
+function missingPrivileges({ rights, publicRights }: NodeDiagnosis): readonly string[] {
   return calledFunctions.filter(
     (called) =>
-      !rights.some(
+      ![...rights, ...publicRights].some(
         ({ object, name, privileges }) =>
           privileges.split(',').includes('execute') &&
           (object === 'universe' || (object === 'function' && (name === called || name === ''))),

@@ -29,9 +29,9 @@ const cluster = useCluster({
 });
 let gateway: TestGateway;
 
-/** Departments 1 to 4, of which 2, 3 and 4 have the same title; employees 1 to 12 without a department, and two with one. */
+/** Departments 1 to 6, with two repeated titles; employees 1 to 12 without a department, and two with one. */
 const insertRows = `
-  for i, title in ipairs({'Research', 'Sales', 'Sales', 'Sales'}) do box.space.departments:insert({i, title}) end
+  for i, title in ipairs({'Research', 'Sales', 'Sales', 'Sales', 'Tax', 'Tax'}) do box.space.departments:insert({i, title}) end
   for i = 1, 12 do box.space.employees:insert({i, 'A', 99}) end
   box.space.employees:insert({13, 'A', 1})
   box.space.employees:insert({14, 'A'})
@@ -70,7 +70,7 @@ test('the leader reports the rows by their ids, without a value', async () => {
     {
       space: 'departments',
       path: 'spaces.departments.fields[1]',
-      message: 'title is unique, but rows 2, 3 and 4 have equal values',
+      message: 'title is unique, but rows 2, 3 and 4 have equal values; so do rows 5 and 6',
     },
     {
       space: 'employees',
@@ -114,7 +114,7 @@ test('the next leader reports them, too; when they are corrected, the problems e
   await mutate('addDepartment', { id: 99, title: 'Support' });
   expect(await waitForProblems(1)).toMatchObject([{ space: 'departments' }]);
   await mutate('updateDepartment', { id: 3, title: 'Sales, north' });
-  await mutate('removeDepartment', { id: 4 });
+  for (const repeated of [4, 6]) await mutate('removeDepartment', { id: repeated });
   await waitFor('there are no problems', async () => (await problems()) === undefined);
   const indexes = 'return box.space.departments.index.title_unique.unique';
   expect(await cluster().evaluate(await cluster().waitForLeader(), indexes)).toBe(true);

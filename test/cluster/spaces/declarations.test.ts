@@ -9,13 +9,14 @@ import { createNodeDirectories } from '../../../src/local/data-directory.js';
 import { nodeCommand } from '../../../src/local/node-command.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseDeclaration } from '../../../src/records/declaration.js';
+import { typeNames } from '../../../src/records/field-types.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* The nodes and the gateway read the same declaration. Both must report every problem of it at once, in the same words. */
 
-const type = 'string, unsigned, integer, number, double, boolean, uuid, decimal, datetime';
+const type = typeNames.join(', ');
 const nameRule = 'must have lower-case letters, digits and single underscores, and begin with a letter';
 const id = '{name: id, type: unsigned}';
 const title = '{name: title, type: string}';
@@ -68,7 +69,7 @@ const declarations: readonly Story[] = [
       `spaces.c_: ${nameRule}`,
       'spaces.changes: is a reserved name',
       'spaces.requests: is a reserved name',
-      'spaces.sheep.singular: must be a name that differs from sheep',
+      'spaces.sheep.singular: must be set to a name for one row that differs from sheep',
       'spaces.sheep.fields[1].type: must be string, not text',
     ],
   ],
@@ -109,7 +110,7 @@ const declarations: readonly Story[] = [
       'spaces.rooms.fields[0].type: must be unsigned: the first field is the primary key',
       `spaces.rooms.fields[1].type: must be one of ${type}`,
       `spaces.rooms.fields[2].type: must be one of ${type}`,
-      'spaces.rooms.fields[3].index: must be a boolean',
+      'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
       'spaces.rooms.fields[3].nullable: is unknown; use default, description, index, is_nullable, max, min, multiline, name, permission, references, type, unique',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',

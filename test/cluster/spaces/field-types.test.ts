@@ -1,7 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { typeNames } from '../../../src/records/field-types.js';
+import { operatorsOf } from '../../../src/records/filter.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { findTestTarantool } from '../../support/tarantool.js';
+import { fieldWith } from '../../unit/records/declared.js';
 
 /* The same operations with every type of field, through a gateway. */
 
@@ -13,7 +16,7 @@ interface Fixture {
   readonly limits?: object;
   /** As clients send and get them, in ascending order. */
   readonly values: readonly unknown[];
-  readonly tests: readonly string[];
+  readonly operators: readonly string[];
   /** Why a value cannot be stored. */
   readonly invalid: readonly (readonly [value: unknown, reason: string])[];
 }
@@ -41,7 +44,7 @@ const datetime: Fixture = {
     '9999-12-31T23:59:59.999999999Z',
     '+012026-01-01T00:00:00.000Z',
   ],
-  tests: range,
+  operators: range,
   invalid: [],
 };
 
@@ -53,7 +56,7 @@ const fixtures: readonly Fixture[] = [
     type: 'string',
     limits: { max: 5 },
     values: ['A', 'Ab', 'b', 'é', '𝄞𝄞𝄞𝄞𝄞'],
-    tests: [...equality, 'startsWith', 'contains'],
+    operators: [...equality, 'startsWith', 'contains'],
     invalid: [
       ['', 'must be 1 to 5 characters long'],
       ['123456', 'must be 1 to 5 characters long'],
@@ -64,7 +67,7 @@ const fixtures: readonly Fixture[] = [
     type: 'unsigned',
     limits: { max: 100 },
     values: [0, 1, 100],
-    tests: range,
+    operators: range,
     invalid: [
       [-1, 'must be a whole number from 0 to 100'],
       [101, 'must be a whole number from 0 to 100'],
@@ -74,7 +77,7 @@ const fixtures: readonly Fixture[] = [
     name: 'balance',
     type: 'integer',
     values: [-2147483648, -1, 0, 2147483647],
-    tests: range,
+    operators: range,
     invalid: [],
   },
   {
@@ -82,7 +85,7 @@ const fixtures: readonly Fixture[] = [
     type: 'unsigned',
     limits: { max: 2n ** 64n - 1n },
     values: ['0', '9007199254740992', '9007199254740993', '9223372036854775808', '18446744073709551615'],
-    tests: range,
+    operators: range,
     invalid: [
       ['-1', 'must be a whole number from 0 to 18446744073709551615'],
       ['18446744073709551616', 'must be a whole number from 0 to 18446744073709551615'],
@@ -93,7 +96,7 @@ const fixtures: readonly Fixture[] = [
     type: 'integer',
     limits: { min: -(2n ** 63n), max: 2n ** 63n - 1n },
     values: ['-9223372036854775808', '-9007199254740993', '0', '9007199254740993', '9223372036854775807'],
-    tests: range,
+    operators: range,
     invalid: [
       ['9223372036854775808', 'must be a whole number from -9223372036854775808 to 9223372036854775807'],
     ],
@@ -103,18 +106,18 @@ const fixtures: readonly Fixture[] = [
     type: 'number',
     limits: { min: -2 },
     values: [-1.5, 0, 0.1, 1, 9007199254740992, 1e20],
-    tests: range,
+    operators: range,
     invalid: [[-2.5, 'must be a number from -2 on']],
   },
   {
     name: 'weight',
     type: 'double',
     values: [-1e300, -1.5, 0, 1, 1.5, 9007199254740992],
-    tests: range,
+    operators: range,
     invalid: [],
   },
-  { name: 'flag', type: 'boolean', values: [false, true], tests: ['eq'], invalid: [] },
-  { name: 'key', type: 'uuid', values: uuids.toSorted(), tests: equality, invalid: [] },
+  { name: 'flag', type: 'boolean', values: [false, true], operators: ['eq'], invalid: [] },
+  { name: 'key', type: 'uuid', values: uuids.toSorted(), operators: equality, invalid: [] },
   {
     name: 'price',
     type: 'decimal',
@@ -128,7 +131,7 @@ const fixtures: readonly Fixture[] = [
       '12345678901234567890123456789.123',
       '99999999999999999999999999999999999999',
     ],
-    tests: range,
+    operators: range,
     invalid: [['-1.5000000000000000000000000001', 'must be a number from -1.5 on']],
   },
 ];
@@ -158,7 +161,7 @@ afterAll(() => gateway?.stop());
 const pascalCase = (name: string): string => name.slice(0, 1).toUpperCase() + name.slice(1);
 const fields = 'id required optional plain';
 
-describe.each(fixtures)('$name: a field of type $type', ({ name, values, tests, invalid }) => {
+describe.each(fixtures)('$name: a field of type $type', ({ name, values, operators, invalid }) => {
   const one = `${name}Sample`;
   const type = pascalCase(one);
   /** Each value, with two nulls and a repetition. */
@@ -219,8 +222,8 @@ describe.each(fixtures)('$name: a field of type $type', ({ name, values, tests, 
         expect(await idsFound({ [operator]: argument }), `${operator} ${String(argument)}`).toEqual(expected);
       }
     };
-    await Promise.all(tests.map(findsEach));
-    if (tests.includes('in')) {
+    await Promise.all(operators.map(findsEach));
+    if (operators.includes('in')) {
       const ends = [values[0], values.at(-1)];
       expect(await idsFound({ in: ends })).toEqual(idsWhere((value) => ends.includes(value)));
     }
@@ -273,4 +276,11 @@ describe.each(fixtures)('$name: a field of type $type', ({ name, values, tests, 
       });
     }
   });
+});
+
+test('the fixtures have every field type with all of its operators, so the nodes lack none', () => {
+  for (const type of typeNames) {
+    const tested = [datetime, ...fixtures].find((fixture) => fixture.type === type)?.operators;
+    expect(tested, type).toEqual(operatorsOf(fieldWith({ type })).map(({ graphqlName }) => graphqlName));
+  }
 });

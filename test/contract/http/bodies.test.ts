@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import { request } from 'node:http';
-import { json as readJson } from 'node:stream/consumers';
+import { connect } from 'node:net';
+import { json as readJson, text as readText } from 'node:stream/consumers';
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
@@ -105,9 +107,25 @@ test('a body up to MAX_REQUEST_BYTES is read, and the error for a larger one nam
   expect(await post(operation.padEnd(150_000), json)).toEqual(served);
   const message = 'The body may have 150000 bytes at most (MAX_REQUEST_BYTES)';
   expect(await post(operation.padEnd(150_001), json)).toMatchObject(errorOf(413, message));
-  // The client reads the response although the gateway reads no more of the body.
-  expect(await post(operation.padEnd(20_000_000), json)).toMatchObject(errorOf(413, message));
 });
+
+test.each([
+  ['application/json', 413],
+  ['text/plain', 415],
+])(
+  'a client that sends all of a refused body before it reads gets the response: %s',
+  async (type, status) => {
+    const socket = connect({
+      port: Number(new URL(gateway.url).port),
+      host: '127.0.0.1',
+      allowHalfOpen: true,
+    });
+    const body = operation.padEnd(20_000_000);
+    const head = `host: localhost\r\nconnection: close\r\ncontent-type: ${type}\r\ncontent-length: ${body.length}`;
+    await once(socket.end(`POST /graphql HTTP/1.1\r\n${head}\r\n\r\n${body}`), 'finish');
+    expect(await readText(socket)).toContain(`HTTP/1.1 ${status} `);
+  },
+);
 
 const withDocument = (length: number): string =>
   JSON.stringify({ query: '{ topology { term } }'.padEnd(length) });

@@ -34,3 +34,7 @@ test('any text in UTF-8 or UTF-16 is decoded', () => {
     { seed },
   );
 });
+
+test('windows-1252 has the euro sign and quotation marks', () => {
+  expect(decodeText(Buffer.from([0x80, 0x93, 0xfc]), 'application/json; charset=windows-1252')).toBe('€“ü');
+});

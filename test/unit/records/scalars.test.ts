@@ -35,7 +35,7 @@ test.each<[given: unknown, stored: string]>([
 });
 
 test.each([
-  ['12,5', 'Decimal must be a number such as "12.50", not \'12,5\''],
+  ['12,5', 'Decimal must be a number such as "12.50", with up to 38 digits, not \'12,5\''],
   ['abc', /^Decimal must be a number/],
   ['.', /^Decimal must be a number/],
   ['+-5', /^Decimal must be a number/],
@@ -101,7 +101,7 @@ describe('a DateTime', () => {
     null,
   ])('cannot be %j', (given) => {
     expect(() => dateTime.parseValue(given)).toThrow(
-      /^DateTime must be date, time and offset, such as "2026-01-31T12:00:00Z" or /,
+      /^DateTime must be an existing date with time and offset, such as "2026-01-31T12:00:00Z" or /,
     );
   });
 

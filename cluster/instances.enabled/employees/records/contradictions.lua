@@ -9,6 +9,7 @@ local contradictions = {}
 
 -- Rows examined between two yields: about 0.3 ms of Tarantool's thread.
 local CHUNK = 300
+local MAX_GROUPS = 5
 
 local function collect_and_yield()
     garbage.collect_after(CHUNK)
@@ -42,32 +43,34 @@ function contradictions.in_reference(space, field)
         and ('%s of %s refers to no row of %s'):format(field.name, problems.rows(ids, count), field.references) or nil
 end
 
--- Returns a message if several rows have the same value, or nil.
+-- Returns a message that names the first groups of rows with equal values, or nil.
 function contradictions.in_unique(space, field)
-    local index, number = box.space[space.name].index[field.name], field.number
-    local ids, count, previous, is_in_group = {}, 0, nil, false
-    local function add(row)
-        count = count + 1
-        ids[#ids + 1] = #ids < problems.MAX_IDS and row[1] or nil
+    local index, named, groups = box.space[space.name].index[field.name], {}, 0
+    local key, ids, count = nil, {}, 0
+    local function end_group()
+        if count > 1 then
+            groups = groups + 1
+            named[groups] = groups <= MAX_GROUPS and problems.rows(ids, count) or nil
+        end
+        count = 0
     end
     local rows = index:select({}, {limit = CHUNK})
     while #rows > 0 do
         for _, row in ipairs(rows) do
-            local value = row[number]
-            local is_equal = value ~= nil and previous ~= nil and previous[number] ~= nil
-                and field.type.key(previous[number]) == field.type.key(value)
-            if is_equal and not is_in_group then
-                add(previous)
+            local value = row[field.number]
+            local own = value ~= nil and field.type.key(value)
+            if not own or own ~= key then
+                end_group()
             end
-            if is_equal then
-                add(row)
-            end
-            previous, is_in_group = row, is_equal
+            key, count = own, count + 1
+            ids[math.min(count, problems.MAX_IDS + 1)] = row[1]
         end
         collect_and_yield()
-        rows = index:select(key_of(field, previous), {iterator = 'GT', limit = CHUNK})
+        rows = index:select(key_of(field, rows[#rows]), {iterator = 'GT', limit = CHUNK})
     end
-    return count > 0 and ('%s is unique, but %s have equal values'):format(field.name, problems.rows(ids, count)) or nil
+    end_group()
+    named[1] = named[1] and ('%s is unique, but %s have equal values'):format(field.name, named[1])
+    return named[1] and table.concat(named, '; so do ') .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
 end
 
 return contradictions

@@ -63,7 +63,7 @@ local function check_keys(map, known, path, report)
         elseif has_type(map[key], known[key]) then
             valid[key] = map[key]
         else
-            report(path .. '.' .. key, 'must be a ' .. known[key])
+            report(path .. '.' .. key, known[key] == 'boolean' and 'must be true or false, in lower case' or 'must be a ' .. known[key])
         end
     end
     return valid
@@ -217,7 +217,8 @@ local function parse_space(name, given, path, report)
     end
     given = check_keys(given, SPACE_KEYS, path, report)
     local space = {name = name, singular = given.singular or names.singular(name), fields = {}}
-    local singular_problem = space.singular == name and 'must be a name that differs from ' .. name or problem_with_name(space.singular)
+    local singular_problem = space.singular == name and 'must be set to a name for one row that differs from ' .. name
+        or problem_with_name(space.singular)
     report(path .. '.singular', name_problem == nil and singular_problem)
     local fields = type(given.fields) == 'table' and given.fields or {}
     if #fields < 2 or #fields > MAX_FIELDS then

@@ -9,7 +9,8 @@ local spaces = require('records.spaces')
 -- The privileges of a user, including those of its roles: a list of {privileges, object, name}.
 local function privileges_of(user)
     local found = {}
-    local seen = {}
+    -- Reported separately: other applications can need its privileges.
+    local seen = {public = true}
     local function collect(list)
         for _, grant in ipairs(list) do
             local privileges, object, name = unpack(grant)

@@ -28,9 +28,7 @@ end
 
 -- Returns another row with this value. Uses the sort index, because the unique index can be missing (records/contradictions.lua).
 local function find_duplicate(space, field, value, id)
-    local forms = field.type.forms and field.type.forms(value) or {}
-    table.insert(forms, value)
-    for _, form in ipairs(forms) do
+    for _, form in ipairs(field.type.forms and field.type.forms(value) or {value}) do
         for _, row in ipairs(box.space[space.name].index[field.name]:select({form}, {limit = 2})) do
             if row[1] ~= id then
                 return row

@@ -25,7 +25,7 @@ end
 -- Formats the first ids of `count` rows: 'row 7', 'rows 7 and 9', or 'rows 1, 2, ..., 10 and 90 more'.
 function problems.rows(ids, count)
     local texts = {}
-    for i = 1, math.min(#ids, problems.MAX_IDS) do
+    for i = 1, math.min(#ids, count, problems.MAX_IDS) do
         texts[i] = (tostring(ids[i]):gsub('U?LL$', ''))
     end
     if count > #texts then

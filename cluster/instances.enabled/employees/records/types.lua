@@ -75,6 +75,7 @@ types.string = {
     end,
     limits = {min = 1, max = 200, check = check_natural},
     alias = 'text',
+    example = 'a text in quotes',
 }
 
 -- Accepts a double if it is whole and cannot have been rounded.
