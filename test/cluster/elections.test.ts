@@ -93,6 +93,34 @@ describe('when two of three nodes are down', () => {
   });
 });
 
+test('a leader whose followers are frozen neither acknowledges a write or its repetition, nor returns its row', async () => {
+  const [space, id] = ['employees', 2_000_000];
+  const filter = { name: { eq: 'Unconfirmed' } };
+  const request = writeRequest('add', { rows: [[id, 'Unconfirmed', 'Worker', 1]] });
+  const replies: string[] = [];
+  const send = (fn: string, ...args: readonly unknown[]) =>
+    cluster()
+      .call(leader, fn, ...args)
+      .then((reply) => replies.push(`${fn}: ${JSON.stringify(reply)}`));
+
+  await Promise.all(others(leader).map((name) => cluster().freeze(name)));
+  // One connection keeps their order. Each call may be refused, or wait for the followers.
+  const calls = Promise.allSettled([
+    send('records.write', request),
+    send('records.write', request),
+    ...['any', 'leader', 'linearizable'].flatMap((consistency) => [
+      send('records.get', { space, ids: [id] }, { consistency }),
+      send('records.pages', [{ space, filter, order: 'id', descending: false, limit: 1 }], { consistency }),
+      send('records.count', { space, filter }, { consistency }),
+    ]),
+  ]);
+  await waitFor(`${leader} steps down`, async () => !(await cluster().status(leader)).writable);
+  const withRow = replies.filter((reply) => /"Unconfirmed"|"count":1/.test(reply));
+  for (const name of others(leader)) cluster().thaw(name);
+  await calls;
+  expect(withRow).toEqual([]);
+});
+
 test('a node that has missed writes is not elected', async ({ skip }) => {
   skip(
     cluster().tarantool.engine === 'tarantool3',

@@ -16,17 +16,18 @@ describe('idempotency records', () => {
   test('are kept until they expire, and are then removed from every node', async () => {
     const leader = await cluster().waitForLeader();
     const deadline = Date.now() + 1_000 * keepForSeconds;
-    const requests = Array.from({ length: 100 }, (_, index) => addition(index, deadline));
-    await Promise.all(requests.map((one) => write(cluster(), leader, one)));
-    const long = addition(100, Date.now() + 60_000);
-    const first = await write(cluster(), leader, long);
-    expect(await kept(leader)).toBe(101);
+    const short = Array.from({ length: 110 }, (_, index) => addition(index, deadline));
+    const long = addition(110, Date.now() + 60_000);
+    // The newest record is never removed, so `long` must not be the last. Sent together, all have the same age.
+    const requests = [...short, long, addition(111, deadline)];
+    const replies = await Promise.all(requests.map((one) => write(cluster(), leader, one)));
+    expect(await kept(leader)).toBe(requests.length);
 
     // The record of a request whose deadline has not passed is kept.
-    await waitFor('the others are removed', async () => (await kept(leader)) === 1);
-    expect(await write(cluster(), leader, long)).toEqual(first);
+    await waitFor('the others are removed', async () => (await kept(leader)) <= 2);
+    expect(await write(cluster(), leader, long)).toEqual(replies.at(-2));
     for (const name of cluster().names) {
-      await waitFor(`${name} has removed them`, async () => (await kept(name)) === 1);
+      await waitFor(`${name} has removed them`, async () => (await kept(name)) === 2);
     }
   });
 

@@ -103,6 +103,26 @@ test('a request id with an owner is rejected for other users and without a user'
   await remove(cluster(), leader, 602);
 });
 
+test('`applied_at`, the order of bookmarks, rises across a failover to a node with a slower clock', async () => {
+  const appliedAt = async (): Promise<number> => {
+    const rows = [[null, 'In order', 'Worker', 1]];
+    const request = writeRequest('add', { rows }, { deadline: Date.now() + 310_000 });
+    return Object(await write(cluster(), leader, request)).applied_at;
+  };
+  await cluster().evaluate(
+    leader,
+    `local clock = require('clock')
+     local time = clock.time
+     clock.time = function() return time() + 300 end`,
+  );
+  const before = await appliedAt();
+  expect(before).toBeGreaterThan(Date.now());
+  await cluster().kill(leader);
+  await cluster().restart(leader);
+  leader = await cluster().waitForLeader();
+  expect(await appliedAt()).toBeGreaterThan(before);
+});
+
 describe('a write is not applied', () => {
   test('past its deadline', async () => {
     const request = writeRequest('add', { rows: [[701, 'Late', 'Worker', 1]] }, { deadline: Date.now() - 1 });
@@ -205,6 +225,20 @@ describe('a write is not applied', () => {
     expect(await write(cluster(), leader, request)).toMatchObject({ rows: [[706, 'Ada', 'Engineer', 12]] });
     const other = writeRequest('update', raise, { request_id: request.request_id });
     expect(await write(cluster(), leader, other)).toMatchObject({ code: 'IDEMPOTENCY_KEY_REUSED' });
+  });
+
+  test('when one write of its batch is rejected: no row is changed', async () => {
+    const rows = [707, 708, 709].map((id) => [id, 'In a batch', 'Worker', 1] as const);
+    await add(cluster(), leader, rows);
+    const writes = rows.map(([id]) => ({
+      space: 'employees',
+      operation: 'update',
+      arguments: { id, changes: { salary: 2 }, expected: { salary: id === 708 ? 0 : 1 } },
+    }));
+    const batch = { ...writeRequest('update', { writes }), operation: 'batch', space: undefined };
+    const reply = await cluster().call(leader, 'records.write', batch);
+    expect(reply).toMatchObject({ status: 'rejected', code: 'EMPLOYEE_CHANGED', id: 708, place: 1 });
+    expect(await readRows(cluster(), leader, [707, 708, 709])).toEqual(rows);
   });
 
   test('when the employee does not exist', async () => {

@@ -4,6 +4,7 @@ import { StandingWallClock } from '../../support/manual-clock.js';
 import { TokenIssuer } from '../../support/token-issuer.js';
 import type { GatewayUnderTest } from '../http/gateway-under-test.js';
 import { openSocket } from '../http/raw-socket.js';
+import { entryPoints } from './entry-points.js';
 import { startGatewayWithIdentities } from './gateway-with-identities.js';
 
 let issuer: TokenIssuer;
@@ -26,6 +27,18 @@ async function shortToken(): Promise<string> {
   const exp = (clock.date().getTime() + 100) / 1_000;
   return `Bearer ${await issuer.token({ claims: { exp } })}`;
 }
+
+test.each(entryPoints)('$name rejects an expired token that it has accepted before', async ({ connect }) => {
+  const authorization = await shortToken();
+  // Twice: a token is cached only if the keys were known before its verification.
+  expect(await connect(gateway, authorization)).toBeNull();
+  expect(await connect(gateway, authorization)).toBeNull();
+  clock.skip(2_000);
+  expect(await connect(gateway, authorization)).toEqual({
+    code: 'UNAUTHENTICATED',
+    message: 'The token has expired',
+  });
+});
 
 describe.each([
   ['graphql-transport-ws', 'subscribe', 'next'],
@@ -62,4 +75,15 @@ describe('an event stream', () => {
     expect(text).toContain('"CURRENT"');
     expect(text).not.toContain('complete');
   });
+});
+
+test('a shared event stream is closed when its token expires', async () => {
+  const authorization = await shortToken();
+  const reserved = await fetch(url(), { method: 'PUT', headers: { authorization } });
+  const response = await fetch(`${url()}?token=${await reserved.text()}`, {
+    headers: { accept: 'text/event-stream', authorization },
+  });
+  expect(response.status).toBe(200);
+  clock.skip(100);
+  await expect(response.text()).resolves.not.toContain('event:');
 });

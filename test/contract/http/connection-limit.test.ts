@@ -1,3 +1,4 @@
+import { EventEmitter, once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Authenticator } from '../../../src/auth/identity.js';
@@ -6,13 +7,17 @@ import { permissions } from '../../support/spaces.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
 import { openSocket } from './raw-socket.js';
 
+/** A listener of `pending` delays an authentication, until it calls the function that it gets. */
+const authentications = new EventEmitter();
+
 /** The token is the subject, which has all permissions. */
 const believer: Authenticator = {
-  identify: ({ authorization }) => ({
-    subject: authorization ?? '',
-    permissions: new Set(permissions),
-    expiresAt: null,
-  }),
+  identify: ({ authorization }) =>
+    new Promise((resolve) => {
+      const finish = () =>
+        resolve({ subject: authorization ?? '', permissions: new Set(permissions), expiresAt: null });
+      if (!authentications.emit('pending', finish)) finish();
+    }),
 };
 
 const max = 2;
@@ -78,6 +83,15 @@ const ways: readonly { readonly name: string; readonly open: Open; readonly refu
     },
     refused: refusal,
   },
+  {
+    name: 'a shared event stream',
+    async open(authorization) {
+      const reserved = await fetch(url, { method: 'PUT', headers: { authorization } });
+      if (!reserved.ok) throw await refusalIn(reserved);
+      return openStream({ authorization }, `${url}?token=${await reserved.text()}`);
+    },
+    refused: refusal,
+  },
 ];
 
 describe.each(ways)('$name', ({ open, refused }) => {
@@ -92,6 +106,42 @@ describe.each(ways)('$name', ({ open, refused }) => {
       for (const { close } of [...held.slice(1), others, again]) close();
     },
   );
+});
+
+/** `begin` starts to connect as anna, and resolves to a function that disconnects. */
+async function disconnectDuringAuthentication(begin: () => Promise<() => Promise<unknown>>): Promise<void> {
+  const [[finish], disconnect] = await Promise.all([once(authentications, 'pending'), begin()]);
+  await disconnect();
+  // After another round trip the gateway has seen the disconnect, too.
+  await fetch(`${gateway.url}/livez`);
+  finish();
+}
+
+const openMax = () =>
+  Promise.all(Array.from({ length: max }, () => overSocket('graphql-transport-ws')('anna')));
+
+describe('a connection that closes during its authentication does not count:', () => {
+  test.each(['graphql-transport-ws', 'graphql-ws'])('%s', async (protocol) => {
+    await disconnectDuringAuthentication(async () => {
+      const socket = await openSocket(gateway.socketUrl, { protocols: [protocol] });
+      socket.send({ type: 'connection_init', payload: { authorization: 'anna' } });
+      return () => {
+        socket.close();
+        return socket.closed;
+      };
+    });
+    await expect(openMax()).resolves.toHaveLength(max);
+  });
+
+  // Known defect: `EventStream.open` waits for the `close` event of a response that is closed already.
+  test.fails('an event stream', async () => {
+    await disconnectDuringAuthentication(async () => {
+      const headers = { accept: 'text/event-stream', authorization: 'anna' };
+      const stream = request(`${url}?query=subscription{leadershipChanged{term}}`, { headers }).end();
+      return () => once(stream.destroy(), 'error');
+    });
+    await expect(openMax()).resolves.toHaveLength(max);
+  });
 });
 
 test('HTTP connections have a limit of their own for each subject: beyond it they close after the response', async () => {

@@ -45,6 +45,16 @@ test.each([
     'AddEmployeeInput.email',
     'mutation { addEmployee(input: {name: "A", salary: 1, email: "jane@example.com"}) { bookmark } }',
   ],
+  [
+    'emails:read',
+    'NewEmployeeInput.email',
+    'mutation { addEmployees(input: {employees: [{name: "A", salary: 1}, {name: "B", salary: 1, email: "jane@example.com"}]}) { bookmark } }',
+  ],
+  [
+    'emails:read',
+    'UpdateEmployeeInput.email',
+    'mutation { updateEmployee(input: {id: 1, email: "jane@example.com"}) { bookmark } }',
+  ],
   // Whether it is the mentor of another.
   ['mentors:read', 'Mutation.removeEmployee', 'mutation { removeEmployee(input: {id: 1}) { bookmark } }'],
 ])('without %s, an operation with %s is rejected', async (permission, coordinate, query) => {

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ManualClock } from '../../support/manual-clock.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
 import { overLegacySocket, overSocket } from './transports.js';
 
@@ -83,6 +84,15 @@ test.each([
   const { body } = await patient.post(much);
   expect(body.errors).toBeUndefined();
   expect((await patient.post(query)).status).toBe(429);
+});
+
+test('a long document counts for its length only while it is new', async () => {
+  const clock = new ManualClock();
+  await using limited = await startGateway({ settings: { rateLimit: 2 }, clock });
+  const send = async () => (await limited.post(`${query} # ${'x'.repeat(10_000)}`)).status;
+  expect([await send(), await send()]).toEqual([200, 429]);
+  clock.advance(60_000);
+  expect([await send(), await send()]).toEqual([200, 200]);
 });
 
 test('health checks have no rate limit', async () => {

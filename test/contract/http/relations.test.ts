@@ -22,6 +22,21 @@ afterEach(() => gateway.stop());
 const idsOf = (name: string): readonly number[] => [...gateway.replicaSet.records.space(name).rows.keys()];
 const callsOf = (): readonly string[] => gateway.replicaSet.calls.map(({ fn }) => fn);
 
+test('equal reads of two spaces do not share a result', async () => {
+  const { body } = await gateway.post(`{
+    employees { totalCount nodes { id } }
+    departments { totalCount nodes { id } }
+    employee(id: 1) { name }
+    department(id: 1) { title }
+  }`);
+  expect(body.data).toEqual({
+    employees: { totalCount: 3, nodes: [{ id: '1' }, { id: '2' }, { id: '3' }] },
+    departments: { totalCount: 2, nodes: [{ id: '1' }, { id: '2' }] },
+    employee: { name: 'John Doe' },
+    department: { title: 'Research' },
+  });
+});
+
 describe('a reference is a relation', () => {
   test('from the row that has it, or null', async () => {
     const { body } = await gateway.post(

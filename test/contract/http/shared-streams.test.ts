@@ -1,6 +1,7 @@
 import { EventEmitter, once } from 'node:events';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { identityWith } from '../../support/identities.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
 
 /*
@@ -96,6 +97,17 @@ test('a stream is opened once, and an id has one operation at a time', async () 
   expect((await run('1', watch, token)).status).toBe(409);
   expect((await run('', watch, token)).status).toBe(400);
   expect(gateway.replicaSet.listenerCount).toBe(1);
+});
+
+test('a stream does not exist for another subject that knows its token', async () => {
+  await using withUsers = await startGateway({
+    authenticator: { identify: ({ authorization }) => ({ ...identityWith(), subject: authorization ?? '' }) },
+  });
+  const address = `${withUsers.url}/graphql/stream`;
+  const reserved = await fetch(address, { method: 'PUT', headers: { authorization: 'anna' } });
+  const stream = `${address}?token=${await reserved.text()}`;
+  expect((await fetch(stream, { headers: { ...events, authorization: 'bert' } })).status).toBe(404);
+  expect((await fetch(stream, { headers: { ...events, authorization: 'anna' } })).status).toBe(200);
 });
 
 test('a stream has 100 operations at most', async () => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { UnauthenticatedError } from '../../../src/auth/errors.js';
 import { withPermissions } from '../../support/identities.js';
+import { spaces } from './departments.js';
 import { startGateway } from './gateway-under-test.js';
 
 /* /spaces.json, from which the pages make their tables, forms and examples. */
@@ -36,6 +37,18 @@ test('a client gets only the spaces and orders that it may read', async () => {
   expect(await spacesFor('cluster:read', 'employees:write')).toEqual([]);
   const [employees] = Object(await spacesFor('employees:read'));
   expect(employees.fields.at(-1)).toMatchObject({ name: 'salary', order: null, isReadable: false });
+});
+
+test('relations are described in both directions, except those that the client may not read', async () => {
+  const authenticator = withPermissions('departments:read', 'employees:read');
+  await using gateway = await startGateway({ spaces, authenticator });
+  const [departments, employees] = Object(await (await fetch(`${gateway.url}/spaces.json`)).json());
+  expect(employees.fields.slice(-2)).toMatchObject([
+    { name: 'departmentId', relation: { name: 'department', many: 'departments', label: 'title' } },
+    { name: 'mentorId', relation: null },
+  ]);
+  expect(departments.referrers).toEqual([{ name: 'employees', many: 'employees', field: 'departmentId' }]);
+  expect(employees.referrers).toEqual([{ name: 'departments', many: 'departments', field: 'headId' }]);
 });
 
 const rejectToken = () => Promise.reject(new UnauthenticatedError('No token'));

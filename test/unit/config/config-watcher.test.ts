@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtemp, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -121,6 +122,22 @@ describe('the watcher of config.yaml', () => {
     await watcher.stop();
     await write(['a']);
     await watcher.checkNow();
+    expect(changes).toEqual(['a:3301 b:3302 c:3303 d:3304']);
+  });
+
+  test('ignores a text that only one poll has read: it can be half written', async () => {
+    const { watcher, changes } = await watch();
+    await write(['a']);
+    const half = await readFile(path);
+    // A write to a named pipe waits for its reader, so the first poll gets exactly this text.
+    await rm(path);
+    execFileSync('mkfifo', [path]);
+    watcher.start();
+    await writeFile(path, half);
+    await rm(path);
+    await write(['a', 'b', 'c', 'd']);
+    await watcher.checkNow();
+    await watcher.stop();
     expect(changes).toEqual(['a:3301 b:3302 c:3303 d:3304']);
   });
 

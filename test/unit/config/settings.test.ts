@@ -273,11 +273,13 @@ describe('settings', () => {
   test.each([
     'http://identity.example/keys',
     'https://user:secret@identity.example/keys',
+    'https://:secret@identity.example/keys',
+    'https://secret@identity.example/keys',
     'file:///etc/keys',
     'keys.json',
   ])('reject the key URL %s', (url) => {
     expect(problemsOf({ ...identity, JWT_JWKS_URL: url })).toEqual([
-      `JWT_JWKS_URL is ${JSON.stringify(url.replace('user:secret', '...'))}: use an https URL without a password (http is accepted for this machine only)`,
+      `JWT_JWKS_URL is ${JSON.stringify(url.replace(/[\w:]+@/, '...@'))}: use an https URL without a password (http is accepted for this machine only)`,
     ]);
   });
 

@@ -102,6 +102,8 @@ describe('a request for the leader', () => {
   });
 
   it('has a deadline in the monotonic clock of the node, whatever the wall clocks show', async () => {
+    // The simulated clock starts at 0, where a wrong sign has no effect.
+    await pass(90_000);
     const now = systemClock.now();
     const clocks = { monotonicMs: now + 60_000, wallMs: 0 };
     await cluster.start({ ...leaderOf('a', 5), clocks }, followerOf('a', 'b', { term: 5 }));
