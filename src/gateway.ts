@@ -52,7 +52,7 @@ export async function createGateway(
   { localNodes = null, logOutput = { dropped: 0 } }: GatewayOptions = {},
 ): Promise<Gateway> {
   const { settings, cluster, login } = configuration;
-  const entranceWarnings = checkAccessMode(configuration);
+  const accessWarnings = checkAccessMode(configuration);
   const { host, port, requestTimeoutMs, pollIntervalMs, maxWaitingRequests, maxWaitingBytes } = settings;
   const { stopDelayMs, stopTimeoutMs, metricsAddress } = settings;
   const tracesUrl = tracesUrlOf(settings);
@@ -129,7 +129,7 @@ export async function createGateway(
     },
     readConfigAgain: () => configWatcher.checkNow(),
     start: async () => {
-      for (const warning of entranceWarnings) logger.warn(warning);
+      for (const warning of accessWarnings) logger.warn(warning);
       if (tracing !== null) releases.push(() => tracing.stop());
       releases.push(() => replicaSet.stop());
       releases.push(watchSchema(replicaSet, logger));

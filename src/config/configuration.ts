@@ -66,9 +66,9 @@ export function validateConfiguration(
       unknown.map((problem) => `JWT_ROLE_PERMISSIONS: ${problem}`),
     );
   }
-  if (requestTimeoutMs <= timing.outcomesKeptMs) return;
+  if (requestTimeoutMs <= timing.idempotencyTtlMs) return;
   throw new ConfigError('Conflicting settings', [
-    `REQUEST_TIMEOUT_MS is ${requestTimeoutMs}, but the nodes keep results of writes for ${timing.outcomesKeptMs} ms: lower it, or raise idempotency_ttl (seconds) under roles_cfg["roles.records"] in ${path}`,
+    `REQUEST_TIMEOUT_MS is ${requestTimeoutMs}, but the nodes keep results of writes for ${timing.idempotencyTtlMs} ms: lower it, or raise idempotency_ttl (seconds) under roles_cfg["roles.records"] in ${path}`,
   ]);
 }
 

@@ -32,7 +32,7 @@ export interface ClusterTiming {
   /** The longest failover after a leader freezes, with one split vote. */
   readonly failoverMs: number;
   /** How long the nodes keep the results of writes. */
-  readonly outcomesKeptMs: number;
+  readonly idempotencyTtlMs: number;
 }
 
 interface Instance {
@@ -209,7 +209,7 @@ function asText(value: unknown): string {
 const defaultTimeout = 1;
 const defaultElectionTimeout = 5;
 /** The default in records/outcomes.lua, in seconds. */
-const defaultOutcomesKept = 600;
+const defaultIdempotencyTtl = 600;
 
 /**
  * A follower gives up a silent leader after four missed heartbeats (`raft_sm_wait_leader_dead` in Tarantool's raft.c). A
@@ -224,11 +224,11 @@ function timingOf(instances: readonly ConfigMap[]): ClusterTiming {
     const election = secondsAt(options, ['replication', 'election_timeout']) ?? defaultElectionTimeout;
     return failoverMsOf(timeout, election);
   });
-  const kept = instances.map((options) => {
+  const ttls = instances.map((options) => {
     const seconds = recordsSettingsOf(options)['idempotency_ttl'];
-    return 1000 * (typeof seconds === 'number' ? seconds : defaultOutcomesKept);
+    return 1000 * (typeof seconds === 'number' ? seconds : defaultIdempotencyTtl);
   });
-  return { failoverMs: Math.max(...failovers), outcomesKeptMs: Math.min(...kept) };
+  return { failoverMs: Math.max(...failovers), idempotencyTtlMs: Math.min(...ttls) };
 }
 
 function secondsAt(options: ConfigMap, path: readonly string[]): number | null {

@@ -69,7 +69,7 @@ function disabledUnlessIn(plugins: readonly object[]): ApolloServerPlugin<Gatewa
 function applyOperations(pipeline: Pipeline, operations: Operations): ApolloServerPlugin<GatewayContext> {
   return {
     async requestDidStart({ request, contextValue }) {
-      const { record } = contextValue;
+      const { tracker } = contextValue;
       const resolved = operations.resolve(request, contextValue);
       const refusal = 'document' in resolved ? null : resolved;
       const { persistedQuery = {}, ...extensions } = request.extensions ?? {};
@@ -77,7 +77,7 @@ function applyOperations(pipeline: Pipeline, operations: Operations): ApolloServ
         // Apollo Server refuses persisted queries before it parses anything.
         request.extensions = { ...extensions, persistedQuery };
       } else {
-        Object.assign(request, { query: record.text, extensions });
+        Object.assign(request, { query: tracker.text, extensions });
       }
       return {
         async didResolveOperation() {
@@ -86,7 +86,7 @@ function applyOperations(pipeline: Pipeline, operations: Operations): ApolloServ
         async didEncounterErrors({ errors, document, request: { variables } }) {
           // Apollo Server formats the array that it hands to this hook.
           if (refusal !== null) Object.assign(errors, refusal, { length: refusal.length });
-          pipeline.handleErrors(errors, { record, document: refusal === null ? document : null, variables });
+          pipeline.handleErrors(errors, { tracker, document: refusal === null ? document : null, variables });
         },
         async willSendResponse({ response: { http, body } }) {
           if (body.kind !== 'single') return;
@@ -102,7 +102,7 @@ function applyOperations(pipeline: Pipeline, operations: Operations): ApolloServ
           }
           const mediaType = negotiateMediaType(request.http?.headers.get('accept'));
           if (http.status !== undefined) http.status = statusForMediaType(http.status, { mediaType, errors });
-          record.end(errors);
+          tracker.end(errors);
         },
       };
     },
@@ -110,7 +110,7 @@ function applyOperations(pipeline: Pipeline, operations: Operations): ApolloServ
 }
 
 /** False if there is no text, or if parsing it could exceed a limit. */
-function isParsable(refusal: readonly GraphQLError[], { record }: GatewayContext): boolean {
+function isParsable(refusal: readonly GraphQLError[], { tracker }: GatewayContext): boolean {
   const isTooLarge = refusal.some(({ extensions }) => extensions['code'] === 'LIMIT_EXCEEDED');
-  return record.text !== null && (record.definition !== null || !isTooLarge);
+  return tracker.text !== null && (tracker.definition !== null || !isTooLarge);
 }

@@ -43,9 +43,9 @@ export interface Operations {
   readonly permissions: readonly string[];
   /** Runs all checks, the cheapest first. Returns the operation, or the errors for `formatErrors`. */
   resolve(request: OperationRequest, context: GatewayContext): PreparedOperation | readonly GraphQLError[];
-  /** Formats the result for the client, logs internal errors and completes the record of the operation. */
+  /** Formats the result for the client, logs internal errors and completes the tracker of the operation. */
   formatResult(result: OperationResult, operation: FailedOperation): FormattedExecutionResult;
-  /** As `formatResult`, without the record: for a result that several subscriptions share. */
+  /** As `formatResult`, without the tracker: for a result that several subscriptions share. */
   formatShared(result: OperationResult, operation: FailedOperation): FormattedExecutionResult;
   /** As `formatResult`, for an operation without a result. */
   formatErrors(errors: readonly GraphQLError[], operation: FailedOperation): GraphQLFormattedError[];
@@ -107,26 +107,26 @@ export function createOperations(pipeline: Pipeline, options: OperationsOptions)
   return {
     permissions: pipeline.permissions,
     resolve({ query, operationName, variables, extensions }, contextValue) {
-      const { record, identity } = contextValue;
+      const { tracker, identity } = contextValue;
       const waitMs = rateLimiter?.take(identity.subject) ?? 0;
       if (waitMs > 0) return [rateLimited(waitMs)];
       const found = persistedQueries.find({ query, extensions });
       if (found instanceof GraphQLError) return [found];
       if (found.text === '') return [noQuery()];
-      record.text = found.text;
+      tracker.text = found.text;
       const prepared = prepareDocument(found.text);
       if (prepared.isNew || options.hasPlugins === true) {
         rateLimiter?.charge(identity.subject, Math.floor(found.text.length / charactersPerToken));
       }
       if ('errors' in prepared) {
         const { document, errors } = prepared;
-        pipeline.handleErrors(errors, { record, document, variables });
+        pipeline.handleErrors(errors, { tracker, document, variables });
         return errors;
       }
       const { document } = prepared;
       const operation = getOperationAST(document, operationName);
       if (operation == null) return [unresolved(operationName)];
-      record.definition = operation;
+      tracker.definition = operation;
       const error =
         checkOperationType(operation.operation, contextValue) ??
         checkCost({ document, operation, variables }, identity) ??
@@ -134,7 +134,7 @@ export function createOperations(pipeline: Pipeline, options: OperationsOptions)
       if (error !== null) return [error];
       persistedQueries.remember(found);
       trustedDocuments?.logUntrusted(found.text, operation.name?.value);
-      record.admit();
+      tracker.admit();
       return {
         schema,
         hideSuggestions: !options.introspection,
@@ -147,13 +147,13 @@ export function createOperations(pipeline: Pipeline, options: OperationsOptions)
     },
     formatResult(result, operation) {
       const formatted = formatShared(result, operation);
-      operation.record.tell(formatted.errors);
+      operation.tracker.reportResult(formatted.errors);
       return formatted;
     },
     formatShared,
     formatErrors(errors, operation) {
       const formatted = format(errors, operation);
-      operation.record.end(formatted);
+      operation.tracker.end(formatted);
       return formatted;
     },
   };

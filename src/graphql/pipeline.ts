@@ -28,7 +28,7 @@ import type { ErrorCode } from './error-codes.js';
 import { internalCauseOf, isRetryable, idempotencyKeyExtension, requestIdKey } from './format-error.js';
 import { describeOperation } from '../observability/operation-log.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
-import { OperationRecord } from './operation-record.js';
+import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
 import {
   addFieldAuthorization,
@@ -40,7 +40,7 @@ import {
 
 /** The context of resolvers: one per operation. */
 export interface GatewayContext extends RecordContext, LeadershipContext, FieldAuthContext, TransportInfo {
-  readonly record: OperationRecord;
+  readonly tracker: OperationTracker;
 }
 
 /** What a transport knows of an operation before it is parsed. */
@@ -80,7 +80,7 @@ export interface Pipeline {
 
 /** `document` and `variables` are null if the operation failed before they were known. */
 export interface FailedOperation {
-  readonly record: OperationRecord;
+  readonly tracker: OperationTracker;
   readonly document: InvalidOperation['document'] | null | undefined;
   readonly variables: InvalidOperation['variables'] | null | undefined;
 }
@@ -127,7 +127,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     createContext({ requestId, idempotencyKey, signal, identity, transport, byGet, traceContext = null }) {
       const { subject } = identity;
       // Without a spread, which V8 does not optimize: this runs for every operation.
-      const record = new OperationRecord({
+      const tracker = new OperationTracker({
         requestId,
         transport,
         traceContext,
@@ -136,12 +136,12 @@ export function createPipeline(options: PipelineOptions): Pipeline {
         observers,
       });
       return {
-        record,
+        tracker,
         identity,
         deniedFields: new DeniedFields(),
         transport,
         byGet,
-        deadlineAt: record.startedAt + requestTimeoutMs,
+        deadlineAt: tracker.startedAt + requestTimeoutMs,
         signal,
         spaces,
         reader,
@@ -156,7 +156,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     },
     admit: (operation, context) =>
       authorize(operation, context.identity) ?? checkIdempotencyKey(operation, context),
-    handleErrors(errors, { record, document, variables }) {
+    handleErrors(errors, { tracker, document, variables }) {
       if (document != null)
         addCoercionDetails(errors, {
           schema,
@@ -164,15 +164,15 @@ export function createPipeline(options: PipelineOptions): Pipeline {
           variables: variables ?? {},
           hideSuggestions: !introspection,
         });
-      const repetitionKey = record.idempotencyKeys?.repetitionKey ?? null;
+      const repetitionKey = tracker.idempotencyKeys?.repetitionKey ?? null;
       for (const error of errors) {
         if (repetitionKey !== null && isRetryable(error))
           error.extensions[idempotencyKeyExtension] = repetitionKey;
         const cause = internalCauseOf(error);
         if (cause === undefined) continue;
-        error.extensions[requestIdKey] = record.requestId;
+        error.extensions[requestIdKey] = tracker.requestId;
         logger.error(
-          { ...describeOperation(record), err: cause, path: error.path },
+          { ...describeOperation(tracker), err: cause, path: error.path },
           'Internal error in operation',
         );
       }
@@ -183,7 +183,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
 /** Returns the error of an invalid key, before any mutation is applied. */
 function checkIdempotencyKey(
   { document, operation, extensions }: ValidOperation,
-  { idempotencyKeys, record }: GatewayContext,
+  { idempotencyKeys, tracker }: GatewayContext,
 ): GraphQLError | null {
   if (operation.operation !== OperationTypeNode.MUTATION) return null;
   const responseKeys = [...collectFields([operation.selectionSet], fragmentsOf(document)).keys()];
@@ -192,6 +192,6 @@ function checkIdempotencyKey(
   } catch (error) {
     return new GraphQLError('Invalid idempotency key', { originalError: asError(error) });
   }
-  record.idempotencyKeys = idempotencyKeys;
+  tracker.idempotencyKeys = idempotencyKeys;
   return null;
 }

@@ -3,14 +3,14 @@ import { asError } from '../errors.js';
 import { executePlan } from './execution/execute-plan.js';
 import { limitResponse } from './limits/response-size.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
-import type { OperationRecord } from './operation-record.js';
+import type { OperationTracker } from './operation-tracker.js';
 import type { Operations, PreparedOperation } from './operations.js';
 import type { Subscriptions } from './subscriptions.js';
 
 export interface Run {
   readonly operations: Operations;
   readonly subscriptions: Subscriptions;
-  readonly record: OperationRecord;
+  readonly tracker: OperationTracker;
   /** Sends a result, as JSON, to the client. The next event is read after it resolves. */
   readonly next: (result: string) => Promise<void>;
 }
@@ -21,14 +21,14 @@ export interface Run {
  */
 export async function runOperation(
   prepared: PreparedOperation | readonly GraphQLError[],
-  { operations, subscriptions, record, next }: Run,
+  { operations, subscriptions, tracker, next }: Run,
 ): Promise<void> {
   if (!('document' in prepared)) {
-    const errors = operations.formatErrors(prepared, { record, document: null, variables: null });
+    const errors = operations.formatErrors(prepared, { tracker, document: null, variables: null });
     return next(JSON.stringify({ errors }));
   }
   const { document, variableValues: variables, contextValue } = prepared;
-  const failed = { record, document, variables };
+  const failed = { tracker, document, variables };
   try {
     const result = isSubscription(prepared)
       ? await subscriptions.open(prepared)
@@ -41,7 +41,7 @@ export async function runOperation(
     const errors = [new GraphQLError(String(error), { originalError: asError(error) })];
     await next(JSON.stringify({ errors: operations.formatErrors(errors, failed) }));
   } finally {
-    record.end();
+    tracker.end();
   }
 }
 

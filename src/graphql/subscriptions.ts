@@ -51,7 +51,7 @@ export function createSubscriptions(
       rootValue: event,
       contextValue: { ...contextValue, deniedFields: new DeniedFields() },
     });
-    const formatted = operations.formatShared(result, { record: contextValue.record, document, variables });
+    const formatted = operations.formatShared(result, { tracker: contextValue.tracker, document, variables });
     return { json: JSON.stringify(formatted), errors: formatted.errors };
   }
 
@@ -59,11 +59,11 @@ export function createSubscriptions(
     async open(prepared) {
       const source = await createSourceEventStream(prepared);
       if (!(Symbol.asyncIterator in source)) return source;
-      const { record } = prepared.contextValue;
+      const { tracker } = prepared.contextValue;
       const key = keyOf(prepared, operations.permissions);
       return mapAsync(source[Symbol.asyncIterator](), async (event) => {
         const { json, errors } = await resultOf(event, prepared, key);
-        record.tell(errors);
+        tracker.reportResult(errors);
         return json;
       });
     },

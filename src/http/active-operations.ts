@@ -1,4 +1,4 @@
-import type { OperationRecord } from '../graphql/operation-record.js';
+import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 
 /** Aborted when the client of an HTTP request disconnects. Creating an AbortController would take 5 % of a read. */
@@ -30,7 +30,7 @@ export class ClientAbortSignal implements CancelSignal {
 /** The operations in progress of one WebSocket or shared event stream. Each has a signal that is aborted when its client cancels it. */
 export class ActiveOperations {
   readonly #open = new Map<string, AbortController>();
-  readonly #records = new Map<string, Pick<OperationRecord, 'end'>>();
+  readonly #trackers = new Map<string, Pick<OperationTracker, 'end'>>();
   readonly #subscriptions = new Set<string>();
   #onDrained: (() => void) | null = null;
 
@@ -53,9 +53,9 @@ export class ActiveOperations {
     return controller.signal;
   }
 
-  /** The record ends with the operation. */
-  keep(id: string, record: Pick<OperationRecord, 'end'>): void {
-    this.#records.set(id, record);
+  /** The tracker ends with the operation. */
+  keep(id: string, tracker: Pick<OperationTracker, 'end'>): void {
+    this.#trackers.set(id, tracker);
   }
 
   /** `drain` does not wait for subscriptions. */
@@ -66,8 +66,8 @@ export class ActiveOperations {
   end(id: string): void {
     this.#open.delete(id);
     this.#subscriptions.delete(id);
-    this.#records.get(id)?.end();
-    this.#records.delete(id);
+    this.#trackers.get(id)?.end();
+    this.#trackers.delete(id);
     if (this.#open.size === this.#subscriptions.size) this.#onDrained?.();
   }
 

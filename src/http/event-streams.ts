@@ -119,7 +119,7 @@ export class EventStreams {
     await runOperation(prepared, {
       operations,
       subscriptions,
-      record: context.record,
+      tracker: context.tracker,
       next: (result) => stream.send('next', result),
     });
     // Without `complete` the client reconnects, as it must after a stop.
@@ -166,16 +166,16 @@ export class EventStreams {
     void runOperation(prepared, {
       operations,
       subscriptions,
-      record: context.record,
+      tracker: context.tracker,
       next: (result) => shared.next(id, signal, result),
     }).then(() => shared.complete(id, signal));
     return reply.code(202).send();
   }
 
-  #reject(error: GraphQLHttpError, { record }: GatewayContext, reply: FastifyReply): FastifyReply {
+  #reject(error: GraphQLHttpError, { tracker }: GatewayContext, reply: FastifyReply): FastifyReply {
     const { status, headers } = error.head;
     const { operations } = this.#options;
-    const errors = operations.formatErrors([error], { record, document: null, variables: null });
+    const errors = operations.formatErrors([error], { tracker, document: null, variables: null });
     return reply.code(status).headers(headers).send({ errors });
   }
 

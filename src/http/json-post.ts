@@ -22,18 +22,18 @@ export async function handleJsonPost(
   reply: FastifyReply,
   { operations, context, mediaType }: JsonPostOptions,
 ): Promise<string> {
-  const { record } = context;
+  const { tracker } = context;
   const { variables } = request;
   const prepared = operations.resolve(request, context);
   void reply.header('content-type', mediaType);
   if (!('document' in prepared)) {
     const { status, headers } = headOf(prepared);
-    const errors = operations.formatErrors(prepared, { record, document: null, variables });
+    const errors = operations.formatErrors(prepared, { tracker, document: null, variables });
     void reply.code(statusForMediaType(status, { mediaType, errors })).headers(headers);
     return textOf({ errors });
   }
   const { document } = prepared;
-  const result = operations.formatResult(await executePrepared(prepared), { record, document, variables });
+  const result = operations.formatResult(await executePrepared(prepared), { tracker, document, variables });
   // Without data nothing was executed: the variables are invalid.
   if (result.data === undefined) {
     void reply.code(statusForMediaType(400, { mediaType, errors: result.errors ?? [] }));

@@ -32,7 +32,7 @@ import { createPipeline, type GatewayContext, type PipelineOptions } from '../gr
 import { plugins as defaultPlugins } from '../graphql/plugins.js';
 import { handleByApollo } from './apollo-post.js';
 import { handleJsonPost } from './json-post.js';
-import type { OperationRecord } from '../graphql/operation-record.js';
+import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { OperationObserver } from '../observability/operation-observer.js';
 import { headerOf, HttpRequestError, parseOperation } from './operation-request.js';
 import { addSecurityHeaders } from './security-headers.js';
@@ -227,7 +227,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     });
     reply.raw.once('close', () => {
       if (!reply.raw.writableFinished) signal.abort();
-      endUncounted(context.record, reply.statusCode);
+      endUncounted(context.tracker, reply.statusCode);
     });
     return context;
   }
@@ -293,10 +293,10 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
 const notAcceptable = (): HttpRequestError =>
   new HttpRequestError(406, 'BAD_REQUEST', 'Send the header accept: application/json or text/event-stream');
 
-/** Ends the record of a request that Apollo Server rejected before there was an operation, or that failed by a defect. */
-function endUncounted(record: OperationRecord, status: number): void {
-  if (status < 400) record.end();
-  else record.endWith([status < 500 ? 'BAD_REQUEST' : 'INTERNAL_SERVER_ERROR']);
+/** Ends the tracker of a request that Apollo Server rejected before there was an operation, or that failed by a defect. */
+function endUncounted(tracker: OperationTracker, status: number): void {
+  if (status < 400) tracker.end();
+  else tracker.endWith([status < 500 ? 'BAD_REQUEST' : 'INTERNAL_SERVER_ERROR']);
 }
 
 function urlOf(address: AddressInfo | string | null, host: string): string {

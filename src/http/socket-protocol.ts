@@ -6,7 +6,7 @@ import { StoppingError } from '../replicaset/errors.js';
 import type { ErrorCode } from '../graphql/error-codes.js';
 import type { ConnectionLimiter } from './connections.js';
 import type { ActiveOperations } from './active-operations.js';
-import type { OperationRecord } from '../graphql/operation-record.js';
+import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { TraceContext } from '../observability/operation-observer.js';
 import type { Operations, PreparedOperation } from '../graphql/operations.js';
 import type { Pipeline } from '../graphql/pipeline.js';
@@ -69,11 +69,11 @@ type SocketOperation = PreparedOperation & { readonly send: (result: string) => 
 export function createSocketProtocol(options: SocketProtocolOptions): Server<SocketContext> {
   const { operations, subscriptions, pipeline, connections } = options;
   /** By the payload of `subscribe`, which the library passes to each hook. */
-  const records = new WeakMap<object, OperationRecord>();
-  const recordOf = (payload: object): OperationRecord => {
-    const record = records.get(payload);
-    if (record === undefined) throw new Error('A hook ran for an unknown operation');
-    return record;
+  const trackers = new WeakMap<object, OperationTracker>();
+  const trackerOf = (payload: object): OperationTracker => {
+    const tracker = trackers.get(payload);
+    if (tracker === undefined) throw new Error('A hook ran for an unknown operation');
+    return tracker;
   };
 
   return makeServer<ConnectionInitMessage['payload'], SocketContext>({
@@ -113,8 +113,8 @@ export function createSocketProtocol(options: SocketProtocolOptions): Server<Soc
         signal,
         identity: extra.identity,
       });
-      records.set(request, context.record);
-      extra.operations.keep(id, context.record);
+      trackers.set(request, context.tracker);
+      extra.operations.keep(id, context.tracker);
       // Includes this one.
       if (Object.keys(running).length > maxOperations) return [tooManyOperations()];
       if (isDraining) return [stopping()];
@@ -125,14 +125,14 @@ export function createSocketProtocol(options: SocketProtocolOptions): Server<Soc
     },
     onNext(_context, _id, request, { document }, result) {
       const { variables } = request;
-      return operations.formatResult(result, { record: recordOf(request), document, variables });
+      return operations.formatResult(result, { tracker: trackerOf(request), document, variables });
     },
     onComplete({ extra }, id) {
       extra.operations.end(id);
     },
     // Also for errors that the source of a subscription throws.
     onError({ extra }, id, request, errors) {
-      const failed = { record: recordOf(request), document: null, variables: request.variables };
+      const failed = { tracker: trackerOf(request), document: null, variables: request.variables };
       const formatted = operations.formatErrors(errors, failed);
       extra.operations.end(id);
       return formatted;

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
-import { seeText } from '../support/editor-story.js';
+import { seeText } from '../support/editor-scenario.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';
 import { startPrefixProxy, type PrefixProxy } from '../support/prefix-proxy.js';
 

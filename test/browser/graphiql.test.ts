@@ -3,7 +3,7 @@ import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { useBrowser, type Visit, type VisitOptions } from '../support/browser.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
-import { listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-story.js';
+import { listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-scenario.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';
 
 /* The bundled GraphiQL. useBrowser checks for script errors and requests to other origins. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser, type Visit } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
-import { listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-story.js';
+import { listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-scenario.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';
 
 /* The bundled GraphQL Playground. useBrowser checks for requests to other origins. */

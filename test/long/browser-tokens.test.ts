@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startGatewayWithIdentities } from '../contract/auth/gateway-with-identities.js';
 import type { GatewayUnderTest } from '../contract/http/gateway-under-test.js';
 import { useBrowser } from '../support/browser.js';
-import { seeText } from '../support/editor-story.js';
+import { seeText } from '../support/editor-scenario.js';
 import { TokenIssuer } from '../support/token-issuer.js';
 import { employeeRows, untilLoaded } from '../browser/console-page.js';
 

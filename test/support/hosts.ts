@@ -87,7 +87,12 @@ export class Hosts {
   async door(host: string, port: number): Promise<string> {
     const path = join(tmpdir(), `${this.#prefix}-${host}.sock`);
     await this.#launch(
-      this.on(host, [process.execPath, `${packageRoot}test/support/doorway.mjs`, path, String(port)]),
+      this.on(host, [
+        process.execPath,
+        `${packageRoot}test/support/socket-forwarder.mjs`,
+        path,
+        String(port),
+      ]),
       /The door is open/,
     );
     const server = createServer((outside) => {

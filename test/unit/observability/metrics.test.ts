@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { getOperationAST, parse } from 'graphql';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { OperationRecord } from '../../../src/graphql/operation-record.js';
+import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 import { deprecatedMetrics } from '../../../src/deprecated-names.js';
 import { errorCodes } from '../../../src/graphql/error-codes.js';
 import type { Transport } from '../../../src/graphql/transport.js';
@@ -172,28 +172,28 @@ describe('metrics of the cluster', () => {
   });
 });
 
-const begin = (transport: Transport): OperationRecord =>
-  new OperationRecord({
+const begin = (transport: Transport): OperationTracker =>
+  new OperationTracker({
     transport,
     requestId: '1',
     subject: 'a',
     clock,
     observers: [metrics.operations],
   });
-const admit = (record: OperationRecord, text: string): void => {
-  record.definition = getOperationAST(parse(text)) ?? null;
-  record.admit();
+const admit = (tracker: OperationTracker, text: string): void => {
+  tracker.definition = getOperationAST(parse(text)) ?? null;
+  tracker.admit();
 };
 const error = (code: string) => [{ message: '', extensions: { code } }];
 
 describe('metrics of operations', () => {
   test('have the number and duration of operations by transport and type', async () => {
-    const record = begin('http');
-    admit(record, '{ a }');
+    const tracker = begin('http');
+    admit(tracker, '{ a }');
     now = 2;
-    record.tell(undefined);
-    // Only the first end of a record counts.
-    record.end(error('BAD_REQUEST'));
+    tracker.reportResult(undefined);
+    // Only the first end of a tracker counts.
+    tracker.end(error('BAD_REQUEST'));
     expect(await read()).toMatchObject({
       'operations_total{transport="http",kind="query"}': 1,
       'operation_duration_seconds_bucket{le="0.001",transport="http",kind="query"}': 0,
@@ -223,25 +223,25 @@ describe('metrics of operations', () => {
     [['CLUSTER_UNAVAILABLE', 'OUTCOME_UNKNOWN'], 'unknown'],
     [['INTERNAL_SERVER_ERROR'], 'failed'],
   ])('count a mutation with the errors %j as %s', async (codes, outcome) => {
-    const record = begin('http');
-    admit(record, 'mutation { a }');
-    record.endWith(codes);
+    const tracker = begin('http');
+    admit(tracker, 'mutation { a }');
+    tracker.endWith(codes);
     const outcomes = Object.entries(await read()).filter(([name]) => name.startsWith('mutations_total'));
     expect(outcomes).toHaveLength(5);
     expect(outcomes.filter(([, value]) => value > 0)).toEqual([[`mutations_total{outcome="${outcome}"}`, 1]]);
   });
 
   test('count no outcome for a rejected mutation', async () => {
-    const record = begin('http');
-    record.definition = getOperationAST(parse('mutation { a }')) ?? null;
-    record.endWith(['FORBIDDEN']);
+    const tracker = begin('http');
+    tracker.definition = getOperationAST(parse('mutation { a }')) ?? null;
+    tracker.endWith(['FORBIDDEN']);
     expect((await read())['mutations_total{outcome="applied"}']).toBe(0);
   });
 
   test('have the open subscriptions, and count the errors in their events', async () => {
     const [one, other] = [begin('graphql-ws'), begin('graphql-ws')];
-    for (const record of [one, other]) admit(record, 'subscription { a }');
-    one.tell(error('FORBIDDEN'));
+    for (const tracker of [one, other]) admit(tracker, 'subscription { a }');
+    one.reportResult(error('FORBIDDEN'));
     expect(await read()).toMatchObject({
       'subscriptions{transport="graphql-ws"}': 2,
       'errors_total{code="FORBIDDEN"}': 1,

@@ -2,7 +2,7 @@ import { getOperationAST, parse } from 'graphql';
 import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 import { logOperations } from '../../../src/observability/operation-log.js';
-import { OperationRecord } from '../../../src/graphql/operation-record.js';
+import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 
 type Line = Readonly<Record<string, unknown>>;
 
@@ -17,20 +17,20 @@ function observe({ level = 'info', slowMs = 1_000 } = {}) {
   const observer = logOperations({ logger, clock, slowMs });
 
   /** Records an operation with this duration and these errors. */
-  function run(text: string, { durationMs = 1, codes = [] as readonly string[] } = {}): OperationRecord {
-    const record = new OperationRecord({
+  function run(text: string, { durationMs = 1, codes = [] as readonly string[] } = {}): OperationTracker {
+    const tracker = new OperationTracker({
       requestId: 'request-7',
       subject: 'alice',
       transport: 'http',
       clock,
       observers: [observer],
     });
-    record.text = text;
-    record.definition = getOperationAST(parse(text)) ?? null;
-    record.admit();
+    tracker.text = text;
+    tracker.definition = getOperationAST(parse(text)) ?? null;
+    tracker.admit();
     now += durationMs;
-    record.endWith(codes);
-    return record;
+    tracker.endWith(codes);
+    return tracker;
   }
   return { run, lines, observer, pass: (ms: number) => (now += ms) };
 }
@@ -96,9 +96,9 @@ describe('the log of operations', () => {
 
   test('has failed events of subscriptions', () => {
     const { run, lines, observer } = observe();
-    const record = run('subscription Watch { topologyChanged { term } }');
-    observer.eventSent?.(record, ['INTERNAL_SERVER_ERROR']);
-    observer.eventSent?.(record, []);
+    const tracker = run('subscription Watch { topologyChanged { term } }');
+    observer.eventSent?.(tracker, ['INTERNAL_SERVER_ERROR']);
+    observer.eventSent?.(tracker, []);
     expect(lines.map(({ msg, operation }) => [msg, operation])).toEqual([
       ['Subscription event failed', 'Watch'],
     ]);

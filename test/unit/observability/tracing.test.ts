@@ -6,7 +6,7 @@ import {
 } from '@opentelemetry/sdk-trace-base';
 import { getOperationAST, parse } from 'graphql';
 import { expect, test } from 'vitest';
-import { OperationRecord } from '../../../src/graphql/operation-record.js';
+import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 import type { FinishedCall, FinishedWait } from '../../../src/observability/cluster-source.js';
 import type { TraceContext } from '../../../src/observability/operation-observer.js';
 import { traceOperations } from '../../../src/observability/tracing.js';
@@ -31,7 +31,7 @@ function trace() {
     },
   });
   const begin = (traceContext: TraceContext | null = null) =>
-    new OperationRecord({
+    new OperationTracker({
       requestId: 'request-7',
       subject: 'alice',
       transport: 'http',
@@ -49,13 +49,13 @@ function trace() {
 }
 
 /** Runs an operation whose calls are made in a later event-loop iteration, as a resolver's are. */
-async function run(record: OperationRecord, text: string, work: () => void): Promise<void> {
-  record.definition = getOperationAST(parse(text)) ?? null;
-  record.admit();
+async function run(tracker: OperationTracker, text: string, work: () => void): Promise<void> {
+  tracker.definition = getOperationAST(parse(text)) ?? null;
+  tracker.admit();
   await Promise.resolve();
   await new Promise(setImmediate);
   work();
-  record.endWith([]);
+  tracker.endWith([]);
 }
 
 test('calls and waits of concurrent operations belong to the trace of their own operation', async () => {
@@ -99,11 +99,11 @@ test('an operation with the sampled flag off is not traced', () => {
 
 test('a span has type, name, request id and error codes, and no personal data', () => {
   const { begin, spans } = trace();
-  const record = begin();
-  record.text = 'mutation Rise { updateEmployee(input: {id: 1, salary: 987654}) { employee { id } } }';
-  record.definition = getOperationAST(parse(record.text)) ?? null;
-  record.admit();
-  record.endWith(['FORBIDDEN', 'FORBIDDEN']);
+  const tracker = begin();
+  tracker.text = 'mutation Rise { updateEmployee(input: {id: 1, salary: 987654}) { employee { id } } }';
+  tracker.definition = getOperationAST(parse(tracker.text)) ?? null;
+  tracker.admit();
+  tracker.endWith(['FORBIDDEN', 'FORBIDDEN']);
   const [span] = spans();
   expect(span).toMatchObject({
     name: 'mutation',

@@ -8,7 +8,7 @@ import type {
 } from '../observability/operation-observer.js';
 import type { Transport } from './transport.js';
 
-export interface OperationRecordOptions extends Pick<ObservedOperation, 'requestId' | 'subject'> {
+export interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 'subject'> {
   readonly transport: Transport;
   readonly traceContext?: TraceContext | null;
   readonly clock: Clock;
@@ -18,7 +18,7 @@ export interface OperationRecordOptions extends Pick<ObservedOperation, 'request
 const none: readonly string[] = [];
 
 /** Follows one operation through the pipeline, and tells the observers. */
-export class OperationRecord implements ObservedOperation {
+export class OperationTracker implements ObservedOperation {
   readonly requestId: string;
   readonly subject: string;
   readonly transport: Transport;
@@ -33,7 +33,7 @@ export class OperationRecord implements ObservedOperation {
   readonly #observers: readonly OperationObserver[];
   #hasEnded = false;
 
-  constructor(options: OperationRecordOptions) {
+  constructor(options: OperationTrackerOptions) {
     const { requestId, subject, transport, clock, observers } = options;
     this.requestId = requestId;
     this.subject = subject;
@@ -51,7 +51,7 @@ export class OperationRecord implements ObservedOperation {
   }
 
   /** One result is ready. Unless more may follow, that is the end. */
-  tell(errors: readonly GraphQLFormattedError[] | undefined): void {
+  reportResult(errors: readonly GraphQLFormattedError[] | undefined): void {
     if (this.definition?.operation !== OperationTypeNode.SUBSCRIPTION) {
       this.end(errors);
       return;

@@ -1,6 +1,6 @@
 // Carries what comes to a Unix socket to a port of 127.0.0.1, and back: a way into a network namespace, which files do not know.
 //
-//     node doorway.mjs <path of the socket> <port>
+//     node socket-forwarder.mjs <path of the socket> <port>
 import { connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 
