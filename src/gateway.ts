@@ -23,7 +23,6 @@ import { OperatorError } from './errors.js';
 import { DisposeStack } from './dispose-stack.js';
 import { openReplicaSet, type OpenReplicaSet } from './replicaset/open-replica-set.js';
 import type { ReplicaSetObserver } from './replicaset/replica-set.js';
-import { watchSchema } from './replicaset/schema-watch.js';
 import { tracesUrlOf } from './config/settings.js';
 import type { Tracing, TracingOptions } from './observability/tracing.js';
 
@@ -132,7 +131,6 @@ export async function createGateway(
       for (const warning of accessWarnings) logger.warn(warning);
       if (tracing !== null) releases.push(() => tracing.stop());
       releases.push(() => replicaSet.stop());
-      releases.push(watchSchema(replicaSet, logger));
       replicaSet.start();
       releases.push(() => configWatcher.stop());
       configWatcher.start();

@@ -16,7 +16,6 @@ export type LoadLimits = Pick<LoadOptions, 'durationMs' | 'maxResponses'>;
 export interface BenchTarget {
   readonly name: string;
   readonly pid: number;
-  /** Empty for the driver, which is no server. */
   readonly url: string;
   /** Rejects with LoadError if a response is incorrect or missing. */
   run(workload: Workload, limits: LoadLimits): Promise<LoadReport>;
@@ -40,7 +39,6 @@ interface Server {
 
 const gateway: Server = { name: gatewayName, script: 'bundled/employee-gateway.js', args: ['serve'] };
 const servers: readonly Server[] = [
-  { name: 'bare HTTP handler', script: 'tools/bench/peers/bare-http.js' },
   { name: baselineName, script: 'tools/bench/peers/mercurius-jit.js' },
   gateway,
   { name: 'Apollo Server', script: 'tools/bench/peers/apollo-fastify.js' },
@@ -55,14 +53,8 @@ export interface TargetOptions {
 }
 
 /** Starts all targets: separate processes that are connected to the same leader. */
-export async function startTargets(options: TargetOptions): Promise<readonly BenchTarget[]> {
-  const { cluster, releases } = options;
-  const script = join(packageRoot, 'dist/tools/bench/peers/driver-alone.js');
-  const driver = await LoadProcess.start(script, environmentFor(cluster));
-  releases.push(() => driver.stop());
-  const alone = createTarget({ name: 'driver alone', pid: driver.pid, url: '' }, driver);
-  return [alone, ...(await startServers(servers, {}, options))];
-}
+export const startTargets = (options: TargetOptions): Promise<readonly BenchTarget[]> =>
+  startServers(servers, {}, options);
 
 export async function startGateway(
   options: TargetOptions,
@@ -80,7 +72,7 @@ async function startServers(
 ): Promise<readonly BenchTarget[]> {
   const leash = await findParentDeathWrapper();
   const ports = await findFreePorts(wanted.length);
-  const load = await LoadProcess.start(join(packageRoot, 'dist/tools/bench/load-process.js'), {});
+  const load = await LoadProcess.start(join(packageRoot, 'dist/tools/bench/load-process.js'));
   releases.push(() => load.stop());
   const targets: BenchTarget[] = [];
   for (const [index, { name, script, args = [] }] of wanted.entries()) {

@@ -38,7 +38,7 @@ async function runLoad(options: LoadOptions): Promise<LoadReport> {
       if (problem !== null) problems.push(`${problem} (request of ${client.name})`);
     }
   }
-  await Promise.all(connectionsTo(url ?? '', connections).map(runConnection));
+  await Promise.all(connectionsTo(url, connections).map(runConnection));
   return { elapsedMs: performance.now() - startedAt, latenciesMs: Float64Array.from(latenciesMs), problems };
 }
 

@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import type { CheckedRequest } from './check-response.js';
 
 export interface LoadOptions {
-  /** Null for a process that calls the driver directly. */
-  readonly url: string | null;
+  readonly url: string;
   readonly requests: readonly CheckedRequest[];
   /** Each has one request in flight. */
   readonly connections: number;
@@ -30,14 +29,10 @@ export class LoadProcess {
   }
 
   /** Resolves when the process is ready. */
-  static async start(script: string, environment: NodeJS.ProcessEnv): Promise<LoadProcess> {
-    const load = new LoadProcess(fork(script, { env: environment, serialization: 'advanced' }));
+  static async start(script: string): Promise<LoadProcess> {
+    const load = new LoadProcess(fork(script, { env: {}, serialization: 'advanced' }));
     await load.#nextMessage();
     return load;
-  }
-
-  get pid(): number {
-    return this.#child.pid ?? 0;
   }
 
   /** One load at a time. Rejects if the process exits. */
