@@ -28,7 +28,7 @@ import {
   selectionsInside,
   type CollectedFields,
 } from './execution/collect-fields.js';
-import type { FieldPermissions } from './field-authorization.js';
+import type { FieldPermissions } from './permission-table.js';
 
 type Variables = Readonly<Record<string, unknown>>;
 

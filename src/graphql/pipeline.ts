@@ -22,6 +22,7 @@ import type {
 } from '../replicaset/replica-set.js';
 import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js';
 import { buildGatewaySchema } from './build-schema.js';
+import { authorizedFieldsOf, validateFieldPermissions } from './permission-table.js';
 import { resolvers as ownResolvers } from './resolvers.js';
 import { createOperationAuthorizer, type ValidOperation } from './operation-authorization.js';
 import type { ErrorCode } from './error-codes.js';
@@ -30,13 +31,7 @@ import { describeOperation } from '../observability/operation-log.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
-import {
-  addFieldAuthorization,
-  authorizedFieldsOf,
-  DeniedFields,
-  validateFieldPermissions,
-  type FieldAuthContext,
-} from './field-authorization.js';
+import { addFieldAuthorization, DeniedFields, type FieldAuthContext } from './field-authorization.js';
 
 /** The context of resolvers: one per operation. */
 export interface GatewayContext extends RecordContext, LeadershipContext, FieldAuthContext, TransportInfo {

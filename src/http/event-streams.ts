@@ -7,7 +7,7 @@ import type { Operations } from '../graphql/operations.js';
 import type { GatewayContext, Pipeline } from '../graphql/pipeline.js';
 import { isSubscription, runOperation } from '../graphql/run-operation.js';
 import type { Subscriptions } from '../graphql/subscriptions.js';
-import type { ConnectionLimiter } from './connections.js';
+import type { ConnectionLimiter } from './connection-limiter.js';
 import type { PageOrigins } from './cross-origin.js';
 import { EventStream } from './event-stream.js';
 import { headerOf, HttpRequestError, parseOperation } from './operation-request.js';

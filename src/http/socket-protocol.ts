@@ -4,7 +4,6 @@ import { AuthenticationUnavailableError, UnauthenticatedError } from '../auth/er
 import type { Identity } from '../auth/identity.js';
 import { StoppingError } from '../replicaset/errors.js';
 import type { ErrorCode } from '../graphql/error-codes.js';
-import type { ConnectionLimiter } from './connections.js';
 import type { ActiveOperations } from './active-operations.js';
 import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { TraceContext } from '../observability/operation-observer.js';
@@ -13,6 +12,7 @@ import type { Pipeline } from '../graphql/pipeline.js';
 import { executePrepared, isSubscription } from '../graphql/run-operation.js';
 import type { Subscriptions } from '../graphql/subscriptions.js';
 import type { Transport } from '../graphql/transport.js';
+import type { ConnectionLimiter } from './connection-limiter.js';
 
 /** `id` is that of the operation in graphql-ws. */
 export type SendResult = (id: string, result: string) => Promise<void>;

@@ -6,11 +6,12 @@ import type { Logger } from 'pino';
 import { WebSocket, WebSocketServer, type RawData } from 'ws';
 import { unauthenticated } from '../auth/identity.js';
 import type { ErrorCode } from '../graphql/error-codes.js';
+import { isObject, parseJson } from '../json.js';
 import { keepAliveFrame, legacyProtocol, adaptLegacySocket, type Wire } from './legacy-protocol.js';
 import { ActiveOperations } from './active-operations.js';
 import { foreignHostMessage, hasLoopbackHost, type PageOrigins } from './cross-origin.js';
 import { decodeUtf8 } from './decode-text.js';
-import { HttpRequestError, isRecord, pathOf, presentParameters, requestIdOf } from './operation-request.js';
+import { HttpRequestError, pathOf, presentParameters, requestIdOf } from './operation-request.js';
 import { endWithError } from './raw-response.js';
 import { ConnectionRejectedError, type SocketContext } from './socket-protocol.js';
 import { SocketWriteBatcher } from './socket-write-batcher.js';
@@ -153,7 +154,7 @@ export class SocketServer {
         protocol: isLegacy ? GRAPHQL_TRANSPORT_WS_PROTOCOL : socket.protocol,
         onMessage: (handle) =>
           wire.onMessage((text) => {
-            operations.onClientMessage(text);
+            cancelIfComplete(operations, text);
             return handle(text);
           }),
       },
@@ -236,19 +237,19 @@ function textOf(data: RawData): string | null {
 /** graphql-ws closes the socket for an empty text in place of an object. Few messages have one, so few are parsed twice. */
 function withoutEmptyParameters(text: string): string {
   if (!text.includes('""')) return text;
-  try {
-    const message: unknown = JSON.parse(text);
-    if (!isRecord(message) || !isRecord(message['payload'])) return text;
-    const { payload, type } = message;
-    if (type !== 'subscribe' && type !== 'start') return text;
-    return JSON.stringify({
-      ...message,
-      payload: { ...presentParameters(payload), query: payload['query'] },
-    });
-  } catch {
-    // The protocol reports it.
-    return text;
-  }
+  const message = parseJson(text);
+  if (!isObject(message) || !isObject(message['payload'])) return text;
+  const { payload, type } = message;
+  if (type !== 'subscribe' && type !== 'start') return text;
+  return JSON.stringify({ ...message, payload: { ...presentParameters(payload), query: payload['query'] } });
+}
+
+/** graphql-ws reports that a client has cancelled an operation only if it is a subscription. */
+function cancelIfComplete(operations: ActiveOperations, text: string): void {
+  if (operations.size === 0 || !text.includes('"complete"')) return;
+  const message = parseJson(text);
+  if (!isObject(message) || message['type'] !== 'complete') return;
+  if (typeof message['id'] === 'string') operations.cancel(message['id']);
 }
 
 /** Prefers the current protocol. Without either, graphql-ws closes the open socket with a reason. */

@@ -1,10 +1,11 @@
-import type { Clock } from '../clock.js';
-import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
-import { TarantoolNode, type NodePhase, type TarantoolNodeOptions } from '../tarantool/node.js';
-import { ActivityTracker } from './activity-tracker.js';
 import { CallsInFlight } from './calls-in-flight.js';
 import type { Log } from '../observability/log.js';
-import { Monitor, type MonitoredNode, type PollConnection } from './monitor.js';
+import {
+  memberAt,
+  NodeConnections,
+  type NodeAddress,
+  type NodeConnectionsOptions,
+} from './node-connections.js';
 import type {
   ListenOptions,
   ReadTarget,
@@ -18,38 +19,20 @@ import { Router } from './router.js';
 import { chooseNode } from './selection.js';
 import { ReplicaSetTracker } from './tracker.js';
 import { LeadershipTransfer } from './transfer.js';
-import type { Member, ReplicaSetView } from './view.js';
+import type { ReplicaSetView } from './view.js';
 
-export interface NodeAddress {
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
-}
-
-export interface ReplicaSetOptions {
-  readonly nodes: readonly NodeAddress[];
-  readonly user: string;
-  readonly password: string;
-  readonly clock: Clock;
+interface ReplicaSetOptions extends NodeConnectionsOptions {
   readonly log: Log;
-  /** Between two polls of a node while there is a leader. */
-  readonly pollIntervalMs: number;
   /** Limits of the queue for requests that wait for a node. */
   readonly maxWaitingRequests: number;
   readonly maxWaitingBytes: number;
-  /** Creates a connection without starting it. For tests. */
-  readonly openNode?: (options: TarantoolNodeOptions) => NodeConnection;
 }
-
-export type NodeConnection = PollConnection & Pick<TarantoolNode, 'wake' | 'renew'>;
 
 /** A replica set with its connections. Before `start()` there is no leader, so requests wait. */
 export interface OpenReplicaSet extends ReplicaSet, ReplicaSetObserver, ReplicaSetAdmin {
   readonly counts: { readonly requests: RequestCounts; readonly buffer: BufferCounts };
-  /** Notifies of each finished call to a node. Returns a function that removes the listener. */
-  onCall(listener: (call: FinishedCall) => void): () => void;
-  /** Notifies of each time that a request has waited for a node. Returns a function that removes the listener. */
-  onWait(listener: (wait: FinishedWait) => void): () => void;
+  readonly onCall: Router['onCall'];
+  readonly onWait: Router['onWait'];
   /** Starts to connect and returns. */
   start(): void;
   /**
@@ -64,108 +47,23 @@ export interface OpenReplicaSet extends ReplicaSet, ReplicaSetObserver, ReplicaS
   stop(): Promise<void>;
 }
 
-/**
- * A connected node that is silent for this long is unreachable. It is four times the `replication.timeout` of our
- * configuration, after which its peers elect another leader.
- */
-const pollTimeoutMs = 1_000;
-/** Without requests and listeners: polling three nodes then takes less than 1 % of a core. */
-const idleIntervalMs = 1_000;
-/** Short, so that a restarted node is connected before it can be elected. */
-const pollBackoff = { minMs: 10, maxMs: 100 };
-
 /** Opens no connection before `start()`. */
 export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
-  const { nodes, user, password, clock, log, pollIntervalMs, maxWaitingRequests, maxWaitingBytes } = options;
-  const openNode = options.openNode ?? ((nodeOptions) => new TarantoolNode(nodeOptions));
-  const common = { user, password, clock, random: Math.random };
-
-  const tracker = new ReplicaSetTracker({ nodes: nodes.map(memberAt), clock, log });
-
-  // When one of a node's two connections opens or breaks, the other one reacts immediately.
-  const openForRequests = (address: NodeAddress): NodeConnection =>
-    openNode({
-      ...common,
-      ...address,
-      onPhase: ({ phase }) => {
-        if (phase === 'waiting') monitor.wake(address.name);
-      },
-    });
-  const forRequests = new Map(nodes.map((address) => [address.name, openForRequests(address)]));
-  const forPolls = (address: NodeAddress, onPhase: (phase: NodePhase) => void): NodeConnection =>
-    openNode({
-      ...common,
-      ...address,
-      backoff: pollBackoff,
-      onPhase: (phase) => {
-        if (phase.phase === 'ready') forRequests.get(address.name)?.wake();
-        onPhase(phase);
-      },
-    });
-  const monitored = (address: NodeAddress): MonitoredNode => ({
-    name: address.name,
-    connect: (onPhase) => forPolls(address, onPhase),
-  });
-  const monitor = new Monitor({
-    nodes: nodes.map(monitored),
-    clock,
-    tracker,
-    intervalMs: () => (activity.isActive ? pollIntervalMs : Math.max(pollIntervalMs, idleIntervalMs)),
-    timeoutMs: pollTimeoutMs,
-  });
-  const activity = new ActivityTracker({ clock, onBegin: () => monitor.wakeAll() });
-
-  const buffer = new RequestBuffer({
-    clock,
-    maxRequests: maxWaitingRequests,
-    maxBytes: maxWaitingBytes,
-    servingNode: (target) => servingNode(tracker.view, target),
-  });
+  const { clock, log, maxWaitingRequests: maxRequests, maxWaitingBytes: maxBytes } = options;
+  const tracker = new ReplicaSetTracker({ nodes: options.nodes.map(memberAt), clock, log });
+  const connections = new NodeConnections(tracker, options);
+  const { forRequests: nodes, monitor, activity } = connections;
+  const servingNode = (target: ReadTarget) => servingNodeIn(tracker.view, target);
+  const buffer = new RequestBuffer({ clock, maxRequests, maxBytes, servingNode });
   const calls = new CallsInFlight();
-  const router = new Router({
-    clock,
-    tracker,
-    buffer,
-    calls,
-    nodes: forRequests,
-    probe: (name) => monitor.wake(name),
-  });
-
-  const transfers = new LeadershipTransfer({
-    clock,
-    observer: tracker,
-    nodes: forRequests,
-    probeAll: () => monitor.wakeAll(),
-  });
-
-  // These are the first listeners, so requests are sent before other listeners run.
-  let last = tracker.view;
+  const router = new Router({ clock, tracker, buffer, calls, nodes, probe: (name) => monitor.wake(name) });
+  const probeAll = () => monitor.wakeAll();
+  const transfers = new LeadershipTransfer({ clock, observer: tracker, nodes, probeAll });
+  // Before the listeners of other folders, so that requests are sent first.
   tracker.onView((view) => {
-    for (const name of newlyUnreachable(last, view)) forRequests.get(name)?.renew('The node is unreachable');
-    last = view;
     calls.abortStaleCalls(view);
     buffer.wake();
   });
-  tracker.onLeadership(() => monitor.wakeAll());
-
-  const changeMembers = (next: readonly NodeAddress[]): void => {
-    const uris = new Map(tracker.view.nodes.map(({ name, uri }) => [name, uri]));
-    for (const address of next.filter((each) => uris.get(each.name) !== memberAt(each).uri)) {
-      forRequests.get(address.name)?.stop();
-      const connection = openForRequests(address);
-      forRequests.set(address.name, connection);
-      connection.start();
-      monitor.watch(monitored(address));
-    }
-    // Changes the view before the connections close, so that retries choose other nodes.
-    tracker.changeMembers(next.map(memberAt));
-    const removed = [...forRequests.keys()].filter((name) => !next.some((address) => address.name === name));
-    for (const name of removed) {
-      monitor.forget(name);
-      forRequests.get(name)?.stop();
-      forRequests.delete(name);
-    }
-  };
 
   const listen = (unsubscribe: () => void, listenOptions?: ListenOptions): (() => void) =>
     listenOptions?.isBackground === true ? unsubscribe : activity.listen(unsubscribe);
@@ -173,8 +71,7 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
   const stopAll = async (): Promise<void> => {
     router.stop();
     transfers.stop();
-    monitor.stop();
-    for (const node of forRequests.values()) node.stop();
+    connections.stop();
   };
   let stopped: Promise<void> | null = null;
 
@@ -201,32 +98,14 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
       return router.write(fn, args, request);
     },
     transferLeadership: (to, request) => transfers.transferLeadership(to, request),
-    start: () => {
-      for (const node of forRequests.values()) node.start();
-      monitor.start();
-    },
-    changeMembers,
+    start: () => connections.start(),
+    changeMembers: (next) => connections.changeMembers(next),
     stop: () => (stopped ??= stopAll()),
   };
 }
 
-/**
- * The connections to a silent node are still open, and a request can arrive over them much later than over new ones. So they
- * are replaced when the node becomes unreachable.
- */
-function newlyUnreachable(before: ReplicaSetView, after: ReplicaSetView): string[] {
-  const reachable = new Set(
-    before.nodes.filter(({ reach }) => reach === 'reachable').map(({ name }) => name),
-  );
-  return after.nodes.flatMap(({ name, reach }) =>
-    reach === 'unreachable' && reachable.has(name) ? [name] : [],
-  );
-}
-
-const memberAt = ({ name, host, port }: NodeAddress): Member => ({ name, uri: `${host}:${port}` });
-
 /** Identifies the node that would serve `target` now, and its term if it leads; null if a request has to wait. */
-function servingNode(view: ReplicaSetView, target: ReadTarget): string | null {
+function servingNodeIn(view: ReplicaSetView, target: ReadTarget): string | null {
   const choice = chooseNode(view, target, { turn: 0, avoid: null });
   switch (choice.kind) {
     case 'wait':

@@ -1,15 +1,9 @@
 import { EventEmitter } from 'node:events';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
+import { checkDecodedSize } from './decoded-size.js';
 import type { NodeErrorCode } from './errors.js';
-import {
-  FrameSplitter,
-  checkGreeting,
-  isWhole,
-  readHeader,
-  checkDecodedSize,
-  type FrameHeader,
-} from './frames.js';
+import { readHeader, type FrameHeader } from './frame-header.js';
+import { FrameSplitter, checkGreeting, isWhole } from './frames.js';
 import { type CallReply, decodeReply, encodeCall, syncOf } from './iproto.js';
 
 /** Why a connection was closed or could not be opened. */

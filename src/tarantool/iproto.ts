@@ -5,7 +5,8 @@
  * Tarantool's manual, "Binary protocol": https://www.tarantool.io/en/doc/latest/reference/internals/iproto/
  */
 import { Packr, Unpackr } from 'msgpackr';
-import { FrameError, type FrameHeader, prefixLength } from './frames.js';
+import type { FrameHeader } from './frame-header.js';
+import { FrameError, prefixLength } from './frames.js';
 
 export type CallReply =
   | { readonly kind: 'result'; readonly value: unknown }

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { type Socket, connect } from 'node:net';
-import { FrameSplitter, readHeader } from '../../src/tarantool/frames.js';
+import { readHeader } from '../../src/tarantool/frame-header.js';
+import { FrameSplitter } from '../../src/tarantool/frames.js';
 import { decode, encodeMap } from './msgpack.js';
 
 /** What a node answers: data, or the number of an error (Tarantool, src/box/errcode.h) and its text. */

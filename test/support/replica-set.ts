@@ -1,11 +1,8 @@
 import { pino } from 'pino';
 import { chooseLogin } from '../../src/config/cluster-config.js';
 import { systemClock } from '../../src/clock.js';
-import {
-  type NodeAddress,
-  type OpenReplicaSet,
-  openReplicaSet,
-} from '../../src/replicaset/open-replica-set.js';
+import type { NodeAddress } from '../../src/replicaset/node-connections.js';
+import { type OpenReplicaSet, openReplicaSet } from '../../src/replicaset/open-replica-set.js';
 import type { TestCluster } from './cluster.js';
 
 /** What a gateway opens, in front of the nodes of a test and without the rest of it. Not started; the caller stops it. */

@@ -1,4 +1,5 @@
-import { FrameSplitter, readHeader } from '../../src/tarantool/frames.js';
+import { readHeader } from '../../src/tarantool/frame-header.js';
+import { FrameSplitter } from '../../src/tarantool/frames.js';
 
 /** Selects the reply that is dropped. */
 export interface ReplyDrop {

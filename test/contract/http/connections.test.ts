@@ -3,7 +3,7 @@ import { type Socket, connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import Fastify, { type FastifyInstance } from 'fastify';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ConnectionLimiter } from '../../../src/http/connections.js';
+import { ConnectionLimiter } from '../../../src/http/connection-limiter.js';
 import { limitHttpConnections } from '../../../src/http/connections.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 

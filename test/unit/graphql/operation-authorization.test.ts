@@ -2,11 +2,11 @@ import { getOperationAST, parse } from 'graphql';
 import { describe, expect, test } from 'vitest';
 import { fieldPermissionsOf } from '../../../src/auth/field-permissions.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { validateFieldPermissions } from '../../../src/graphql/field-authorization.js';
 import {
   createMaxRequiredPermissions,
   createOperationAuthorizer,
 } from '../../../src/graphql/operation-authorization.js';
+import { validateFieldPermissions } from '../../../src/graphql/permission-table.js';
 import { identityWith } from '../../support/identities.js';
 import { spaces } from '../../support/spaces.js';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ConnectionLimiter } from '../../../src/http/connections.js';
+import { ConnectionLimiter } from '../../../src/http/connection-limiter.js';
 
 test('a subject cannot open more connections than the limit, until one closes', () => {
   const limiter = new ConnectionLimiter(2);

@@ -1,8 +1,8 @@
+import type { NodeConnection } from '../../../src/replicaset/node-connections.js';
 import { NodeError, type NodeErrorCode, type Outcome } from '../../../src/tarantool/errors.js';
 import type { NodeStatus, ReplicationStream } from '../../../src/tarantool/node-status.js';
 import type { NodePhase } from '../../../src/tarantool/node.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import type { NodeConnection } from '../../../src/replicaset/open-replica-set.js';
 
 const streamReply = (given: ReplicationStream | null) =>
   given && { status: given.status, lag: given.lagSeconds, idle: given.idleSeconds, message: given.message };

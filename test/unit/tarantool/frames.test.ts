@@ -1,12 +1,12 @@
 import { array, assert, nat, property } from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { readHeader } from '../../../src/tarantool/frame-header.js';
 import {
   FrameError,
   FrameSplitter,
   checkGreeting,
   isWhole,
   maxFrameLength,
-  readHeader,
 } from '../../../src/tarantool/frames.js';
 
 const greeting = Buffer.alloc(128, 'g');

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { checkDecodedSize, readHeader } from '../../../src/tarantool/frames.js';
+import { checkDecodedSize } from '../../../src/tarantool/decoded-size.js';
+import { readHeader } from '../../../src/tarantool/frame-header.js';
 import { decodeReply, encodeCall, syncOf } from '../../../src/tarantool/iproto.js';
 import { replyFrame } from '../../support/fake-tarantool.js';
 import { decode, encode } from '../../support/msgpack.js';
