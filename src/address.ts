@@ -1,3 +1,5 @@
+import type { Server } from 'node:net';
+
 /** Where a node listens or can be reached. `host` is bare: an IPv6 address has no brackets. */
 export interface Address {
   readonly host: string;
@@ -7,6 +9,13 @@ export interface Address {
 /** `host:port`, with brackets around an IPv6 address. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** The URL of a listening HTTP server, with the port that it has got. */
+export function urlOf(server: Server, host: string): string {
+  const bound = server.address();
+  if (bound === null || typeof bound === 'string') throw new Error('The server listens on no TCP port');
+  return `http://${formatAddress({ host, port: bound.port })}`;
 }
 
 /** True for the addresses that mean "every interface of this machine": one can listen there, but not connect. */

@@ -8,34 +8,33 @@ import {
 } from '@apollo/server/plugin/disabled';
 import type { GraphQLError } from 'graphql';
 import type { Logger } from 'pino';
+import type { GatewayContext } from './context.js';
 import { validationOptionsOf } from './documents.js';
 import { formatError } from './format-error.js';
 import { headOf } from './http-error.js';
 import { exceedsResponse, responseTooLarge } from './limits/response-size.js';
 import { negotiateMediaType, statusForMediaType } from './media-type.js';
-import type { Operations } from './operations.js';
-import type { GatewayContext, Pipeline } from './pipeline.js';
+import type { Pipeline } from './pipeline.js';
 
 export interface ApolloOptions {
-  readonly operations: Operations;
   readonly logger: Logger;
-  readonly introspection?: boolean;
-  readonly plugins?: readonly ApolloServerPlugin<GatewayContext>[];
+  readonly introspection: boolean;
+  readonly plugins: readonly ApolloServerPlugin<GatewayContext>[];
 }
 
 /**
- * Apollo Server for HTTP requests that json-post.ts leaves, and for all if there are plugins. Limits, permissions and
- * persisted queries are those of `operations`, as on the other transports.
+ * Apollo Server executes operations over HTTP if there are plugins. Limits, permissions and
+ * persisted queries are those of the pipeline, as on the other transports.
  */
 export function createApolloServer(
   pipeline: Pipeline,
-  { operations, logger, introspection = true, plugins = [] }: ApolloOptions,
+  { logger, introspection, plugins }: ApolloOptions,
 ): ApolloServer<GatewayContext> {
   return new ApolloServer<GatewayContext>({
     schema: pipeline.schema,
     logger,
     formatError,
-    // server.ts rejects requests from pages of other origins.
+    // graphql-route.ts rejects requests from pages of other origins.
     csrfPrevention: false,
     introspection,
     validationOptions: validationOptionsOf(introspection),
@@ -44,7 +43,7 @@ export function createApolloServer(
     documentStore: null,
     includeStacktraceInErrorResponses: false,
     stopOnTerminationSignals: false,
-    plugins: [applyOperations(pipeline, operations), ...plugins, ...disabledUnlessIn(plugins)],
+    plugins: [applyPipeline(pipeline), ...plugins, ...disabledUnlessIn(plugins)],
   });
 }
 
@@ -63,14 +62,14 @@ function disabledUnlessIn(plugins: readonly object[]): ApolloServerPlugin<Gatewa
 }
 
 /**
- * `operations` checks each request first. Then Apollo Server parses, validates and executes it for its plugins; a refused
- * request gets as far as its error allows, and fails with the errors of `operations`.
+ * The pipeline checks each request first. Then Apollo Server parses, validates and executes it for its plugins; a refused
+ * request gets as far as its error allows, and fails with the errors of the pipeline.
  */
-function applyOperations(pipeline: Pipeline, operations: Operations): ApolloServerPlugin<GatewayContext> {
+function applyPipeline(pipeline: Pipeline): ApolloServerPlugin<GatewayContext> {
   return {
     async requestDidStart({ request, contextValue }) {
       const { tracker } = contextValue;
-      const resolved = operations.resolve(request, contextValue);
+      const resolved = pipeline.prepare(request, contextValue);
       const refusal = 'document' in resolved ? null : resolved;
       const { persistedQuery = {}, ...extensions } = request.extensions ?? {};
       if (refusal !== null && !isParsable(refusal, contextValue)) {

@@ -1,5 +1,5 @@
 import type { ApolloServerPlugin } from '@apollo/server';
-import type { GatewayContext } from './pipeline.js';
+import type { GatewayContext } from './context.js';
 
 /**
  * Add plugins of Apollo Server here (https://www.apollographql.com/docs/apollo-server/integrations/plugins). With at least

@@ -4,12 +4,11 @@ import { executePlan } from './execution/execute-plan.js';
 import { limitResponse } from './limits/response-size.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { OperationTracker } from './operation-tracker.js';
-import type { Operations, PreparedOperation } from './operations.js';
-import type { Subscriptions } from './subscriptions.js';
+import type { Pipeline } from './pipeline.js';
+import type { PreparedOperation } from './prepare-operation.js';
 
 export interface Run {
-  readonly operations: Operations;
-  readonly subscriptions: Subscriptions;
+  readonly pipeline: Pipeline;
   readonly tracker: OperationTracker;
   /** Sends a result, as JSON, to the client. The next event is read after it resolves. */
   readonly next: (result: string) => Promise<void>;
@@ -21,25 +20,24 @@ export interface Run {
  */
 export async function runOperation(
   prepared: PreparedOperation | readonly GraphQLError[],
-  { operations, subscriptions, tracker, next }: Run,
+  { pipeline, tracker, next }: Run,
 ): Promise<void> {
   if (!('document' in prepared)) {
-    const errors = operations.formatErrors(prepared, { tracker, document: null, variables: null });
+    const errors = pipeline.formatErrors(prepared, tracker);
     return next(JSON.stringify({ errors }));
   }
   const { document, variableValues: variables, contextValue } = prepared;
-  const failed = { tracker, document, variables };
   try {
     const result = isSubscription(prepared)
-      ? await subscriptions.open(prepared)
+      ? await pipeline.subscribe(prepared)
       : await executePrepared(prepared);
     if (!(Symbol.asyncIterator in result))
-      return await next(JSON.stringify(operations.formatResult(result, failed)));
+      return await next(JSON.stringify(pipeline.formatResult(result, { tracker, document, variables })));
     for await (const text of untilAborted(result, contextValue.signal)) await next(text);
   } catch (error) {
     // Thrown by the event source of a subscription, not by graphql-js.
     const errors = [new GraphQLError(String(error), { originalError: asError(error) })];
-    await next(JSON.stringify({ errors: operations.formatErrors(errors, failed) }));
+    await next(JSON.stringify({ errors: pipeline.formatErrors(errors, tracker) }));
   } finally {
     tracker.end();
   }

@@ -4,21 +4,15 @@ import {
   type DocumentNode,
   type ExecutionResult,
   type GraphQLFormattedError,
+  type FormattedExecutionResult,
 } from 'graphql';
-import type { Operations, PreparedOperation } from './operations.js';
+import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
+import type { FailedOperation } from './error-handler.js';
 import { DeniedFields } from './field-authorization.js';
+import type { PreparedOperation } from './prepare-operation.js';
 
-/**
- * Executes subscriptions. Identical ones (document, operation, variables and permissions) share the execution and the JSON of
- * each event; the transport adds the id of the operation.
- */
-export interface Subscriptions {
-  /**
-   * Returns the results, each as JSON, or an error. Returning the generator closes the event source, even while it waits for
-   * an event.
-   */
-  open(prepared: PreparedOperation): Promise<AsyncGenerator<string, undefined, undefined> | ExecutionResult>;
-}
+/** Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. */
+export type Subscribe = (prepared: PreparedOperation) => Promise<ClosableGenerator<string> | ExecutionResult>;
 
 interface SharedResult {
   readonly json: string;
@@ -28,9 +22,14 @@ interface SharedResult {
 /** The results of one event, by document and by the key of `keyOf`. */
 type EventResults = Map<DocumentNode, Map<string, Promise<SharedResult>>>;
 
-export function createSubscriptions(
-  operations: Pick<Operations, 'formatShared' | 'permissions'>,
-): Subscriptions {
+/**
+ * Executes subscriptions. Identical ones (document, operation, variables and permissions) share the execution and the JSON of
+ * each event; the transport adds the id of the operation.
+ */
+export function createSubscribe(
+  allPermissions: readonly string[],
+  format: (result: ExecutionResult, operation: FailedOperation) => FormattedExecutionResult,
+): Subscribe {
   const resultsByEvent = new WeakMap<object, EventResults>();
 
   function resultOf(event: unknown, prepared: PreparedOperation, key: string): Promise<SharedResult> {
@@ -51,22 +50,24 @@ export function createSubscriptions(
       rootValue: event,
       contextValue: { ...contextValue, deniedFields: new DeniedFields() },
     });
-    const formatted = operations.formatShared(result, { tracker: contextValue.tracker, document, variables });
+    const formatted = format(result, { tracker: contextValue.tracker, document, variables });
     return { json: JSON.stringify(formatted), errors: formatted.errors };
   }
 
-  return {
-    async open(prepared) {
-      const source = await createSourceEventStream(prepared);
-      if (!(Symbol.asyncIterator in source)) return source;
-      const { tracker } = prepared.contextValue;
-      const key = keyOf(prepared, operations.permissions);
-      return mapAsync(source[Symbol.asyncIterator](), async (event) => {
-        const { json, errors } = await resultOf(event, prepared, key);
-        tracker.reportResult(errors);
-        return json;
-      });
-    },
+  return async (prepared) => {
+    const source = await createSourceEventStream(prepared);
+    if (!(Symbol.asyncIterator in source)) return source;
+    const { tracker } = prepared.contextValue;
+    const key = keyOf(prepared, allPermissions);
+    const events = source[Symbol.asyncIterator]();
+    const next = async (): Promise<IteratorResult<string, undefined>> => {
+      const { done, value } = await events.next();
+      if (done === true) return end;
+      const { json, errors } = await resultOf(value, prepared, key);
+      tracker.reportResult(errors);
+      return { done: false, value: json };
+    };
+    return createGenerator(next, () => events.return?.());
   };
 }
 
@@ -77,27 +78,4 @@ function keyOf(
 ): string {
   const granted = permissions.filter((permission) => contextValue.identity.permissions.has(permission));
   return JSON.stringify([operationName ?? null, variableValues ?? null, granted]);
-}
-
-function mapAsync<T, Result>(
-  source: AsyncIterator<T>,
-  map: (event: T) => Promise<Result>,
-): AsyncGenerator<Result, undefined, undefined> {
-  const end = { done: true, value: undefined } as const;
-  const generator: AsyncGenerator<Result, undefined, undefined> = {
-    async next() {
-      const { done, value } = await source.next();
-      return done === true ? end : { done: false, value: await map(value) };
-    },
-    async return() {
-      await source.return?.();
-      return end;
-    },
-    async throw(error) {
-      await source.return?.();
-      throw error;
-    },
-    [Symbol.asyncIterator]: () => generator,
-  };
-  return generator;
 }

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { HeaderMap, type ApolloServer } from '@apollo/server';
 import type { FastifyReply } from 'fastify';
-import type { OperationRequest } from '../graphql/operations.js';
-import type { GatewayContext } from '../graphql/pipeline.js';
+import type { GatewayContext } from '../graphql/context.js';
+import type { OperationRequest } from '../graphql/prepare-operation.js';
 import { headerOf } from './operation-request.js';
 
 /** Has Apollo Server execute an operation over HTTP, with its plugins, and sends the result. */

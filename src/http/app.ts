@@ -18,7 +18,7 @@ export interface AppOptions {
   readonly logger: Logger;
   /** The allowed methods by path, for responses with status 405. */
   readonly methods: ReadonlyMap<string, string>;
-  readonly maxBodyBytes: number;
+  readonly maxRequestBytes: number;
   readonly keepAliveTimeoutMs: number;
   readonly isStopping: () => boolean;
   /** Called for every request that is rejected here, except for 404, 405 and 500. */
@@ -43,12 +43,12 @@ const noCompilers = {
 
 /** What all routes share: request ids, limits, and errors in the format of GraphQL. */
 export function createApp(options: AppOptions): FastifyInstance {
-  const { logger, methods, maxBodyBytes, keepAliveTimeoutMs, isStopping, onRejection } = options;
+  const { logger, methods, maxRequestBytes, keepAliveTimeoutMs, isStopping, onRejection } = options;
   const app = Fastify({
     // Only errors are logged, below.
     logger: false,
     schemaController: { compilersFactory: noCompilers },
-    bodyLimit: maxBodyBytes,
+    bodyLimit: maxRequestBytes,
     requestTimeout: receiveTimeoutMs,
     keepAliveTimeout: keepAliveTimeoutMs,
     requestIdHeader: false,
@@ -60,7 +60,7 @@ export function createApp(options: AppOptions): FastifyInstance {
     // Clients join paths to a base URL with or without a slash at its end.
     routerOptions: { ignoreTrailingSlash: true, ignoreDuplicateSlashes: true },
   });
-  readJsonBodies(app, { maxBytes: maxBodyBytes });
+  readJsonBodies(app, { maxBytes: maxRequestBytes });
 
   // Hooks use callbacks, because a promise for each request costs more than their work.
   app.addHook('onRequest', (request, reply, done) => {
@@ -101,7 +101,7 @@ export function createApp(options: AppOptions): FastifyInstance {
     if (error instanceof ForbiddenError) return reject(reply, 403, 'FORBIDDEN', error.message);
     const status = error.statusCode ?? 500;
     // Of Fastify, before it calls our parser.
-    if (status === 413) return rejectWith(reply, tooLarge(maxBodyBytes));
+    if (status === 413) return rejectWith(reply, tooLarge(maxRequestBytes));
     if (status === 415) return rejectWith(reply, unsupported(notJson));
     const code = codes.get(status) ?? (status < 500 ? 'BAD_REQUEST' : 'INTERNAL_SERVER_ERROR');
     if (code !== 'INTERNAL_SERVER_ERROR') return reject(reply, status, code, error.message);

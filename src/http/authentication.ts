@@ -1,9 +1,8 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { type Authenticator, unauthenticated, type Credentials, type Identity } from '../auth/identity.js';
 import { asError } from '../errors.js';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../auth/errors.js';
-import { unauthenticated, type Credentials, type Identity } from '../auth/identity.js';
 import { rateLimited, type RateLimiter } from '../graphql/limits/rate-limiter.js';
-import type { Pipeline } from '../graphql/pipeline.js';
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -15,7 +14,7 @@ declare module 'fastify' {
 /** Authenticates requests to these paths before the body is read. Unauthenticated requests get 401. */
 export function addAuthentication(
   app: FastifyInstance,
-  { paths, pipeline }: { readonly paths: readonly string[]; readonly pipeline: Pipeline },
+  { paths, authenticator }: { readonly paths: readonly string[]; readonly authenticator: Authenticator },
 ): void {
   const authenticated = new Set<string | undefined>(paths);
   app.decorateRequest('identity');
@@ -24,7 +23,7 @@ export function addAuthentication(
     if (!authenticated.has(request.routeOptions.url)) return proceed();
     let identity: Identity | Promise<Identity>;
     try {
-      identity = pipeline.identify(credentialsOf(request));
+      identity = authenticator.identify(credentialsOf(request));
     } catch (error) {
       return proceed(asError(error));
     }
@@ -60,10 +59,10 @@ export function addRateLimit(
 export async function hasPermission(
   request: FastifyRequest,
   permission: string,
-  pipeline: Pipeline,
+  authenticator: Authenticator,
 ): Promise<boolean> {
   try {
-    return (await pipeline.identify(credentialsOf(request))).permissions.has(permission);
+    return (await authenticator.identify(credentialsOf(request))).permissions.has(permission);
   } catch (error) {
     if (error instanceof UnauthenticatedError || error instanceof AuthenticationUnavailableError)
       return false;

@@ -1,16 +1,15 @@
 import { randomUUID } from 'node:crypto';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Identity } from '../auth/identity.js';
+import type { GatewayContext } from '../graphql/context.js';
 import { findHttpError, type GraphQLHttpError } from '../graphql/http-error.js';
 import { eventStream } from '../graphql/media-type.js';
-import type { Operations } from '../graphql/operations.js';
-import type { GatewayContext, Pipeline } from '../graphql/pipeline.js';
+import type { Pipeline } from '../graphql/pipeline.js';
 import { isSubscription, runOperation } from '../graphql/run-operation.js';
-import type { Subscriptions } from '../graphql/subscriptions.js';
 import type { ConnectionLimiter } from './connection-limiter.js';
 import type { PageOrigins } from './cross-origin.js';
 import { EventStream } from './event-stream.js';
-import { headerOf, HttpRequestError, parseOperation } from './operation-request.js';
+import { headerOf, HttpRequestError, parseOperation, sourceOf } from './operation-request.js';
 import { SharedStream } from './shared-stream.js';
 import { maxOperations, tooManyOperations } from './socket-protocol.js';
 
@@ -30,9 +29,6 @@ import { maxOperations, tooManyOperations } from './socket-protocol.js';
  */
 
 export interface EventStreamsOptions {
-  readonly path: string;
-  readonly operations: Operations;
-  readonly subscriptions: Subscriptions;
   readonly pipeline: Pipeline;
   readonly connections: ConnectionLimiter;
   /** Whose pages may open a stream. */
@@ -52,15 +48,6 @@ export class EventStreams {
 
   constructor(options: EventStreamsOptions) {
     this.#options = options;
-  }
-
-  attach(app: FastifyInstance): void {
-    app.route({
-      method: ['GET', 'POST', 'PUT', 'DELETE'],
-      url: this.#options.path,
-      exposeHeadRoute: false,
-      handler: (request, reply) => this.serve(request, reply),
-    });
   }
 
   /** Ends the streams of subscriptions. Queries and mutations are completed. */
@@ -97,11 +84,11 @@ export class EventStreams {
   }
 
   async #runAlone(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
-    const { operations, subscriptions, pipeline, connections } = this.#options;
+    const { pipeline, connections } = this.#options;
     const disconnected = new AbortController();
     const operation = parseOperation(request);
-    const context = this.#contextOf(request, disconnected.signal);
-    const prepared = operations.resolve(operation, context);
+    const context = pipeline.createContext(sourceOf(request, 'sse', disconnected.signal));
+    const prepared = pipeline.prepare(operation, context);
     const error = 'document' in prepared ? null : findHttpError(prepared);
     if (error !== null) return this.#reject(error, context, reply);
     const closeConnection = connections.open(request.identity.subject);
@@ -117,8 +104,7 @@ export class EventStreams {
       pipeline.onExpiry(request.identity, stream.closed, () => stream.end());
     }
     await runOperation(prepared, {
-      operations,
-      subscriptions,
+      pipeline,
       tracker: context.tracker,
       next: (result) => stream.send('next', result),
     });
@@ -147,15 +133,15 @@ export class EventStreams {
   }
 
   async #runShared(shared: SharedStream, request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
-    const { operations, subscriptions } = this.#options;
+    const { pipeline } = this.#options;
     const operation = parseOperation(request);
     const id = operation.extensions?.['operationId'];
     if (typeof id !== 'string' || id === '')
       throw new HttpRequestError(400, 'BAD_REQUEST', 'extensions.operationId must be a string');
     const signal = shared.begin(id);
-    const context = this.#contextOf(request, signal);
+    const context = pipeline.createContext(sourceOf(request, 'sse', signal));
     const isFull = shared.operations.size > maxOperations;
-    const prepared = isFull ? [tooManyOperations()] : operations.resolve(operation, context);
+    const prepared = isFull ? [tooManyOperations()] : pipeline.prepare(operation, context);
     const error = 'document' in prepared ? null : findHttpError(prepared);
     if (error !== null) {
       shared.operations.cancel(id);
@@ -164,8 +150,7 @@ export class EventStreams {
     if ('document' in prepared && isSubscription(prepared)) shared.operations.markSubscription(id);
     // Its results go to the stream, whatever happens to this request.
     void runOperation(prepared, {
-      operations,
-      subscriptions,
+      pipeline,
       tracker: context.tracker,
       next: (result) => shared.next(id, signal, result),
     }).then(() => shared.complete(id, signal));
@@ -174,21 +159,8 @@ export class EventStreams {
 
   #reject(error: GraphQLHttpError, { tracker }: GatewayContext, reply: FastifyReply): FastifyReply {
     const { status, headers } = error.head;
-    const { operations } = this.#options;
-    const errors = operations.formatErrors([error], { tracker, document: null, variables: null });
+    const errors = this.#options.pipeline.formatErrors([error], tracker);
     return reply.code(status).headers(headers).send({ errors });
-  }
-
-  #contextOf({ id, method, headers, identity }: FastifyRequest, signal: AbortSignal): GatewayContext {
-    return this.#options.pipeline.createContext({
-      transport: 'sse',
-      signal,
-      byGet: method === 'GET',
-      requestId: id,
-      traceContext: headers,
-      identity,
-      idempotencyKey: headerOf(headers['idempotency-key']),
-    });
   }
 }
 

@@ -1,14 +1,15 @@
 import type { FastifyReply } from 'fastify';
 import type { FormattedExecutionResult } from 'graphql';
+import type { GatewayContext } from '../graphql/context.js';
 import { headOf } from '../graphql/http-error.js';
 import { statusForMediaType } from '../graphql/media-type.js';
-import type { OperationRequest, Operations } from '../graphql/operations.js';
-import type { GatewayContext } from '../graphql/pipeline.js';
+import type { Pipeline } from '../graphql/pipeline.js';
+import type { OperationRequest } from '../graphql/prepare-operation.js';
 import { executePrepared } from '../graphql/run-operation.js';
 
 /** What the response to an operation depends on, beside the operation itself. */
 export interface JsonPostOptions {
-  readonly operations: Operations;
+  readonly pipeline: Pipeline;
   readonly context: GatewayContext;
   readonly mediaType: string;
 }
@@ -20,20 +21,20 @@ export interface JsonPostOptions {
 export async function handleJsonPost(
   request: OperationRequest,
   reply: FastifyReply,
-  { operations, context, mediaType }: JsonPostOptions,
+  { pipeline, context, mediaType }: JsonPostOptions,
 ): Promise<string> {
   const { tracker } = context;
   const { variables } = request;
-  const prepared = operations.resolve(request, context);
+  const prepared = pipeline.prepare(request, context);
   void reply.header('content-type', mediaType);
   if (!('document' in prepared)) {
     const { status, headers } = headOf(prepared);
-    const errors = operations.formatErrors(prepared, { tracker, document: null, variables });
+    const errors = pipeline.formatErrors(prepared, tracker);
     void reply.code(statusForMediaType(status, { mediaType, errors })).headers(headers);
     return textOf({ errors });
   }
   const { document } = prepared;
-  const result = operations.formatResult(await executePrepared(prepared), { tracker, document, variables });
+  const result = pipeline.formatResult(await executePrepared(prepared), { tracker, document, variables });
   // Without data nothing was executed: the variables are invalid.
   if (result.data === undefined) {
     void reply.code(statusForMediaType(400, { mediaType, errors: result.errors ?? [] }));

@@ -1,8 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyRequest } from 'fastify';
+import type { OperationSource } from '../graphql/context.js';
 import { errorCodes, type ErrorCode } from '../graphql/error-codes.js';
-import type { OperationRequest } from '../graphql/operations.js';
+import type { OperationRequest } from '../graphql/prepare-operation.js';
+import type { Transport } from '../graphql/transport.js';
+import type { CancelSignal } from '../replicaset/replica-set.js';
 
 /** A request that has no operation which could be executed. The response has this status, and a GraphQL error. */
 export class HttpRequestError extends Error {
@@ -60,6 +63,17 @@ export function parseOperation({ method, url, body }: FastifyRequest): Operation
 }
 
 const noQuery = 'The request has no query: send a JSON object such as {"query": "{ __typename }"} by POST';
+
+export function sourceOf(
+  request: FastifyRequest,
+  transport: Transport,
+  signal: CancelSignal,
+): OperationSource {
+  const { id: requestId, method, headers, identity } = request;
+  const idempotencyKey = headerOf(headers['idempotency-key']);
+  const byGet = method === 'GET';
+  return { transport, byGet, requestId, traceContext: headers, idempotencyKey, identity, signal };
+}
 
 /** The path of a URL as the router reads it: without a slash at the end, and without empty parts. */
 export function pathOf(url = ''): string {

@@ -61,11 +61,11 @@ export class SharedStream {
   }
 
   /** Closes the stream when the first of the identities that use it expires. The client reconnects with a new token. */
-  closeWith(identity: Identity, { onExpiry }: Pick<Pipeline, 'onExpiry'>): void {
+  closeWith(identity: Identity, pipeline: Pipeline): void {
     const { expiresAt } = identity;
     if (expiresAt === null || expiresAt >= this.#expiresAt) return;
     this.#expiresAt = expiresAt;
-    onExpiry(identity, this.closed, () => this.close());
+    pipeline.onExpiry(identity, this.closed, () => this.close());
   }
 
   /**

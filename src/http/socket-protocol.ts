@@ -2,15 +2,15 @@ import { execute, GraphQLError, subscribe, type ExecutionArgs } from 'graphql';
 import { CloseCode, makeServer, type ConnectionInitMessage, type Server } from 'graphql-ws';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../auth/errors.js';
 import type { Identity } from '../auth/identity.js';
+import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
+import type { PreparedOperation } from '../graphql/prepare-operation.js';
 import { StoppingError } from '../replicaset/errors.js';
 import type { ErrorCode } from '../graphql/error-codes.js';
 import type { ActiveOperations } from './active-operations.js';
 import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { TraceContext } from '../observability/operation-observer.js';
-import type { Operations, PreparedOperation } from '../graphql/operations.js';
 import type { Pipeline } from '../graphql/pipeline.js';
 import { executePrepared, isSubscription } from '../graphql/run-operation.js';
-import type { Subscriptions } from '../graphql/subscriptions.js';
 import type { Transport } from '../graphql/transport.js';
 import type { ConnectionLimiter } from './connection-limiter.js';
 
@@ -56,18 +56,13 @@ const initTimeoutMs = 3_000;
 /** For each WebSocket, and each event stream that several operations share. */
 export const maxOperations = 100;
 
-export interface SocketProtocolOptions {
-  readonly operations: Operations;
-  readonly subscriptions: Subscriptions;
-  readonly pipeline: Pipeline;
-  readonly connections: ConnectionLimiter;
-}
-
 type SocketOperation = PreparedOperation & { readonly send: (result: string) => Promise<void> };
 
 /** The sub-protocol `graphql-transport-ws`: graphql-ws with the checks, limits and errors of the pipeline. */
-export function createSocketProtocol(options: SocketProtocolOptions): Server<SocketContext> {
-  const { operations, subscriptions, pipeline, connections } = options;
+export function createSocketProtocol(
+  pipeline: Pipeline,
+  connections: ConnectionLimiter,
+): Server<SocketContext> {
   /** By the payload of `subscribe`, which the library passes to each hook. */
   const trackers = new WeakMap<object, OperationTracker>();
   const trackerOf = (payload: object): OperationTracker => {
@@ -82,14 +77,14 @@ export function createSocketProtocol(options: SocketProtocolOptions): Server<Soc
       'plan' in args ? executePrepared(args) : execute(args),
     async subscribe(args: ExecutionArgs | SocketOperation) {
       if (!('plan' in args)) return subscribe(args);
-      const results = await subscriptions.open(args);
-      return Symbol.asyncIterator in results ? sendEach(results, args.send) : results;
+      const results = await pipeline.subscribe(args);
+      return Symbol.asyncIterator in results ? sendEach(results, args) : results;
     },
     async onConnect({ connectionParams, extra }) {
       const { authorization, address, closed } = extra;
       const given = authorizationIn(connectionParams) ?? authorization;
       try {
-        extra.identity = await pipeline.identify({ authorization: given, address });
+        extra.identity = await pipeline.authenticator.identify({ authorization: given, address });
       } catch (error) {
         throw rejectionOf(error);
       }
@@ -118,22 +113,21 @@ export function createSocketProtocol(options: SocketProtocolOptions): Server<Soc
       // Includes this one.
       if (Object.keys(running).length > maxOperations) return [tooManyOperations()];
       if (isDraining) return [stopping()];
-      const resolved = operations.resolve(request, context);
-      if ('document' in resolved && isSubscription(resolved)) extra.operations.markSubscription(id);
-      if (!('document' in resolved)) return resolved;
-      return { ...resolved, send: (result) => extra.sendResult(id, result) } satisfies SocketOperation;
+      const prepared = pipeline.prepare(request, context);
+      if (!('document' in prepared)) return prepared;
+      if (isSubscription(prepared)) extra.operations.markSubscription(id);
+      return { ...prepared, send: (result) => extra.sendResult(id, result) } satisfies SocketOperation;
     },
     onNext(_context, _id, request, { document }, result) {
       const { variables } = request;
-      return operations.formatResult(result, { tracker: trackerOf(request), document, variables });
+      return pipeline.formatResult(result, { tracker: trackerOf(request), document, variables });
     },
     onComplete({ extra }, id) {
       extra.operations.end(id);
     },
     // Also for errors that the source of a subscription throws.
     onError({ extra }, id, request, errors) {
-      const failed = { tracker: trackerOf(request), document: null, variables: request.variables };
-      const formatted = operations.formatErrors(errors, failed);
+      const formatted = pipeline.formatErrors(errors, trackerOf(request));
       extra.operations.end(id);
       return formatted;
     },
@@ -141,27 +135,12 @@ export function createSocketProtocol(options: SocketProtocolOptions): Server<Soc
 }
 
 /** Sends the results itself and yields none: the library would serialize each of them for every subscriber. */
-function sendEach(
-  results: AsyncGenerator<string, undefined, undefined>,
-  send: (result: string) => Promise<void>,
-): AsyncGenerator<never, undefined, undefined> {
-  const end = { done: true, value: undefined } as const;
-  const generator: AsyncGenerator<never, undefined, undefined> = {
-    async next() {
-      for await (const result of results) await send(result);
-      return end;
-    },
-    async return() {
-      await results.return(undefined);
-      return end;
-    },
-    async throw(error) {
-      await results.return(undefined);
-      throw error;
-    },
-    [Symbol.asyncIterator]: () => generator,
+function sendEach(results: ClosableGenerator<string>, { send }: SocketOperation): ClosableGenerator<never> {
+  const next = async () => {
+    for await (const result of results) await send(result);
+    return end;
   };
-  return generator;
+  return createGenerator<never>(next, () => results.return(undefined));
 }
 
 const tokenExpired = 'The token has expired';

@@ -5,27 +5,27 @@ import { CloseCode, GRAPHQL_TRANSPORT_WS_PROTOCOL, type Server as Protocol } fro
 import type { Logger } from 'pino';
 import { WebSocket, WebSocketServer, type RawData } from 'ws';
 import { unauthenticated } from '../auth/identity.js';
-import type { ErrorCode } from '../graphql/error-codes.js';
+import type { Pipeline } from '../graphql/pipeline.js';
 import { isObject, parseJson } from '../json.js';
+import type { ConnectionLimiter } from './connection-limiter.js';
 import { keepAliveFrame, legacyProtocol, adaptLegacySocket, type Wire } from './legacy-protocol.js';
 import { ActiveOperations } from './active-operations.js';
 import { foreignHostMessage, hasLoopbackHost, type PageOrigins } from './cross-origin.js';
 import { decodeUtf8 } from './decode-text.js';
 import { HttpRequestError, pathOf, presentParameters, requestIdOf } from './operation-request.js';
 import { endWithError } from './raw-response.js';
-import { ConnectionRejectedError, type SocketContext } from './socket-protocol.js';
+import { ConnectionRejectedError, type SocketContext, createSocketProtocol } from './socket-protocol.js';
 import { SocketWriteBatcher } from './socket-write-batcher.js';
 
 export interface SocketServerOptions {
-  readonly protocol: Protocol<SocketContext>;
+  readonly pipeline: Pipeline;
+  readonly connections: ConnectionLimiter;
   readonly path: string;
-  readonly maxMessageBytes: number;
+  readonly maxRequestBytes: number;
   readonly hostNames: 'loopback' | 'any';
   /** Whose pages may open a WebSocket. */
   readonly origins: PageOrigins;
   readonly logger: Logger;
-  /** Called for every WebSocket that is closed after `connection_init`. */
-  readonly onRejection: (code: ErrorCode) => void;
 }
 
 const goingAway = 1001;
@@ -39,6 +39,7 @@ const pingsPerIteration = 200;
 /** The WebSockets of one HTTP server. */
 export class SocketServer {
   readonly #options: SocketServerOptions;
+  readonly #protocol: Protocol<SocketContext>;
   readonly #sockets: WebSocketServer;
   /** Sockets with a pong since the last ping. */
   readonly #responsive = new WeakSet<WebSocket>();
@@ -50,7 +51,8 @@ export class SocketServer {
 
   constructor(options: SocketServerOptions) {
     this.#options = options;
-    const { maxMessageBytes: maxPayload } = options;
+    this.#protocol = createSocketProtocol(options.pipeline, options.connections);
+    const { maxRequestBytes: maxPayload } = options;
     this.#sockets = new WebSocketServer({
       noServer: true,
       maxPayload,
@@ -58,9 +60,6 @@ export class SocketServer {
       WebSocket: socketWithLimit(maxPayload),
     });
     this.#sockets.on('headers', (headers, request) => headers.push(`x-request-id: ${this.#idOf(request)}`));
-    this.#sockets.on('connection', (socket: WebSocket, request: IncomingMessage) =>
-      this.#serve(socket, request),
-    );
   }
 
   attach(server: HttpServer): void {
@@ -96,9 +95,7 @@ export class SocketServer {
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const error = this.#errorFor(request);
     if (error !== null) return endWithError(socket, error);
-    this.#sockets.handleUpgrade(request, socket, head, (opened) => {
-      this.#sockets.emit('connection', opened, request);
-    });
+    this.#sockets.handleUpgrade(request, socket, head, (opened) => this.#serve(opened, request));
   }
 
   #errorFor(request: IncomingMessage): HttpRequestError | null {
@@ -112,10 +109,10 @@ export class SocketServer {
   }
 
   #serve(socket: WebSocket, request: IncomingMessage): void {
-    const { protocol, logger, maxMessageBytes, onRejection } = this.#options;
+    const { pipeline, logger, maxRequestBytes } = this.#options;
     const fail = (error: unknown): void => {
       if (error instanceof ConnectionRejectedError) {
-        onRejection(error.code);
+        pipeline.rejectRequest(error.code);
         void wire.close(error.closeCode, error.message);
         return;
       }
@@ -147,8 +144,8 @@ export class SocketServer {
         }),
     };
     const isLegacy = socket.protocol === legacyProtocol;
-    const wire = isLegacy ? adaptLegacySocket(modern, maxMessageBytes) : modern;
-    const onClosed = protocol.opened(
+    const wire = isLegacy ? adaptLegacySocket(modern, maxRequestBytes) : modern;
+    const onClosed = this.#protocol.opened(
       {
         ...wire,
         protocol: isLegacy ? GRAPHQL_TRANSPORT_WS_PROTOCOL : socket.protocol,

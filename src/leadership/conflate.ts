@@ -1,3 +1,4 @@
+import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
 import type { Subscribe } from './broadcaster.js';
 
 /**
@@ -5,8 +6,7 @@ import type { Subscribe } from './broadcaster.js';
  * the newest of them later, so a slow reader holds one value, and the rest of the values that arrived together while it waited.
  *
  * `first` and `subscribe` are called in one synchronous step when the first value is read, so no value is missed between them.
- * `return()` unsubscribes immediately, even while the reader waits. (The `return()` of an `async function*` would wait for the
- * `await` in its body, possibly forever.)
+ * `return()` unsubscribes immediately, even while the reader waits.
  *
  * | state | meaning |
  * | --- | --- |
@@ -15,10 +15,7 @@ import type { Subscribe } from './broadcaster.js';
  * | `waiting` | the reader waits for the next value |
  * | `over` | the reader has returned |
  */
-export function conflate<T>(
-  first: () => T,
-  subscribe: Subscribe<T>,
-): AsyncGenerator<T, undefined, undefined> {
+export function conflate<T>(first: () => T, subscribe: Subscribe<T>): ClosableGenerator<T> {
   type Result = IteratorResult<T, undefined>;
   type State =
     | { readonly phase: 'new' }
@@ -30,7 +27,6 @@ export function conflate<T>(
         readonly unsubscribe: () => void;
       };
 
-  const end: Result = { done: true, value: undefined };
   let state: State = { phase: 'new' };
 
   function push(values: readonly T[]): void {
@@ -75,17 +71,5 @@ export function conflate<T>(
     if (before.phase === 'waiting') before.settle(end);
   }
 
-  const generator: AsyncGenerator<T, undefined, undefined> = {
-    next,
-    async return() {
-      stop();
-      return end;
-    },
-    async throw(error) {
-      stop();
-      throw error;
-    },
-    [Symbol.asyncIterator]: () => generator,
-  };
-  return generator;
+  return createGenerator(next, stop);
 }

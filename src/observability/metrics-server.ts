@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { type Address, formatAddress } from '../address.js';
+import { type Address, urlOf } from '../address.js';
 import { OperatorError } from '../errors.js';
 import type { Metrics } from './metrics.js';
 
@@ -39,9 +38,7 @@ export class MetricsServer {
         cause,
       });
     }
-    const bound: AddressInfo | string | null = this.#server.address();
-    if (bound === null || typeof bound === 'string') throw new Error('The server listens on no TCP port');
-    return { url: `http://${formatAddress({ host, port: bound.port })}/metrics` };
+    return { url: `${urlOf(this.#server, host)}/metrics` };
   }
 
   async stop(): Promise<void> {

@@ -5,8 +5,7 @@ import { expect, test } from 'vitest';
 import { permissionsWith } from '../../src/auth/field-permissions.js';
 import { allowAll, type Identity } from '../../src/auth/identity.js';
 import { defaultLimits } from '../../src/graphql/limits/limits.js';
-import { createOperations } from '../../src/graphql/operations.js';
-import { createPipeline } from '../../src/graphql/pipeline.js';
+import { Pipeline } from '../../src/graphql/pipeline.js';
 import { executePrepared } from '../../src/graphql/run-operation.js';
 import { scalarNameOf } from '../../src/records/scalars.js';
 import { typeNames, type Space, type SpaceField } from '../../src/records/space.js';
@@ -30,21 +29,17 @@ class World {
   readonly #clock = new ManualClock();
   readonly #replicaSet = new FakeReplicaSet(this.#clock);
   readonly #pipeline;
-  readonly #operations;
   readonly #spaces: readonly Space[];
 
   constructor(spaces: readonly Space[]) {
     this.#spaces = spaces;
-    this.#pipeline = createPipeline({
+    this.#pipeline = new Pipeline({
       spaces,
       replicaSet: this.#replicaSet,
       clock: this.#clock,
       logger: pino({ enabled: false }),
       requestTimeoutMs: 1_000,
       authenticator: allowAll,
-      introspection: true,
-    });
-    this.#operations = createOperations(this.#pipeline, {
       introspection: true,
       limits: { ...defaultLimits, cost: Infinity },
       rateLimiter: null,
@@ -90,15 +85,15 @@ class World {
       signal,
       identity,
     });
-    const { record } = contextValue;
-    const prepared = this.#operations.resolve({ query, variables }, contextValue);
+    const { tracker } = contextValue;
+    const prepared = this.#pipeline.prepare({ query, variables }, contextValue);
     if (!('document' in prepared)) {
-      const failed = { record, document: null, variables };
-      return JSON.stringify({ errors: this.#operations.formatErrors(prepared, failed) });
+      const failed = tracker;
+      return JSON.stringify({ errors: this.#pipeline.formatErrors(prepared, failed) });
     }
     const { document } = prepared;
     const result = await executePrepared(prepared);
-    return JSON.stringify(this.#operations.formatResult(result, { record, document, variables }));
+    return JSON.stringify(this.#pipeline.formatResult(result, { tracker, document, variables }));
   }
 }
 

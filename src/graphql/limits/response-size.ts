@@ -1,6 +1,6 @@
 import { GraphQLError, OperationTypeNode, type ExecutionResult } from 'graphql';
 import { maxResponseBytes } from '../../records/reader.js';
-import type { PreparedOperation } from '../operations.js';
+import type { PreparedOperation } from '../prepare-operation.js';
 
 /** Shorter texts are not counted: the cost of an operation limits their number. */
 const longText = 1_000;

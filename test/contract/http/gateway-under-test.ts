@@ -3,13 +3,9 @@ import { pino } from 'pino';
 import type { Authenticator } from '../../../src/auth/identity.js';
 import { systemClock, type Clock } from '../../../src/clock.js';
 import type { LocalNodeControl } from '../../../src/http/local-nodes.js';
+import type { HttpSettings } from '../../../src/http/settings.js';
 import type { OperationObserver } from '../../../src/observability/operation-observer.js';
-import {
-  createHttpServer,
-  type HttpServer,
-  type HttpServerOptions,
-  type HttpSettings,
-} from '../../../src/http/server.js';
+import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/server.js';
 import type { Space } from '../../../src/records/space.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
 import type { FakeRecords, Row } from '../../support/fake-records.js';

@@ -4,8 +4,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { allowAll } from '../../../src/auth/identity.js';
 import { createApolloServer } from '../../../src/graphql/apollo.js';
 import { defaultLimits } from '../../../src/graphql/limits/limits.js';
-import { createOperations } from '../../../src/graphql/operations.js';
-import { createPipeline } from '../../../src/graphql/pipeline.js';
+import { Pipeline } from '../../../src/graphql/pipeline.js';
 import { eventStream, negotiateMediaType } from '../../../src/graphql/media-type.js';
 import { handleByApollo } from '../../../src/http/apollo-post.js';
 import { handleJsonPost } from '../../../src/http/json-post.js';
@@ -56,7 +55,7 @@ async function openPath(kind: 'fast' | 'Apollo Server'): Promise<FastifyInstance
   const clock = new ManualClock();
   const logger = pino({ level: 'silent' });
   const replicaSet = new FakeReplicaSet(clock, [[1, 'John Doe', 'Manager', 5000]]);
-  const pipeline = createPipeline({
+  const pipeline = new Pipeline({
     spaces,
     replicaSet,
     clock,
@@ -64,14 +63,11 @@ async function openPath(kind: 'fast' | 'Apollo Server'): Promise<FastifyInstance
     requestTimeoutMs: 1_000,
     authenticator: allowAll,
     introspection: true,
-  });
-  const prepared = createOperations(pipeline, {
-    introspection: true,
     limits: defaultLimits,
     rateLimiter: null,
     trustedDocuments: null,
   });
-  const apollo = createApolloServer(pipeline, { operations: prepared, logger });
+  const apollo = createApolloServer(pipeline, { logger, introspection: true, plugins: [] });
   await apollo.start();
   const contextOf = async ({ method, headers, socket }: FastifyRequest) =>
     pipeline.createContext({
@@ -79,7 +75,7 @@ async function openPath(kind: 'fast' | 'Apollo Server'): Promise<FastifyInstance
       byGet: method === 'GET',
       requestId: 'request-1',
       idempotencyKey: String(headers['idempotency-key']),
-      identity: await pipeline.identify({ authorization: null, address: socket.remoteAddress ?? '' }),
+      identity: await allowAll.identify({ authorization: null, address: socket.remoteAddress ?? '' }),
       signal: new AbortController().signal,
     });
   const app = Fastify();
@@ -91,7 +87,7 @@ async function openPath(kind: 'fast' | 'Apollo Server'): Promise<FastifyInstance
       const context = await contextOf(request);
       const mediaType = negotiateMediaType(request.headers.accept) ?? eventStream;
       return kind === 'fast'
-        ? handleJsonPost(operation, reply, { operations: prepared, context, mediaType })
+        ? handleJsonPost(operation, reply, { pipeline, context, mediaType })
         : handleByApollo(operation, reply, { apollo, context });
     },
   });

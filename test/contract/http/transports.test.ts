@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { HttpSettings } from '../../../src/http/server.js';
+import type { HttpSettings } from '../../../src/http/settings.js';
 import { CancelledError } from '../../../src/replicaset/errors.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';

@@ -1,0 +1,78 @@
+import type { Identity } from '../auth/identity.js';
+import type { Clock } from '../clock.js';
+import type { RecordContext } from '../records/context.js';
+import { privatePermissionsOf } from '../records/permissions.js';
+import { RecordReader } from '../records/reader.js';
+import type { Space } from '../records/space.js';
+import { RecordWriter } from '../records/writer.js';
+import { IdempotencyKeys } from '../records/idempotency-keys.js';
+import { createLeadershipFeed } from '../leadership/feed.js';
+import type { LeadershipContext } from '../leadership/leadership.resolver.js';
+import type {
+  CancelSignal,
+  ReplicaSet,
+  ReplicaSetObserver,
+  ReplicaSetAdmin,
+} from '../replicaset/replica-set.js';
+import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
+import { OperationTracker } from './operation-tracker.js';
+import type { TransportInfo } from './transport.js';
+import { DeniedFields, type FieldAuthContext } from './field-authorization.js';
+
+/** The context of resolvers: one per operation. */
+export interface GatewayContext extends RecordContext, LeadershipContext, FieldAuthContext, TransportInfo {
+  readonly tracker: OperationTracker;
+}
+
+/** What a transport knows of an operation before it is parsed. */
+export interface OperationSource extends TransportInfo {
+  readonly requestId: string;
+  /** Headers that can name a trace; null on transports without headers. */
+  readonly traceContext?: TraceContext | null;
+  /** The value of the header `Idempotency-Key`. */
+  readonly idempotencyKey: string | null;
+  /** Aborted when the client disconnects. */
+  readonly signal: CancelSignal;
+  readonly identity: Identity;
+}
+
+export interface ContextOptions {
+  /** The declared spaces. */
+  readonly spaces: readonly Space[];
+  readonly replicaSet: ReplicaSet & ReplicaSetObserver & ReplicaSetAdmin;
+  readonly clock: Clock;
+  readonly requestTimeoutMs: number;
+  readonly observers?: readonly OperationObserver[];
+}
+
+export function createContextFactory(options: ContextOptions): (source: OperationSource) => GatewayContext {
+  const { spaces, replicaSet, clock, requestTimeoutMs, observers = [] } = options;
+  const reader = new RecordReader(replicaSet, clock);
+  const writer = new RecordWriter(replicaSet, clock);
+  const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
+  const leadership = createLeadershipFeed(replicaSet, clock);
+
+  return ({ requestId, idempotencyKey, signal, identity, transport, byGet, traceContext = null }) => {
+    const { subject } = identity;
+    // Without a spread, which V8 does not optimize: this runs for every operation.
+    const tracker = new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
+    return {
+      tracker,
+      identity,
+      deniedFields: new DeniedFields(),
+      transport,
+      byGet,
+      deadlineAt: tracker.startedAt + requestTimeoutMs,
+      signal,
+      spaces,
+      reader,
+      writer,
+      readModes: new Map(),
+      leadership,
+      operator: replicaSet,
+      idempotencyKeys: new IdempotencyKeys(idempotencyKey),
+      // A replay reveals whether its values equal the first ones, so only the owner can replay what it may not read.
+      repeatableBy: privatePermissions.every((each) => identity.permissions.has(each)) ? null : subject,
+    };
+  };
+}

@@ -1,0 +1,164 @@
+import {
+  getOperationAST,
+  GraphQLError,
+  type ExecutionArgs,
+  OperationTypeNode,
+  type GraphQLSchema,
+} from 'graphql';
+import type { Identity } from '../auth/identity.js';
+import { asError } from '../errors.js';
+import type { Space } from '../records/space.js';
+import type { GatewayContext } from './context.js';
+import type { ErrorHandler } from './error-handler.js';
+import { collectFields, fragmentsOf } from './execution/collect-fields.js';
+import { createPlanner, type OperationPlan } from './execution/plan.js';
+import { createDocumentCache, type DocumentOptions } from './documents.js';
+import { createCostEstimator, type MeasuredOperation } from './limits/cost.js';
+import { createIntrospectionMeter } from './limits/introspection-size.js';
+import { limitExceeded } from './limits/limits.js';
+import { rateLimited, type RateLimiter } from './limits/rate-limiter.js';
+import { GraphQLHttpError } from './http-error.js';
+import { createOperationAuthorizer, type ValidOperation } from './operation-authorization.js';
+import type { FieldPermissions } from './permission-table.js';
+import { PersistedQueries } from './persisted-queries.js';
+import type { TrustedDocuments } from './trusted-documents.js';
+import { checkOperationType } from './transport.js';
+
+/** The parameters of a request, on any transport. */
+export interface OperationRequest {
+  readonly query?: string | null | undefined;
+  readonly operationName?: string | null | undefined;
+  readonly variables?: Readonly<Record<string, unknown>> | null | undefined;
+  readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
+}
+
+/** An operation that passed all checks. */
+export interface PreparedOperation extends ExecutionArgs {
+  readonly contextValue: GatewayContext;
+  /** Null if graphql-js must execute it. */
+  readonly plan: OperationPlan | null;
+}
+
+// For the rate limit, large operations count as several: one for each 1 to 2 ms of CPU time.
+const charactersPerToken = 4_000;
+const costPerToken = 1_000;
+const introspectedPerToken = 4_000;
+
+export interface PrepareOptions extends DocumentOptions {
+  readonly spaces: readonly Space[];
+  /** Whether Apollo Server parses and validates each document again for its plugins, which the rate limit must count. */
+  readonly hasPlugins?: boolean;
+  /** Null for no rate limit. */
+  readonly rateLimiter: RateLimiter | null;
+  /** Null if every document is allowed. */
+  readonly trustedDocuments: TrustedDocuments | null;
+}
+
+/** Runs all checks, the cheapest first. Returns the operation, or its errors. */
+export type Prepare = (
+  request: OperationRequest,
+  context: GatewayContext,
+) => PreparedOperation | readonly GraphQLError[];
+
+export function createPrepare(
+  schema: GraphQLSchema,
+  options: PrepareOptions & { readonly permissions: FieldPermissions; readonly handleErrors: ErrorHandler },
+): Prepare {
+  const { rateLimiter, trustedDocuments, permissions, handleErrors } = options;
+  const persistedQueries = new PersistedQueries(trustedDocuments);
+  const prepareDocument = createDocumentCache(schema, options);
+  const plan = createPlanner(schema);
+  const checkCost = createCostCheck(schema, { ...options, plan });
+  const authorize = createOperationAuthorizer(schema, permissions);
+
+  return ({ query, operationName, variables, extensions }, contextValue) => {
+    const { tracker, identity } = contextValue;
+    const waitMs = rateLimiter?.take(identity.subject) ?? 0;
+    if (waitMs > 0) return [rateLimited(waitMs)];
+    const found = persistedQueries.find({ query, extensions });
+    if (found instanceof GraphQLError) return [found];
+    if (found.text === '') return [noQuery()];
+    tracker.text = found.text;
+    const prepared = prepareDocument(found.text);
+    if (prepared.isNew || options.hasPlugins === true) {
+      rateLimiter?.charge(identity.subject, Math.floor(found.text.length / charactersPerToken));
+    }
+    if ('errors' in prepared) {
+      const { document, errors } = prepared;
+      handleErrors(errors, { tracker, document, variables });
+      return errors;
+    }
+    const { document } = prepared;
+    const operation = getOperationAST(document, operationName);
+    if (operation == null) return [unresolved(operationName)];
+    tracker.definition = operation;
+    const valid = { document, operation, variables, extensions };
+    const error =
+      checkOperationType(operation.operation, contextValue) ??
+      checkCost(valid, identity) ??
+      authorize(valid, identity) ??
+      checkIdempotencyKey(valid, contextValue);
+    if (error !== null) return [error];
+    persistedQueries.remember(found);
+    trustedDocuments?.logUntrusted(found.text, operation.name?.value);
+    tracker.admit();
+    return {
+      schema,
+      hideSuggestions: !options.introspection,
+      document,
+      operationName,
+      variableValues: variables,
+      contextValue,
+      plan: plan(document, operation),
+    };
+  };
+}
+
+function createCostCheck(
+  schema: GraphQLSchema,
+  { spaces, limits, rateLimiter, plan }: PrepareOptions & { readonly plan: ReturnType<typeof createPlanner> },
+): (measured: MeasuredOperation, identity: Identity) => GraphQLError | null {
+  const costOf = createCostEstimator(schema, spaces);
+  const introspectionOf = createIntrospectionMeter(schema, { plan, costOf, leastMax: limits.cost });
+  return (measured, { subject }) => {
+    const introspection = introspectionOf(measured);
+    const max = introspection?.max ?? limits.cost;
+    const actual = introspection?.size ?? costOf(measured);
+    const perToken = introspection === null ? costPerToken : introspectedPerToken;
+    // Also if it is refused: measuring introspection is work.
+    if (actual <= max || introspection !== null)
+      rateLimiter?.charge(subject, Math.floor(Math.min(actual, max) / perToken));
+    if (actual <= max) return null;
+    const nodes = [measured.operation];
+    const violation = Number.isFinite(actual) ? { max, actual, nodes } : { max, nodes };
+    return limitExceeded('cost', `An operation may have a cost of ${max} at most`, violation);
+  };
+}
+
+/** Returns the error of an invalid key, before any mutation is applied. */
+function checkIdempotencyKey(
+  { document, operation, extensions }: ValidOperation,
+  { idempotencyKeys, tracker }: GatewayContext,
+): GraphQLError | null {
+  if (operation.operation !== OperationTypeNode.MUTATION) return null;
+  const responseKeys = [...collectFields([operation.selectionSet], fragmentsOf(document)).keys()];
+  try {
+    idempotencyKeys.begin(extensions?.['idempotencyKey'], responseKeys);
+  } catch (error) {
+    return new GraphQLError('Invalid idempotency key', { originalError: asError(error) });
+  }
+  tracker.idempotencyKeys = idempotencyKeys;
+  return null;
+}
+
+const noQuery = (): GraphQLHttpError =>
+  new GraphQLHttpError('The request has no query', { code: 'BAD_REQUEST' }, { status: 400, headers: {} });
+
+/** The messages of graphql-js. */
+function unresolved(operationName: string | null | undefined): GraphQLError {
+  const message =
+    operationName == null
+      ? 'Must provide operation name if query contains multiple operations.'
+      : `Unknown operation named "${operationName}".`;
+  return new GraphQLError(message, { extensions: { code: 'OPERATION_RESOLUTION_FAILURE' } });
+}

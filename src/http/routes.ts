@@ -1,0 +1,74 @@
+import type { FastifyInstance } from 'fastify';
+import { createApp } from './app.js';
+import { printGatewaySchema } from '../graphql/build-schema.js';
+import { addAuthentication, addRateLimit, hasPermission } from './authentication.js';
+import { ConnectionLimiter } from './connection-limiter.js';
+import { limitHttpConnections } from './connections.js';
+import { addCors, addHostCheck } from './cross-origin.js';
+import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
+import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
+import { addPages, schemaPath, spacesPath } from './pages.js';
+import { addHealthRoutes } from './health.js';
+import type { PipelineOptions } from '../graphql/pipeline.js';
+import { addSecurityHeaders } from './security-headers.js';
+import type { HttpSettings } from './settings.js';
+
+export const graphqlPath = '/graphql';
+const streamPath = '/graphql/stream';
+const authenticatedPaths = [graphqlPath, streamPath, schemaPath, spacesPath, ...localNodePaths];
+
+interface RoutesOptions
+  extends
+    Required<HttpSettings>,
+    GraphQLRouteOptions,
+    Pick<PipelineOptions, 'spaces' | 'replicaSet' | 'clock' | 'logger' | 'rateLimiter'> {
+  readonly localNodes: LocalNodeControl | null;
+  readonly isStopping: () => boolean;
+}
+
+/** All HTTP routes, and their hooks in the order in which a request passes them. */
+export function createRoutes(options: RoutesOptions): FastifyInstance {
+  const { pipeline, streams, origins, rateLimiter, localNodes, unreadTimeoutMs } = options;
+  const { authenticator } = pipeline;
+  const app = createApp({
+    ...options,
+    methods: new Map([
+      [graphqlPath, 'GET, POST'],
+      [streamPath, 'GET, POST, PUT, DELETE'],
+    ]),
+    onRejection: (code) => pipeline.rejectRequest(code),
+  });
+  // A limiter of its own, so that HTTP connections leave room for subscriptions.
+  const limiter = new ConnectionLimiter(options.maxConnectionsPerSubject);
+  limitHttpConnections(app, { unreadTimeoutMs, limiter });
+  addHealthRoutes(app, {
+    ...options,
+    observer: options.replicaSet,
+    seesCluster: (request) => hasPermission(request, 'cluster:read', authenticator),
+  });
+  addSecurityHeaders(app);
+  if (options.hostNames === 'loopback') addHostCheck(app);
+  // Before the authentication, so that pages of other origins can read a 401.
+  addCors(app, origins);
+  addAuthentication(app, { paths: authenticatedPaths, authenticator });
+  if (rateLimiter !== null) addRateLimit(app, { paths: [graphqlPath, streamPath], rateLimiter });
+  addPages(app, {
+    ...options,
+    needToken: authenticator.requiresToken === true,
+    directory: options.pagesDirectory,
+    printSchema: options.introspection ? () => printGatewaySchema(pipeline.schema) : null,
+  });
+  if (localNodes !== null) addLocalNodes(app, localNodes);
+  app.route({
+    method: ['GET', 'POST'],
+    url: graphqlPath,
+    handler: (request, reply) => serveGraphQL(request, reply, options),
+  });
+  app.route({
+    method: ['GET', 'POST', 'PUT', 'DELETE'],
+    url: streamPath,
+    exposeHeadRoute: false,
+    handler: (request, reply) => streams.serve(request, reply),
+  });
+  return app;
+}
