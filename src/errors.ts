@@ -1,6 +1,8 @@
 /** Anything can be thrown; this is it as an Error. */
 export const asError = (value: unknown): Error => (value instanceof Error ? value : new Error(String(value)));
 
+export const messageOf = (error: unknown): string => asError(error).message;
+
 /** A request that no state of the data allows. Thrown before anything is sent to a node. */
 export class BadInputError extends Error {
   override readonly name = 'BadInputError';

@@ -1,5 +1,9 @@
 import type { GraphQLError, GraphQLSchema } from 'graphql';
 import type { Logger } from 'pino';
+import { messageOf } from '../errors.js';
+import { cutTuples } from '../observability/log.js';
+import { MutationOutcomeUnknownError } from '../records/errors.js';
+import { OutcomeUnknownError, TransferUnconfirmedError } from '../replicaset/errors.js';
 import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js';
 import { internalCauseOf, isRetryable, idempotencyKeyExtension, requestIdKey } from './format-error.js';
 import { describeOperation } from '../observability/operation-log.js';
@@ -27,6 +31,9 @@ export function createErrorHandler(
     for (const error of errors) {
       if (repetitionKey !== null && isRetryable(error))
         error.extensions[idempotencyKeyExtension] = repetitionKey;
+      const unknown = explainUnknownOutcome(error);
+      // Without a rate limit: each of these can need an operator.
+      if (unknown !== null) logger.warn({ ...describeOperation(tracker), ...unknown }, 'Outcome unknown');
       const cause = internalCauseOf(error);
       if (cause === undefined) continue;
       error.extensions[requestIdKey] = tracker.requestId;
@@ -35,5 +42,19 @@ export function createErrorHandler(
         'Internal error in operation',
       );
     }
+  };
+}
+
+/** The log fields for OUTCOME_UNKNOWN, with the path and the key of the client's error; null for other errors. */
+function explainUnknownOutcome({ originalError: error, path, extensions }: GraphQLError): object | null {
+  if (error instanceof TransferUnconfirmedError)
+    return { path, to: error.to, reason: messageOf(error.cause) };
+  if (!(error instanceof MutationOutcomeUnknownError && error.cause instanceof OutcomeUnknownError))
+    return null;
+  return {
+    path,
+    idempotencyKey: extensions[idempotencyKeyExtension] ?? error.idempotencyKey,
+    attempts: error.cause.attempts.map((each) => ({ ...each, message: cutTuples(each.message) })),
+    reason: cutTuples(messageOf(error.cause.cause)),
   };
 }

@@ -54,11 +54,11 @@ export async function makeReadable(destination: DestinationStream): Promise<Dest
   return { write: (line) => destination.write(format(line)) };
 }
 
-/** Tarantool quotes rejected rows in its errors, with personal data such as salaries. */
 function withoutTuples(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const { message, stack, ...rest } = pino.stdSerializers.err(error);
   return { ...rest, message: cutTuples(message), stack: cutTuples(stack) };
 }
 
-const cutTuples = (text: string): string => text.replaceAll(/\btuple - \[.*\]/g, 'tuple - [...]');
+/** Tarantool quotes rejected rows in its errors, with personal data such as salaries. */
+export const cutTuples = (text: string): string => text.replaceAll(/\btuple - \[.*\]/g, 'tuple - [...]');

@@ -1,3 +1,4 @@
+import type { NodeError } from '../tarantool/errors.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 
 /** There was no leader until the deadline, or the named node did not reply. Nothing was applied, and nothing will be. */
@@ -25,14 +26,30 @@ export class ClusterUnavailableError extends Error {
   }
 }
 
-/** A write was sent, and no node confirmed until its deadline whether it took effect. */
+/** Consecutive attempts of a write that failed in the same way on the same node. */
+export interface FailedAttempts extends Pick<NodeError, 'node' | 'code' | 'outcome' | 'message'> {
+  readonly count: number;
+  /** Of the first one. */
+  readonly sentAt: Date;
+  /** Of the last one. */
+  readonly failedAt: Date;
+}
+
+/** A write was sent, and no node confirmed until its deadline whether it took effect. `cause` ended the retries. */
 export class OutcomeUnknownError extends Error {
   override readonly name = 'OutcomeUnknownError';
   readonly node: string;
+  readonly attempts: readonly FailedAttempts[];
 
-  constructor(options: { message: string; node: string; cause?: unknown }) {
-    super(options.message, options.cause === undefined ? {} : { cause: options.cause });
+  constructor(options: {
+    message: string;
+    node: string;
+    attempts?: readonly FailedAttempts[];
+    cause?: unknown;
+  }) {
+    super(options.message, options);
     this.node = options.node;
+    this.attempts = options.attempts ?? [];
   }
 }
 

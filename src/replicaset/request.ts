@@ -1,3 +1,4 @@
+import type { Clock } from '../clock.js';
 import type { NodeError } from '../tarantool/errors.js';
 import { problemsOfRequest } from './declaration-problems.js';
 import {
@@ -6,6 +7,7 @@ import {
   NodeOutdatedError,
   OutcomeUnknownError,
   StoppingError,
+  type FailedAttempts,
 } from './errors.js';
 import type { CancelSignal, ReadOptions, ReadTarget } from './replica-set.js';
 import type { QueuedRequest } from './request-buffer.js';
@@ -26,8 +28,8 @@ export interface Request {
   lastFailure: NodeError | null;
   /** How many of the last failures had its code. */
   failuresInRow: number;
-  /** The first failure after which a write may have been applied. */
-  uncertainFailure: NodeError | null;
+  /** Of a write, in order. */
+  failedAttempts: readonly FailedAttempts[];
 }
 
 export function createRequest(
@@ -47,11 +49,31 @@ export function createRequest(
     admission: 'new',
     lastFailure: null,
     failuresInRow: 0,
-    uncertainFailure: null,
+    failedAttempts: none,
   };
 }
 
 const ignore = (): void => {};
+const none: readonly FailedAttempts[] = [];
+
+/** `sentAt` is monotonic. */
+export function addFailure(
+  request: Request,
+  error: NodeError,
+  { sentAt, clock }: { sentAt: number; clock: Clock },
+): void {
+  const { node, code, outcome, message } = error;
+  request.failuresInRow = request.lastFailure?.code === code ? request.failuresInRow + 1 : 1;
+  request.lastFailure = error;
+  if (request.kind === 'read') return;
+  const failedAt = clock.date();
+  const times = { sentAt: new Date(failedAt.getTime() - (clock.now() - sentAt)), failedAt };
+  const last = request.failedAttempts.at(-1);
+  request.failedAttempts =
+    last?.node === node && last.code === code && last.outcome === outcome
+      ? request.failedAttempts.with(-1, { ...last, count: last.count + 1, failedAt })
+      : [...request.failedAttempts, { node, code, outcome, message, count: 1, ...times }];
+}
 
 /**
  * | result | meaning |
@@ -106,15 +128,17 @@ export class RequestFailure extends Error {
   readonly error: Error;
 
   /** If a write may have been applied, its outcome is unknown, whatever failed later. */
-  constructor(result: Exclude<RequestResult, 'completed'>, error: Error, { uncertainFailure }: Request) {
+  constructor(result: Exclude<RequestResult, 'completed'>, error: Error, { failedAttempts }: Request) {
     super(error.message);
     this.result = result;
+    const node = failedAttempts.find(({ outcome }) => outcome === 'unknown')?.node;
     this.error =
-      uncertainFailure === null
+      node === undefined
         ? error
         : new OutcomeUnknownError({
-            message: `${uncertainFailure.node} did not confirm whether the write took effect`,
-            node: uncertainFailure.node,
+            message: `${node} did not confirm whether the write took effect`,
+            node,
+            attempts: failedAttempts,
             cause: error,
           });
   }

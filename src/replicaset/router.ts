@@ -22,6 +22,7 @@ import type { CallsInFlight } from './calls-in-flight.js';
 import { OutOfMemoryError, OverloadedError, UnknownNodeError } from './errors.js';
 import type { ReadOptions, ReadTarget, ReplicaSet, WriteOptions } from './replica-set.js';
 import {
+  addFailure,
   cancelled,
   clusterUnavailable,
   createRequest,
@@ -154,6 +155,7 @@ export class Router implements ReplicaSet {
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
         this.#publishCall(node, request, { sentAt, failure: error });
+        addFailure(request, error, { sentAt, clock: this.#deps.clock });
         this.#observeFailure(error, asOf);
         await this.#prepareRetry(request, error);
       }
@@ -260,9 +262,6 @@ export class Router implements ReplicaSet {
 
   /** Resolves when the request must be retried; else throws a RequestFailure. */
   async #prepareRetry(request: Request, error: NodeError): Promise<void> {
-    request.failuresInRow = request.lastFailure?.code === error.code ? request.failuresInRow + 1 : 1;
-    request.lastFailure = error;
-    if (request.kind === 'write' && error.outcome === 'unknown') request.uncertainFailure ??= error;
     const timeLeftMs = request.deadlineAt - this.#deps.clock.now();
     const { attempts: attempt, failuresInRow: inRow } = request;
     const decision = decideRetry({ code: error.code, attempt, inRow, timeLeftMs });

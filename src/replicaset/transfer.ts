@@ -87,14 +87,18 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
     const isDecided = (view: ReplicaSetView): boolean =>
       view.leader === to || (view.leader !== null && view.term > term);
     const decided = waitForView(observer, isDecided, AbortSignal.any([expiry.signal, this.#stopping.signal]));
+    let lastKnown = `${leader} has not replied`;
     try {
       // After the call, only the view can tell the result.
-      const called = this.#callLeader(leader, { to, deadlineAt }).then(() => decided);
+      const called = this.#callLeader(leader, { to, deadlineAt }).then((result) => {
+        lastKnown = `${result} at ${clock.date().toISOString()}`;
+        return decided;
+      });
       const view = await Promise.race([decided, called]);
       if (view.leader !== to) throw this.#refused(to, 'NOT_ELECTED');
     } catch (error) {
       throw expiry.signal.aborted && error === expiry.signal.reason
-        ? new TransferUnconfirmedError(to)
+        ? new TransferUnconfirmedError(to, { cause: new Error(lastKnown) })
         : error;
     } finally {
       clearTimeout(timer);
@@ -102,8 +106,8 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
     }
   }
 
-  /** Resolves if the leader has transferred, or if the outcome of the call is unknown. */
-  async #callLeader(leader: string, { to, deadlineAt }: { to: string; deadlineAt: number }): Promise<void> {
+  /** Resolves, to a text for the log, if the leader has transferred or the outcome of the call is unknown. */
+  async #callLeader(leader: string, { to, deadlineAt }: { to: string; deadlineAt: number }): Promise<string> {
     const { clock, nodes, probeAll } = this.#deps;
     const timeout = Math.max(0, deadlineAt - clock.now()) / 1000;
     try {
@@ -111,10 +115,12 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
         .get(leader)
         ?.call('replicaset.transfer_leadership', [{ to, timeout }], deadlineAt);
       if (reply?.status === 'rejected') throw this.#refusedBy(reply, to);
+      return `${leader} confirmed the transfer`;
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
       if (error.code === 'READ_ONLY') throw this.#refused(to, 'NO_LEADER');
       if (error.outcome === 'not-applied') throw this.#unavailable(error);
+      return `${leader} failed with ${error.code} (${error.message})`;
     } finally {
       probeAll();
     }
