@@ -41,25 +41,35 @@ export type Run = Awaited<ReturnType<typeof runFaults>>;
  * wait has a time limit.
  */
 export async function runFaults(options: RunOptions) {
+  const { plan, target } = options;
+  const { cluster } = target;
   const releases = new DisposeStack();
-  releases.push(() => options.target.cluster.stop());
+  releases.push(() => cluster.stop());
+  /** Employees of the run that are still in a running cluster; null if that is unknown. */
   let remainingRows: number | null = 0;
   try {
-    const run = await runWith(options, releases, (count) => (remainingRows = count));
+    const served = await startGateway(options, releases);
+    if (cluster.directory === null) {
+      releases.push(async () => {
+        // A separate API: the responses of the clients' API are part of the result.
+        remainingRows = await removeRows(served.createApi(), () => cluster.leader());
+      });
+    }
+    const load = await startLoad(options, served, releases);
+    const injected = await injectFaults(options, load);
+    const recovered = await recover(target, load);
     await releases.releaseAll();
-    /** Employees of the run that are still in a running cluster; null if that is unknown. */
-    return { ...run, remainingRows };
+    const { history, clients, api } = load;
+    return { mode: plan.mode, history, clients, api, ...injected, ...recovered, remainingRows };
   } finally {
     await releases.releaseAll();
   }
 }
 
-async function runWith(
-  { plan, target, directory, signal, progress }: RunOptions,
-  releases: DisposeStack,
-  onRowsRemoved: (remaining: number | null) => void,
-) {
-  const { cluster, configuration } = target;
+type Served = Awaited<ReturnType<typeof startGateway>>;
+type Load = Awaited<ReturnType<typeof startLoad>>;
+
+async function startGateway({ target: { configuration }, directory }: RunOptions, releases: DisposeStack) {
   const { requestTimeoutMs } = configuration.settings;
   const { logger } = openLogFile(join(directory, 'gateway.log'), configuration.settings);
   const gateway = await createGateway(configuration, logger);
@@ -68,27 +78,34 @@ async function runWith(
   const client = new GraphQLClient(url);
   const prefix = `Chaos ${randomBytes(3).toString('hex')} `;
   releases.push(() => client.stop());
-  const createApi = () => new EmployeesApi(client, requestTimeoutMs, prefix);
-  const api = createApi();
-  if (cluster.directory === null)
-    // A separate API: the responses of `api` are part of the result.
-    releases.push(async () => onRowsRemoved(await removeRows(createApi(), () => cluster.leader())));
+  return { gateway, client, createApi: () => new EmployeesApi(client, requestTimeoutMs, prefix) };
+}
 
+async function startLoad({ plan, target }: RunOptions, served: Served, releases: DisposeStack) {
+  const { gateway, client } = served;
+  const api = served.createApi();
   const history = new History<Action>(() => performance.now());
   const clientsEnd = new AbortController();
-  // Each step of a drill adds one until its time limit.
-  setMaxListeners(0, signal);
   const random = new SeededRandom(plan.mode === 'chaos' ? plan.seed : 0);
   const clientContext = { api, history, random: () => random.next(), signal: clientsEnd.signal };
   // Declared by startPrivateCluster.
-  const hasDepartments = cluster.directory !== null;
+  const hasDepartments = target.cluster.directory !== null;
   const clients = await startClients(clientContext, client, { hasDepartments });
-  releases.push(async () => {
+  const stopClients = async (): Promise<void> => {
     clientsEnd.abort();
     await clients.finished;
+  };
+  releases.push(async () => {
+    await stopClients();
     await clients.unsubscribe(gateway.observer.view.leader);
   });
+  return { gateway, client, api, history, hasDepartments, clients, stopClients };
+}
 
+async function injectFaults({ plan, target: { cluster }, signal, progress }: RunOptions, load: Load) {
+  const { gateway, api, clients, history } = load;
+  // Each step of a drill adds one until its time limit.
+  setMaxListeners(0, signal);
   const events: TimelineEvent[] = [];
   let phase: string | (() => string) = '';
   const context: RunContext = {
@@ -119,33 +136,24 @@ async function runWith(
   }
 
   context.setPhase('recovering and checking');
+  const { problems, degradedView } = context;
+  return { faults: injector.injected, events, problems, degradedView };
+}
+
+/** Restarts the nodes, stops the clients, and reads the final state. */
+async function recover({ cluster, configuration }: Target, load: Load) {
+  const { gateway, clients } = load;
+  const { requestTimeoutMs } = configuration.settings;
   await cluster.restart(...cluster.names);
   const recoveredAt = performance.now();
   await clients.waitForWrites(100);
-  clientsEnd.abort();
-  await clients.finished;
+  await load.stopClients();
   const endedAt = performance.now();
-  const finalState = await readFinalState({
-    cluster,
-    api,
-    client,
-    history,
-    hasDepartments,
-    recoveredAt,
-    requestTimeoutMs,
-  });
+  const finalState = await readFinalState({ ...load, cluster, recoveredAt, requestTimeoutMs });
   await clients.unsubscribe(finalState.kind === 'read' ? finalState.topology.leader : null);
   return {
-    mode: plan.mode,
     clusterName: configuration.cluster.name,
     engine: `Tarantool ${gateway.observer.view.nodes[0]?.status?.version}`,
-    faults: injector.injected,
-    events,
-    problems: context.problems,
-    degradedView: context.degradedView,
-    history,
-    clients,
-    api,
     /** When the clients stopped. */
     endedAt,
     requestTimeoutMs,
