@@ -14,21 +14,6 @@ export const deprecatedSettings: Readonly<Record<string, string | null>> = {
 
 export const deprecatedPermissions: Readonly<Record<string, string>> = { 'cluster:steer': 'cluster:manage' };
 
-/** Settings of the role `roles.employees`, which is `roles.records` with the space `employees`: cluster/.../roles/employees.lua. */
-export const deprecatedRoleSettings: Readonly<Record<string, string>> = {
-  keep_outcomes_for: 'idempotency_ttl',
-  keep_outcomes_at_most: 'idempotency_max_records',
-};
-
-/** Functions of the nodes, which the privileges in `config.yaml` can name: cluster/.../records/version_0_2.lua. */
-export const deprecatedFunctions: Readonly<Record<string, string>> = {
-  'employees.get': 'records.get',
-  'employees.page': 'records.pages',
-  'employees.count': 'records.count',
-  'employees.write': 'records.write',
-  'employees.diagnosis': 'records.diagnosis',
-};
-
 /** Metrics, without their prefix. The gateway has both. */
 export const deprecatedMetrics: Readonly<Record<string, string>> = {
   node_leads: 'node_is_leader',

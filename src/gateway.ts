@@ -12,6 +12,7 @@ import {
   maxConnectionsOf,
   rateLimitOf,
 } from './config/access-mode.js';
+import { messageOf, OperatorError } from './errors.js';
 import type { LogOutput } from './observability/log-output.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
 import { errorCodes } from './graphql/error-codes.js';
@@ -19,7 +20,6 @@ import { recordErrorCodesOf } from './records/errors.js';
 import { logOperations } from './observability/operation-log.js';
 import { createHttpServer } from './http/server.js';
 import type { createMetrics, Metrics } from './observability/metrics.js';
-import { OperatorError } from './errors.js';
 import { DisposeStack } from './dispose-stack.js';
 import { openReplicaSet, type OpenReplicaSet } from './replicaset/open-replica-set.js';
 import type { ReplicaSetObserver } from './replicaset/replica-set.js';
@@ -52,22 +52,12 @@ export async function createGateway(
 ): Promise<Gateway> {
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
-  const { host, port, requestTimeoutMs, pollIntervalMs, maxWaitingRequests, maxWaitingBytes } = settings;
-  const { stopDelayMs, stopTimeoutMs, metricsAddress } = settings;
+  const { metricsAddress, maxDepth, maxCost } = settings;
   const tracesUrl = tracesUrlOf(settings);
-  const { maxDepth, maxCost } = settings;
   const isLocal = accessModeOf(settings) === 'loopback-only';
   const clock = systemClock;
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
-  const replicaSet = openReplicaSet({
-    nodes: cluster.nodes,
-    ...login,
-    clock,
-    log: logger,
-    pollIntervalMs,
-    maxWaitingRequests,
-    maxWaitingBytes,
-  });
+  const replicaSet = openReplicaSet({ ...settings, ...login, nodes: cluster.nodes, clock, log: logger });
   const metrics =
     metricsAddress === null
       ? null
@@ -88,20 +78,13 @@ export async function createGateway(
     authenticator: authenticator ?? allowAll,
     observers: [metrics?.operations, tracing?.operations, operationLog].filter((each) => each !== undefined),
     settings: {
-      host,
-      port,
-      requestTimeoutMs,
-      stopDelayMs,
-      stopTimeoutMs,
-      maxRequestBytes: settings.maxRequestBytes,
-      keepAliveTimeoutMs: settings.keepAliveTimeoutMs,
+      ...settings,
       limits: { depth: maxDepth, cost: maxCost },
       rateLimit: rateLimitOf(settings),
       maxConnectionsPerSubject: maxConnectionsOf(settings),
       trustedManifest: configuration.trustedManifest,
       hostNames: isLocal ? 'loopback' : 'any',
       ...webFeaturesOf(settings),
-      corsOrigins: settings.corsOrigins,
     },
   });
   const releases = new DisposeStack();
@@ -153,12 +136,8 @@ async function loadTracing(options: TracingOptions): Promise<Tracing> {
     const { startTracing } = await import('./observability/tracing.js');
     return startTracing(options);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new OperatorError(
-      'Cannot start tracing',
-      [`${reason}: install the optional dependencies, or unset OTEL_EXPORTER_OTLP_ENDPOINT`],
-      { cause },
-    );
+    const problem = `${messageOf(cause)}: install the optional dependencies, or unset OTEL_EXPORTER_OTLP_ENDPOINT`;
+    throw new OperatorError('Cannot start tracing', [problem], { cause });
   }
 }
 

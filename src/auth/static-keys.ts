@@ -1,6 +1,7 @@
 import { createPublicKey, createSecretKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose';
 import { asError } from '../errors.js';
+import { isObject, parseJson } from '../json.js';
 import { algorithmsOf, type Algorithm } from './algorithms.js';
 import type { TokenKeys } from './verify-token.js';
 
@@ -29,7 +30,7 @@ const minModulusBits = 2_048;
 export function parseStaticKeys(text: string): StaticKeys {
   if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) throw privateKey();
   if (text.includes('-----BEGIN ')) return parsePem(text);
-  const value = parseJson(text);
+  const value = parseJwk(text);
   if (!isArray(value['keys'])) return single(importJwk(value));
   const members = value['keys'].filter(isKey);
   if (members.some(({ kty }) => kty === 'oct'))
@@ -158,13 +159,9 @@ function orUnusable(create: () => KeyObject): KeyObject {
   throw new UnusableKeyError(`it has ${bits} bits; RSA needs ${minModulusBits}`);
 }
 
-function parseJson(text: string): JsonWebKey {
-  try {
-    const value: unknown = JSON.parse(text);
-    if (isRecord(value)) return value;
-  } catch {
-    // Reported below.
-  }
+function parseJwk(text: string): JsonWebKey {
+  const value = parseJson(text);
+  if (isObject(value)) return value;
   throw new UnusableKeyError(
     'it is neither PEM nor a JWK or JWKS in JSON; a shared secret must be a JWK: {"kty":"oct","k":"<base64url>"}',
   );
@@ -177,11 +174,8 @@ const privateKey = () =>
 
 type Key = JsonWebKey & { readonly kty: string };
 
-const isKey = (value: unknown): value is Key => isRecord(value) && typeof value['kty'] === 'string';
+const isKey = (value: unknown): value is Key => isObject(value) && typeof value['kty'] === 'string';
 
 const isPrivate = ({ d }: JsonWebKey): boolean => d !== undefined;
 
 const isArray = (value: unknown): value is readonly unknown[] => Array.isArray(value);
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

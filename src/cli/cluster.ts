@@ -10,21 +10,14 @@ import { runCommand } from './run-command.js';
 const observerFactory: ClusterServiceFactory = {
   listensOn: () => null,
   open: async ({ cluster, login, settings }) => {
-    const { pollIntervalMs, maxWaitingRequests, maxWaitingBytes } = settings;
-    const shared = {
-      clock: systemClock,
-      log: silentLog,
-      pollIntervalMs,
-      maxWaitingRequests,
-      maxWaitingBytes,
-    };
-    const replicaSet = openReplicaSet({ nodes: cluster.nodes, ...login, ...shared });
+    const { nodes } = cluster;
+    const replicaSet = openReplicaSet({ ...settings, ...login, nodes, clock: systemClock, log: silentLog });
     const watcher = new ConfigWatcher({
       cluster,
       login,
       settings,
       log: silentLog,
-      onNodes: ({ nodes }) => replicaSet.changeMembers(nodes),
+      onNodes: (next) => replicaSet.changeMembers(next.nodes),
     });
     replicaSet.start();
     watcher.start();

@@ -16,9 +16,8 @@ const isComplete = ({ state, nodes }: ReplicaSetView) =>
 /** `employee-gateway topology`: queries the nodes directly. Resolves to the exit code. */
 export async function topology(signal: AbortSignal, options: readonly string[]): Promise<number> {
   const { settings, cluster, login } = await readConfiguration(process.env);
-  const { pollIntervalMs, maxWaitingRequests, maxWaitingBytes } = settings;
-  const shared = { clock: systemClock, log: silentLog, pollIntervalMs, maxWaitingRequests, maxWaitingBytes };
-  const replicaSet = openReplicaSet({ nodes: cluster.nodes, ...login, ...shared });
+  const { nodes } = cluster;
+  const replicaSet = openReplicaSet({ ...settings, ...login, nodes, clock: systemClock, log: silentLog });
   try {
     replicaSet.start();
     await waitForView(replicaSet, isComplete, timeoutSignal(timeoutMs, signal)).catch(() => {});

@@ -7,6 +7,7 @@ import {
   validate,
   type DocumentNode,
   type GraphQLSchema,
+  type OperationDefinitionNode,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import type { ErrorCode } from './error-codes.js';
@@ -19,6 +20,15 @@ export type PreparedDocument = { /** False if it was cached. */ readonly isNew: 
   | { readonly document: DocumentNode }
   | { readonly document: DocumentNode | null; readonly errors: readonly GraphQLError[] }
 );
+
+/** One operation of a valid document. */
+export interface ValidOperation {
+  readonly document: DocumentNode;
+  readonly operation: OperationDefinitionNode;
+  readonly variables: Readonly<Record<string, unknown>> | null | undefined;
+  /** `extensions` of the request. */
+  readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
+}
 
 export interface DocumentOptions {
   readonly introspection: boolean;

@@ -1,4 +1,5 @@
 import { GraphQLError } from 'graphql';
+import { isObject } from '../json.js';
 import type { ErrorCode } from './error-codes.js';
 
 export interface ResponseHead {
@@ -29,7 +30,5 @@ export function headOf(errors: readonly GraphQLError[]): ResponseHead {
 }
 
 /** The status in `extensions.http`, a convention of Apollo Server. */
-function statusIn(http: unknown): number | null {
-  if (typeof http !== 'object' || http === null || !('status' in http)) return null;
-  return typeof http.status === 'number' ? http.status : null;
-}
+const statusIn = (http: unknown): number | null =>
+  isObject(http) && typeof http['status'] === 'number' ? http['status'] : null;

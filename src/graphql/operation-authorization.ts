@@ -22,6 +22,7 @@ import {
   type SelectionSetNode,
 } from 'graphql';
 import type { Identity } from '../auth/identity.js';
+import type { ValidOperation } from './documents.js';
 import {
   collectFields,
   fragmentsOf,
@@ -31,15 +32,6 @@ import {
 import type { FieldPermissions } from './permission-table.js';
 
 type Variables = Readonly<Record<string, unknown>>;
-
-/** One operation of a valid document. */
-export interface ValidOperation {
-  readonly document: DocumentNode;
-  readonly operation: OperationDefinitionNode;
-  readonly variables: Readonly<Record<string, unknown>> | null | undefined;
-  /** `extensions` of the request. */
-  readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
-}
 
 /** Returns the error for an operation that the identity must not execute, or null. */
 export type AuthorizeOperation = (operation: ValidOperation, identity: Identity) => GraphQLError | null;

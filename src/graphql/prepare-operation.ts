@@ -9,16 +9,16 @@ import type { Identity } from '../auth/identity.js';
 import { asError } from '../errors.js';
 import type { Space } from '../records/space.js';
 import type { GatewayContext } from './context.js';
+import { type ValidOperation, createDocumentCache, type DocumentOptions } from './documents.js';
 import type { ErrorHandler } from './error-handler.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
 import { createPlanner, type OperationPlan } from './execution/plan.js';
-import { createDocumentCache, type DocumentOptions } from './documents.js';
-import { createCostEstimator, type MeasuredOperation } from './limits/cost.js';
+import { createCostEstimator } from './limits/cost.js';
 import { createIntrospectionMeter } from './limits/introspection-size.js';
 import { limitExceeded } from './limits/limits.js';
 import { rateLimited, type RateLimiter } from './limits/rate-limiter.js';
 import { GraphQLHttpError } from './http-error.js';
-import { createOperationAuthorizer, type ValidOperation } from './operation-authorization.js';
+import { createOperationAuthorizer } from './operation-authorization.js';
 import type { FieldPermissions } from './permission-table.js';
 import { PersistedQueries } from './persisted-queries.js';
 import type { TrustedDocuments } from './trusted-documents.js';
@@ -117,7 +117,7 @@ export function createPrepare(
 function createCostCheck(
   schema: GraphQLSchema,
   { spaces, limits, rateLimiter, plan }: PrepareOptions & { readonly plan: ReturnType<typeof createPlanner> },
-): (measured: MeasuredOperation, identity: Identity) => GraphQLError | null {
+): (measured: ValidOperation, identity: Identity) => GraphQLError | null {
   const costOf = createCostEstimator(schema, spaces);
   const introspectionOf = createIntrospectionMeter(schema, { plan, costOf, leastMax: limits.cost });
   return (measured, { subject }) => {

@@ -7,7 +7,7 @@ import type { OperationTracker } from './operation-tracker.js';
 import type { Pipeline } from './pipeline.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
-export interface Run {
+interface Run {
   readonly pipeline: Pipeline;
   readonly tracker: OperationTracker;
   /** Sends a result, as JSON, to the client. The next event is read after it resolves. */

@@ -32,13 +32,8 @@ const receiveTimeoutMs = 60_000;
 const maxHeadBytes = 64 * 1024;
 
 /** No route has a schema, and the schema compilers are 20 % of the modules that a start loads. */
-const noCompilers = {
-  buildValidator: () => () => {
-    throw new Error('Routes must not have a schema');
-  },
-  buildSerializer: () => () => {
-    throw new Error('Routes must not have a schema');
-  },
+const noCompiler = () => () => {
+  throw new Error('Routes must not have a schema');
 };
 
 /** What all routes share: request ids, limits, and errors in the format of GraphQL. */
@@ -47,7 +42,7 @@ export function createApp(options: AppOptions): FastifyInstance {
   const app = Fastify({
     // Only errors are logged, below.
     logger: false,
-    schemaController: { compilersFactory: noCompilers },
+    schemaController: { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } },
     bodyLimit: maxRequestBytes,
     requestTimeout: receiveTimeoutMs,
     keepAliveTimeout: keepAliveTimeoutMs,

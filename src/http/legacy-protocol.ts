@@ -1,5 +1,6 @@
 import { EventEmitter, once } from 'node:events';
 import { CloseCode, MessageType, type WebSocket as ProtocolSocket } from 'graphql-ws';
+import { isObject, parseJson } from '../json.js';
 import type { SendResult } from './socket-protocol.js';
 
 /*
@@ -23,12 +24,6 @@ export const legacyProtocol = 'graphql-ws';
 export const keepAliveFrame = JSON.stringify({ type: 'ka' });
 
 const normalClosure = 1000;
-
-interface Frame {
-  readonly type: unknown;
-  readonly id?: unknown;
-  readonly payload?: unknown;
-}
 
 /** A socket for graphql-ws, and a shortcut for results that are JSON already. */
 export interface Wire extends Omit<ProtocolSocket, 'protocol'> {
@@ -130,13 +125,9 @@ const dataFrame = (id: unknown, result: string): string =>
   `{"id":${JSON.stringify(id)},"type":"data","payload":${result}}`;
 
 /** Null if it is not a message of either protocol. */
-function parseFrame(text: string): Frame | null {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null && 'type' in value ? value : null;
-  } catch {
-    return null;
-  }
+function parseFrame(text: string): Readonly<Partial<Record<'type' | 'id' | 'payload', unknown>>> | null {
+  const value = parseJson(text);
+  return isObject(value) ? value : null;
 }
 
 /** The payload is one error. The library's client reads further ones from `errors`. */

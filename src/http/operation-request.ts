@@ -5,6 +5,7 @@ import type { OperationSource } from '../graphql/context.js';
 import { errorCodes, type ErrorCode } from '../graphql/error-codes.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';
 import type { Transport } from '../graphql/transport.js';
+import { isObject, parseJson } from '../json.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 
 /** A request that has no operation which could be executed. The response has this status, and a GraphQL error. */
@@ -50,15 +51,15 @@ export function parseOperation({ method, url, body }: FastifyRequest): Operation
     // A batch would count as one operation in the rate limit.
     throw badRequest('Batched operations are not supported: the body must be a JSON object');
   }
-  if (!isRecord(given)) throw badRequest('The body must be a JSON object');
+  if (!isObject(given)) throw badRequest('The body must be a JSON object');
   const { query, operationName, variables, extensions } = presentParameters(given);
   if (query === undefined && extensions === undefined) throw badRequest(noQuery);
   if (query !== undefined && typeof query !== 'string') throw badRequest('query must be a string');
   if (operationName !== undefined && typeof operationName !== 'string') {
     throw badRequest('operationName must be a string');
   }
-  if (variables !== undefined && !isRecord(variables)) throw badRequest('variables must be an object');
-  if (extensions !== undefined && !isRecord(extensions)) throw badRequest('extensions must be an object');
+  if (variables !== undefined && !isObject(variables)) throw badRequest('variables must be an object');
+  if (extensions !== undefined && !isObject(extensions)) throw badRequest('extensions must be an object');
   return { query, operationName, variables, extensions };
 }
 
@@ -114,21 +115,13 @@ function checkEncoding(url: string): void {
 }
 
 function parseObject(name: string, text: string): unknown {
-  try {
-    const value: unknown = JSON.parse(text);
-    if (value === null || isRecord(value)) return value;
-  } catch {
-    // Reported below.
-  }
+  const value = parseJson(text);
+  if (value === null || isObject(value)) return value;
   throw badRequest(`${name} must be a JSON object`);
 }
 
-function badRequest(message: string): HttpRequestError {
-  return new HttpRequestError(400, 'BAD_REQUEST', message);
-}
-
-export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+export const badRequest = (message: string): HttpRequestError =>
+  new HttpRequestError(400, 'BAD_REQUEST', message);
 
 /** The value of a header that may be repeated; null if it is missing. */
 export function headerOf(value: string | readonly string[] | undefined): string | null {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyReply } from 'fastify';
 import { describeSpaces } from '../records/description.js';
 import type { Space } from '../records/space.js';
 import { addSlashHash } from './add-slash.js';
@@ -10,7 +10,7 @@ import type { PageName } from './page-names.js';
 import { cspHeaders, type CspPolicy } from './security-headers.js';
 
 /** A browser UI, built by `npm run pages`. */
-export interface Page {
+interface Page {
   /** Its folder in the directory of pages, and in /pages/ of the gateway. */
   readonly name: PageName;
   readonly path: string;
@@ -101,7 +101,7 @@ export function addPages(app: FastifyInstance, options: PagesOptions): void {
       }
       // The script of the page shows these links.
       void reply.header('x-pages', links.join(' '));
-      return sendPage(page, { directory, links, request, reply });
+      return sendPage(page, { directory, links, reply });
     });
   }
   if (pages.length > 0) {
@@ -123,14 +123,10 @@ interface PageRequest {
   readonly directory: string;
   /** The paths of all pages that are served. */
   readonly links: readonly string[];
-  readonly request: FastifyRequest;
   readonly reply: FastifyReply;
 }
 
-async function sendPage(
-  page: Page,
-  { directory, links, request, reply }: PageRequest,
-): Promise<FastifyReply> {
+async function sendPage(page: Page, { directory, links, reply }: PageRequest): Promise<FastifyReply> {
   const file = join(page.name, 'index.html');
   if (await isFile(join(directory, file))) {
     const scriptHash = page.path === '/' ? addSlashHash : null;
@@ -139,7 +135,7 @@ async function sendPage(
     return reply.header('cache-control', 'no-cache').sendFile(file);
   }
   void reply.header('cache-control', 'no-store').header('vary', 'accept');
-  if (page.path === '/' && request.headers.accept?.includes('text/html') !== true) {
+  if (page.path === '/' && reply.request.headers.accept?.includes('text/html') !== true) {
     return reply.type('text/plain; charset=utf-8').send(summaryOf(links));
   }
   return reply

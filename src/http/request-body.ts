@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { brotliDecompress, gunzip, inflate, inflateRaw, type ZlibOptions } from 'node:zlib';
 import type { FastifyBodyParser, FastifyInstance } from 'fastify';
 import { decodeText } from './decode-text.js';
-import { HttpRequestError } from './operation-request.js';
+import { HttpRequestError, badRequest } from './operation-request.js';
 
 type Decompress = (
   bytes: Buffer,
@@ -78,5 +78,3 @@ export const tooLarge = (maxBytes: number): HttpRequestError =>
 
 export const unsupported = (message: string): HttpRequestError =>
   new HttpRequestError(415, 'UNSUPPORTED_MEDIA_TYPE', message);
-
-const badRequest = (message: string): HttpRequestError => new HttpRequestError(400, 'BAD_REQUEST', message);

@@ -1,6 +1,7 @@
 import { BadInputError } from '../errors.js';
 import type { Clock } from '../clock.js';
 import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
+import { maxHistory } from '../replicaset/tracker.js';
 import type { LeadershipEvent } from '../replicaset/view.js';
 import { type BroadcasterOptions, createBroadcaster } from './broadcaster.js';
 import { conflate } from './conflate.js';
@@ -8,8 +9,6 @@ import type { LeadershipChange } from './leadership.type.js';
 import { digestOf, nodeNamed, topologyOf } from './topology.js';
 import type { Topology } from './topology.type.js';
 
-// As many as the gateway keeps.
-const maxHistory = 1000;
 // Five elections, with a loss each, within the second that it takes to notify 10,000 subscribers.
 const maxPendingChanges = 10;
 

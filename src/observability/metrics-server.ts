@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type Address, urlOf } from '../address.js';
-import { OperatorError } from '../errors.js';
+import { OperatorError, messageOf } from '../errors.js';
 import type { Metrics } from './metrics.js';
 
 type MetricsSource = Pick<Metrics, 'contentType' | 'text' | 'stop'>;
@@ -33,7 +33,7 @@ export class MetricsServer {
       this.#server.listen(port, host);
       await once(this.#server, 'listening');
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       throw new OperatorError('Cannot serve metrics', [`${reason}: set METRICS_ADDRESS to another address`], {
         cause,
       });

@@ -19,49 +19,34 @@ interface Description {
 
 /** Adds a gauge whose samples are read at each scrape, also under its deprecated name. */
 export function addGauge(registry: Registry, description: Description, read: () => readonly Sample[]): void {
-  registerGauge(registry, description, read);
+  registry.registerMetric(new Gauge(readAtScrape(description, read)));
   for (const [deprecated, name] of Object.entries(deprecatedMetrics)) {
     const copy = { ...description, name: deprecated, help: `Deprecated: use ${prefix}${name}` };
-    if (name === description.name) registerGauge(registry, copy, read);
+    if (name === description.name) addGauge(registry, copy, read);
   }
-}
-
-function registerGauge(
-  registry: Registry,
-  { name, ...description }: Description,
-  read: () => readonly Sample[],
-): void {
-  registry.registerMetric(
-    new Gauge({
-      ...description,
-      name: `${prefix}${name}`,
-      registers: [],
-      collect() {
-        this.reset();
-        for (const [value, labels = {}] of read()) this.set(labels, value);
-      },
-    }),
-  );
 }
 
 /** Adds a counter whose totals are read at each scrape. */
 export function addCounter(
   registry: Registry,
-  { name, ...description }: Description,
+  description: Description,
   read: () => readonly Sample[],
 ): void {
-  registry.registerMetric(
-    new Counter({
-      ...description,
-      name: `${prefix}${name}`,
-      registers: [],
-      collect() {
-        this.reset();
-        for (const [value, labels = {}] of read()) this.inc(labels, value);
-      },
-    }),
-  );
+  registry.registerMetric(new Counter(readAtScrape(description, read)));
 }
+
+const readAtScrape = (description: Description, read: () => readonly Sample[]) => ({
+  ...description,
+  name: `${prefix}${description.name}`,
+  registers: [],
+  collect(this: Counter | Gauge) {
+    this.reset();
+    for (const [value, labels = {}] of read()) {
+      if (this instanceof Gauge) this.set(labels, value);
+      else this.inc(labels, value);
+    }
+  },
+});
 
 /**
  * The child of a metric for each pair of label values. prom-client finds a child by an object of labels, which takes longer

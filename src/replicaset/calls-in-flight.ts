@@ -24,10 +24,6 @@ export class CallsInFlight {
   readonly #calls = new SwapRemoveSet<Entry>();
   #leader: string | null = null;
 
-  get size(): number {
-    return this.#calls.size;
-  }
-
   /** Settles as `send()` does; rejects with a NodeError of unknown outcome if the call is aborted. */
   run(call: Call, send: () => Promise<Reply>): Promise<Reply> {
     return new Promise((resolve, reject) => {

@@ -1,4 +1,5 @@
 import type { Clock } from '../clock.js';
+import { messageOf } from '../errors.js';
 import { explainOpenFileLimit } from '../open-files.js';
 import { parseNodeStatus } from '../tarantool/node-status.js';
 import type { NodePhase, TarantoolNode } from '../tarantool/node.js';
@@ -193,7 +194,7 @@ class PollLoop {
       if (status.name === node) return { kind: 'answered', node, asOf, status };
       return { kind: 'unreachable', node, asOf, problem: `${node}: the node there is ${status.name}` };
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = messageOf(error);
       return { kind: 'unreachable', node, asOf, problem };
     }
   }

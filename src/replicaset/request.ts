@@ -71,7 +71,7 @@ export function addFailure(
   const last = request.failedAttempts.at(-1);
   request.failedAttempts =
     last?.node === node && last.code === code && last.outcome === outcome
-      ? request.failedAttempts.with(-1, { ...last, count: last.count + 1, failedAt })
+      ? [...request.failedAttempts.slice(0, -1), { ...last, count: last.count + 1, failedAt }]
       : [...request.failedAttempts, { node, code, outcome, message, count: 1, ...times }];
 }
 

@@ -17,6 +17,7 @@
 import type { Clock } from '../clock.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
 import { NodeError } from '../tarantool/errors.js';
+import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
 import { OutOfMemoryError, OverloadedError, UnknownNodeError } from './errors.js';
@@ -39,18 +40,13 @@ import { decideRetry } from './retry-policy.js';
 import { chooseNode, type Choice } from './selection.js';
 import type { ReplicaSetTracker } from './tracker.js';
 
-/** A connection to a node. Calls settle by the deadline and reject with NodeError only. */
-export interface Callable {
-  call(fn: string, args: readonly unknown[], deadlineAt: number): Promise<Reply>;
-}
-
 export interface RouterDeps {
   readonly clock: Clock;
   readonly tracker: ReplicaSetTracker;
   readonly buffer: RequestBuffer;
   readonly calls: CallsInFlight;
   /** The connections for requests, by name of the node. */
-  readonly nodes: ReadonlyMap<string, Callable>;
+  readonly nodes: ReadonlyMap<string, Pick<TarantoolNode, 'call'>>;
   /** Polls a node immediately, because a call to it failed. */
   readonly probe: (node: string) => void;
 }

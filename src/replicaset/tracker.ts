@@ -14,7 +14,7 @@ import { ReplicaSetLogger } from './replica-set-logger.js';
 import type { LeadershipEvent, Member, ReplicaSetView } from './view.js';
 
 /** A week with an election every ten minutes; about 200 kB. */
-const maxHistory = 1_000;
+export const maxHistory = 1_000;
 
 /**
  * Holds the current view and publishes its changes. An observation is processed in one synchronous block: it replaces the

@@ -1,4 +1,5 @@
 import type { Clock } from '../clock.js';
+import { messageOf } from '../errors.js';
 import { DeadlineSet, timeoutAfterIo } from './deadline-set.js';
 import { type Driver, openDriver } from './driver.js';
 import { classifyTarantoolError, NodeError, type NodeErrorCode, type Outcome } from './errors.js';
@@ -101,7 +102,7 @@ export class Connection {
       try {
         this.#socket.call(fn, args, (reply) => this.#settle(call, reply));
       } catch (cause) {
-        const message = `Not sent: ${cause instanceof Error ? cause.message : String(cause)}`;
+        const message = `Not sent: ${messageOf(cause)}`;
         reject(this.#error({ code: 'NODE_FAILURE', outcome: 'not-applied', message, cause }));
         return;
       }

@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { messageOf } from '../errors.js';
 import { checkDecodedSize } from './decoded-size.js';
 import type { NodeErrorCode } from './errors.js';
 import { readHeader, type FrameHeader } from './frame-header.js';
@@ -145,7 +146,7 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     try {
       for (const piece of this.#splitter.push(chunk)) this.#deliver(piece);
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       this.destroy({ code: 'BAD_REPLY', message: `The node sent invalid data: ${reason}`, cause });
     }
   }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { orNull, parseAs } from './node-status.js';
 
 /** The configuration of one node: the result of the Lua function `records.diagnosis`. */
 export interface NodeDiagnosis {
@@ -38,7 +39,6 @@ export interface Right {
 
 const text = z.string().max(500);
 const count = z.number().min(0);
-const orNull = <T extends z.ZodType>(type: T) => type.nullish().transform((value) => value ?? null);
 
 const right = z.object({ privileges: text, object: text, name: text });
 
@@ -86,9 +86,5 @@ const nodeDiagnosis = z
   );
 
 /** Throws an error that names every missing or invalid field. */
-export function parseNodeDiagnosis(reply: unknown): NodeDiagnosis {
-  const result = nodeDiagnosis.safeParse(reply);
-  if (result.success) return result.data;
-  const problems = result.error.issues.map(({ path, message }) => `${path.join('.') || 'reply'}: ${message}`);
-  throw new TypeError(`Not a node's diagnosis: ${problems.join('; ')}`, { cause: result.error });
-}
+export const parseNodeDiagnosis = (reply: unknown): NodeDiagnosis =>
+  parseAs(nodeDiagnosis, reply, "a node's diagnosis");

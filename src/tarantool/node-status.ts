@@ -85,7 +85,7 @@ const count = z.number().int().min(0);
 const term = count.max(2 ** 31 - 1);
 const text = z.string().transform((value) => value.slice(0, 500));
 /** A Lua table has no field for nil. */
-const orNull = <T extends z.ZodType>(type: T) => type.nullish().transform((value) => value ?? null);
+export const orNull = <T extends z.ZodType>(type: T) => type.nullish().transform((value) => value ?? null);
 
 const stream = z
   .object({
@@ -150,10 +150,12 @@ const nodeStatus = z
     }),
   );
 
+export const parseNodeStatus = (reply: unknown): NodeStatus => parseAs(nodeStatus, reply, 'a node status');
+
 /** Throws an error that names every missing or invalid field. Unknown fields are ignored: nodes are upgraded before gateways. */
-export function parseNodeStatus(reply: unknown): NodeStatus {
-  const result = nodeStatus.safeParse(reply);
+export function parseAs<T>(type: z.ZodType<T>, reply: unknown, what: string): T {
+  const result = type.safeParse(reply);
   if (result.success) return result.data;
   const problems = result.error.issues.map(({ path, message }) => `${path.join('.') || 'reply'}: ${message}`);
-  throw new TypeError(`Not a node status: ${problems.join('; ')}`, { cause: result.error });
+  throw new TypeError(`Not ${what}: ${problems.join('; ')}`, { cause: result.error });
 }

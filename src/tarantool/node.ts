@@ -1,5 +1,4 @@
-import type { Clock } from '../clock.js';
-import { Connection } from './connection.js';
+import { Connection, type ConnectionOptions } from './connection.js';
 import { NodeError } from './errors.js';
 import type { DisconnectReason } from './framed-socket.js';
 import type { Reply } from './reply.js';
@@ -47,14 +46,7 @@ function publicState(state: State): NodePhase {
   }
 }
 
-export interface TarantoolNodeOptions {
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
-  readonly user: string;
-  /** Not empty. */
-  readonly password: string;
-  readonly clock: Clock;
+export interface TarantoolNodeOptions extends Omit<ConnectionOptions, 'connectTimeoutMs'> {
   /** For the jitter between attempts: 0 <= x < 1. */
   readonly random: () => number;
   /** The timeout for connecting and login together. */
@@ -75,8 +67,6 @@ const defaultBackoff: BackoffLimits = { minMs: 10, maxMs: 500 };
  */
 export class TarantoolNode {
   readonly #options: TarantoolNodeOptions;
-  readonly #connectTimeoutMs: number;
-  readonly #backoff: BackoffLimits;
   #state: State = { phase: 'stopped' };
   #epoch = 0;
 
@@ -84,8 +74,6 @@ export class TarantoolNode {
   constructor(options: TarantoolNodeOptions) {
     if (options.password === '') throw new TypeError(`The password of user ${options.user} is empty`);
     this.#options = options;
-    this.#connectTimeoutMs = options.connectTimeoutMs ?? defaultConnectTimeoutMs;
-    this.#backoff = options.backoff ?? defaultBackoff;
   }
 
   get name(): string {
@@ -139,7 +127,7 @@ export class TarantoolNode {
 
   #connect(attempt: number): void {
     const connection = Connection.open(
-      { ...this.#options, connectTimeoutMs: this.#connectTimeoutMs },
+      { connectTimeoutMs: defaultConnectTimeoutMs, ...this.#options },
       {
         onReady: () => this.#become({ phase: 'ready', epoch: ++this.#epoch, connection }),
         onDisconnect: (reason) => this.#retry(reason),
@@ -152,7 +140,7 @@ export class TarantoolNode {
     const state = this.#state;
     if (state.phase === 'stopped') return;
     const attempt = state.phase === 'connecting' ? state.attempt + 1 : 1;
-    const delayMs = backoffMs(attempt, this.#backoff, this.#options.random);
+    const delayMs = backoffMs(attempt, this.#options.backoff ?? defaultBackoff, this.#options.random);
     this.#become({
       phase: 'waiting',
       attempt,

@@ -1,3 +1,4 @@
+import { isObject } from '../json.js';
 import { NodeError, isNodeErrorCode } from './errors.js';
 
 /**
@@ -17,7 +18,7 @@ export type Reply =
 
 /** Throws the {@link NodeError} that the function reports, or one with `BAD_REPLY` and an unknown outcome for any other value. */
 export function parseReply(value: unknown, node: string): Reply {
-  if (!isMap(value)) throw badReply(node, `${kindOf(value)} instead of a map`);
+  if (!isObject(value)) throw badReply(node, `${kindOf(value)} instead of a map`);
   if (isFinal(value)) return value;
   switch (value['status']) {
     case 'rejected':
@@ -34,10 +35,6 @@ export function parseReply(value: unknown, node: string): Reply {
 const maxTextLength = 500;
 
 type LuaMap = Readonly<Record<string, unknown>>;
-
-function isMap(value: unknown): value is LuaMap {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 function isFinal(value: LuaMap): value is Reply {
   const { status, code } = value;

@@ -1,10 +1,24 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { deprecatedFunctions, deprecatedRoleSettings } from '../../src/deprecated-names.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { waitForLinks } from '../support/replication.js';
 import { readReleased, withConfigOf } from './releases.js';
+
+/** Settings of the role `roles.employees`, which is `roles.records` with the space `employees`: cluster/.../roles/employees.lua. */
+const deprecatedRoleSettings: Readonly<Record<string, string>> = {
+  keep_outcomes_for: 'idempotency_ttl',
+  keep_outcomes_at_most: 'idempotency_max_records',
+};
+
+/** Functions of the nodes, which the privileges in `config.yaml` can name: cluster/.../records/version_0_2.lua. */
+const deprecatedFunctions: Readonly<Record<string, string>> = {
+  'employees.get': 'records.get',
+  'employees.page': 'records.pages',
+  'employees.count': 'records.count',
+  'employees.write': 'records.write',
+  'employees.diagnosis': 'records.diagnosis',
+};
 
 /* The config.yaml of version 0.1.0: the role roles.employees without settings, and functions that have other names today. */
 

@@ -101,7 +101,7 @@ describe.skipIf(obstacle !== null)(
         (command) => hosts.on(host, command),
       );
       releases.push(() => gateway.end('SIGKILL'));
-      return hosts.door(host, gateway.port);
+      return hosts.forward(host, gateway.port);
     }
 
     async function ask(query: string): Promise<Record<string, unknown>> {

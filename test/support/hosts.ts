@@ -27,7 +27,7 @@ export interface Weather {
 
 /**
  * Hosts of one network: each is a network namespace of this machine with an address, and knows the others by their names. Nothing
- * of it is seen by the machine itself, whose processes come in through doors.
+ * of it is seen by the machine itself, whose processes come in through socket forwarders.
  */
 export class Hosts {
   readonly #names: readonly string[];
@@ -84,7 +84,7 @@ export class Hosts {
   }
 
   /** Makes a port of a host's own 127.0.0.1 a port of this machine's. Resolves to its URL. */
-  async door(host: string, port: number): Promise<string> {
+  async forward(host: string, port: number): Promise<string> {
     const path = join(tmpdir(), `${this.#prefix}-${host}.sock`);
     await this.#launch(
       this.on(host, [
@@ -93,7 +93,7 @@ export class Hosts {
         path,
         String(port),
       ]),
-      /The door is open/,
+      /Forwarding/,
     );
     const server = createServer((outside) => {
       pipeline(outside, connect(path), outside, () => {});

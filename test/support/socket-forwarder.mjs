@@ -8,4 +8,4 @@ const [, , path, port] = process.argv;
 createServer((outside) => {
   const inside = connect(Number(port), '127.0.0.1');
   pipeline(outside, inside, outside, () => {});
-}).listen(path, () => process.stdout.write('The door is open\n'));
+}).listen(path, () => process.stdout.write('Forwarding\n'));

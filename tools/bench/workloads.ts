@@ -62,14 +62,14 @@ function list(first: number): CheckedRequest {
   });
 }
 
-/** The ids are in the document, as in a generated query; the variables repeat them for the peers without GraphQL. */
+/** The ids are in the document, as in a generated query. */
 function manyAliases(): CheckedRequest {
   const wanted = employees(aliases);
   const selections = wanted.map(({ id }, index) => `employee${index}: employee(id: "${id}") ${fields}`);
   return request({
     operationName: 'Aliases',
     query: `query Aliases { ${selections.join(' ')} }`,
-    variables: { ids: wanted.map(({ id }) => String(id)) },
+    variables: {},
     data: Object.fromEntries(wanted.map((employee, index) => [`employee${index}`, toGraphQL(employee)])),
   });
 }

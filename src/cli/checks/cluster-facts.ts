@@ -2,6 +2,7 @@ import { type Address, formatAddress } from '../../address.js';
 import type { Clock } from '../../clock.js';
 import type { Login } from '../../config/cluster-config.js';
 import type { Configuration } from '../../config/configuration.js';
+import { messageOf } from '../../errors.js';
 import { type Leadership, decideLeadership } from '../../replicaset/leadership.js';
 import type { NodeView } from '../../replicaset/view.js';
 import { NodeError } from '../../tarantool/errors.js';
@@ -158,6 +159,5 @@ async function callNode(node: TarantoolNode, clock: Clock): Promise<NodeReply> {
 /** A reply that cannot be parsed is a failure, too. */
 function asNodeError(cause: unknown, node: string): NodeError {
   if (cause instanceof NodeError) return cause;
-  const message = cause instanceof Error ? cause.message : String(cause);
-  return new NodeError('BAD_REPLY', { outcome: 'unknown', node, message, cause });
+  return new NodeError('BAD_REPLY', { outcome: 'unknown', node, message: messageOf(cause), cause });
 }

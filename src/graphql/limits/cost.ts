@@ -2,30 +2,21 @@ import {
   getNamedType,
   isObjectType,
   Kind,
-  SchemaMetaFieldDef,
-  TypeMetaFieldDef,
-  type DocumentNode,
   type FieldNode,
   type GraphQLNamedType,
   type GraphQLObjectType,
-  type GraphQLOutputType,
   type GraphQLSchema,
   type OperationDefinitionNode,
   type SelectionSetNode,
   type ValueNode,
 } from 'graphql';
 import type { Space } from '../../records/space.js';
+import type { ValidOperation } from '../documents.js';
 import { collectFields, fragmentsOf, selectionsInside, type Fragments } from '../execution/collect-fields.js';
+import { metaFields } from '../execution/plan.js';
 import { fieldCostsOf, type FieldCosts, type Items } from './field-costs.js';
 
 type Variables = Readonly<Record<string, unknown>>;
-
-/** An operation that is valid and within the limits of documents. */
-export interface MeasuredOperation {
-  readonly document: DocumentNode;
-  readonly operation: OperationDefinitionNode;
-  readonly variables: Variables | null | undefined;
-}
 
 /**
  * Estimates the cost of an operation before execution: 1 for each value in the response, and more for some fields
@@ -35,7 +26,7 @@ export interface MeasuredOperation {
 export function createCostEstimator(
   schema: GraphQLSchema,
   spaces: readonly Space[],
-): (operation: MeasuredOperation) => number {
+): (operation: ValidOperation) => number {
   const costs = fieldCostsOf(schema, spaces);
   const cache = new WeakMap<OperationDefinitionNode, Amount>();
   return ({ document, operation, variables }) => {
@@ -158,7 +149,3 @@ function valueTypeOf(type: GraphQLObjectType, name: string): GraphQLNamedType | 
   const field = type.getFields()[name] ?? metaFields.get(name);
   return field === undefined ? null : getNamedType(field.type);
 }
-
-const metaFields: ReadonlyMap<string, { readonly type: GraphQLOutputType }> = new Map(
-  [SchemaMetaFieldDef, TypeMetaFieldDef].map((field) => [field.name, field]),
-);

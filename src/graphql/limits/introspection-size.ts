@@ -6,6 +6,7 @@ import {
   type GraphQLSchema,
   type OperationDefinitionNode,
 } from 'graphql';
+import type { ValidOperation } from '../documents.js';
 import {
   metaFields,
   type FieldPlan,
@@ -14,7 +15,6 @@ import {
   type Shape,
 } from '../execution/plan.js';
 import { isIterable } from '../execution/values.js';
-import type { MeasuredOperation } from './cost.js';
 
 export interface IntrospectionSize {
   /** The exact number of values in the response. */
@@ -36,10 +36,10 @@ export function createIntrospectionMeter(
     leastMax,
   }: {
     readonly plan: (document: DocumentNode, operation: OperationDefinitionNode) => OperationPlan | null;
-    readonly costOf: (measured: MeasuredOperation) => number;
+    readonly costOf: (measured: ValidOperation) => number;
     readonly leastMax: number;
   },
-): (operation: Pick<MeasuredOperation, 'document' | 'operation'>) => IntrospectionSize | null {
+): (operation: Pick<ValidOperation, 'document' | 'operation'>) => IntrospectionSize | null {
   const sizes = new WeakMap<OperationDefinitionNode, IntrospectionSize | null>();
   let max: number | null = null;
 
