@@ -37,7 +37,7 @@ export interface Gateway {
   stop(): Promise<void>;
 }
 
-export interface GatewayOptions {
+interface GatewayOptions {
   /** Controls the processes of the nodes; null if this process has not started them. */
   readonly localNodes?: LocalNodeControl | null;
   /** For the metrics. */

@@ -11,7 +11,7 @@ import { createTokenAuthenticator } from './token-authenticator.js';
 import type { TokenKeys } from './verify-token.js';
 
 /** Settings of authentication; off if there is neither a URL nor a file with keys. */
-export interface IdentitySettings {
+interface IdentitySettings {
   readonly jwtJwksUrl: string | null;
   /** An absolute path. */
   readonly jwtKeyFile: string | null;

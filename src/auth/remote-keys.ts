@@ -12,7 +12,7 @@ import type { Log } from '../observability/log.js';
 import { selectKeys } from './static-keys.js';
 import type { TokenKeys } from './verify-token.js';
 
-export interface RemoteKeysOptions {
+interface RemoteKeysOptions {
   readonly url: URL;
   readonly clock: Clock;
   readonly log: Log;

@@ -6,7 +6,7 @@ import type { Authenticator, Identity } from './identity.js';
 import { permissionsOf, rolesIn, type RolePermissions } from './roles.js';
 import { verifyToken, type TokenKeys, type TokenRules } from './verify-token.js';
 
-export interface TokenAuthenticatorOptions {
+interface TokenAuthenticatorOptions {
   readonly keys: TokenKeys;
   readonly rules: TokenRules;
   readonly rolesClaim: string;

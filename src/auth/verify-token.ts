@@ -21,7 +21,7 @@ export interface TokenRules {
   readonly clockToleranceMs: number;
 }
 
-export interface VerifiedToken {
+interface VerifiedToken {
   readonly subject: string;
   /** In milliseconds since 1970, with the clock tolerance added. */
   readonly expiresAt: number;
@@ -32,7 +32,7 @@ export interface VerifiedToken {
 const maxTokenLength = 8 * 1024;
 const maxSubjectLength = 256;
 
-export interface TokenCheck {
+interface TokenCheck {
   readonly keys: TokenKeys;
   readonly rules: TokenRules;
   readonly now: Date;

@@ -41,9 +41,9 @@ export const commands = {
   },
 } as const satisfies Record<string, Command>;
 
-export type CommandName = keyof typeof commands;
+type CommandName = keyof typeof commands;
 
-export type CommandLine =
+type CommandLine =
   | { readonly kind: 'run'; readonly command: CommandName; readonly options: readonly string[] }
   | { readonly kind: 'help' }
   | { readonly kind: 'version' }

@@ -15,7 +15,7 @@ import type { Settings } from './settings.js';
  * | `public-allowed`   | no           | maybe: `DANGEROUSLY_ALLOW_UNAUTHENTICATED` is set      |
  * | `public-forbidden` | no           | yes, and that setting is missing: the start is refused |
  */
-export type AccessMode = 'token-required' | 'loopback-only' | 'public-allowed' | 'public-forbidden';
+type AccessMode = 'token-required' | 'loopback-only' | 'public-allowed' | 'public-forbidden';
 
 export function accessModeOf(settings: Settings): AccessMode {
   if (settings.jwtJwksUrl !== null || settings.jwtKeyFile !== null) return 'token-required';

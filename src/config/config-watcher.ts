@@ -1,8 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { asError } from '../errors.js';
-import { ConfigError } from '../errors.js';
+import { asError, ConfigError } from '../errors.js';
 import type { Log } from '../observability/log.js';
 import {
   type ClusterDefinition,
@@ -16,7 +15,7 @@ import type { Settings } from './settings.js';
 
 const defaultIntervalMs = 1_000;
 
-export interface ConfigWatcherOptions {
+interface ConfigWatcherOptions {
   /** The configuration at the start. */
   readonly cluster: ClusterDefinition;
   readonly login: Login;

@@ -8,7 +8,7 @@ import { checkRecordsSettings, recordsSettingsOf } from './former-role.js';
 import { type ConfigMap, asMap, fillTemplate, hasTemplate, isMap, mergeScopes, valueAt } from './scopes.js';
 
 /** One node of the replica set. `host` and `port` are where clients reach it. */
-export interface NodeDefinition extends Address {
+interface NodeDefinition extends Address {
   readonly name: string;
   /** Where its process listens. */
   readonly listen: readonly Address[];
@@ -28,7 +28,7 @@ export interface ReplicaSetDefinition {
 }
 
 /** Times that the nodes are configured with, in milliseconds. */
-export interface ClusterTiming {
+interface ClusterTiming {
   /** The longest failover after a leader freezes, with one split vote. */
   readonly failoverMs: number;
   /** How long the nodes keep the results of writes. */

@@ -4,7 +4,7 @@ import { deprecatedPermissions, deprecatedSettings } from '../deprecated-names.j
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-export interface GivenSettings {
+interface GivenSettings {
   /** By today's names, without empty ones. */
   readonly values: Environment;
   /** Old names that differ from the new ones beside them. */

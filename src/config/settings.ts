@@ -14,7 +14,7 @@ import { validateJwtSettings } from './jwt-settings.js';
 const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'] as const;
 
 /** Directories that relative paths and defaults start from. */
-export interface Directories {
+interface Directories {
   readonly cwd: string;
   readonly packageRoot: string;
 }

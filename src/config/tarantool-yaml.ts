@@ -15,7 +15,7 @@ import {
  * `0x1F` is a number and `0o17` a text, an empty value is the text "", and `<<` is a key like any other.
  */
 
-export interface ParsedYaml {
+interface ParsedYaml {
   /** Undefined if there are problems. */
   readonly value: unknown;
   /** Each begins with its line and column. They quote no value, because it can be a password. */

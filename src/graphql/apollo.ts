@@ -16,7 +16,7 @@ import { exceedsResponse, responseTooLarge } from './limits/response-size.js';
 import { negotiateMediaType, statusForMediaType } from './media-type.js';
 import type { Pipeline } from './pipeline.js';
 
-export interface ApolloOptions {
+interface ApolloOptions {
   readonly logger: Logger;
   readonly introspection: boolean;
   readonly plugins: readonly ApolloServerPlugin<GatewayContext>[];

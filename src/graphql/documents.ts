@@ -16,7 +16,7 @@ import type { Limits } from './limits/limits.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
 
 /** A valid document, or its errors, which have codes. */
-export type PreparedDocument = { /** False if it was cached. */ readonly isNew: boolean } & (
+type PreparedDocument = { /** False if it was cached. */ readonly isNew: boolean } & (
   | { readonly document: DocumentNode }
   | { readonly document: DocumentNode | null; readonly errors: readonly GraphQLError[] }
 );

@@ -2,7 +2,7 @@ import { GraphQLError } from 'graphql';
 import { isObject } from '../json.js';
 import type { ErrorCode } from './error-codes.js';
 
-export interface ResponseHead {
+interface ResponseHead {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
 }

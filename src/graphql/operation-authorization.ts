@@ -34,7 +34,7 @@ import type { FieldPermissions } from './permission-table.js';
 type Variables = Readonly<Record<string, unknown>>;
 
 /** Returns the error for an operation that the identity must not execute, or null. */
-export type AuthorizeOperation = (operation: ValidOperation, identity: Identity) => GraphQLError | null;
+type AuthorizeOperation = (operation: ValidOperation, identity: Identity) => GraphQLError | null;
 
 /**
  * Checks root fields, and the input fields and enum values in the arguments of all fields, before anything is executed.

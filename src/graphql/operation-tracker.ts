@@ -8,7 +8,7 @@ import type {
 } from '../observability/operation-observer.js';
 import type { Transport } from './transport.js';
 
-export interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 'subject'> {
+interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 'subject'> {
   readonly transport: Transport;
   readonly traceContext?: TraceContext | null;
   readonly clock: Clock;

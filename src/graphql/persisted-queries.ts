@@ -3,13 +3,13 @@ import { GraphQLError } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import type { TrustedDocuments } from './trusted-documents.js';
 
-export interface FoundText {
+interface FoundText {
   readonly text: string;
   /** Null if the client sent no hash. */
   readonly hash: string | null;
 }
 
-export interface RequestedDocument {
+interface RequestedDocument {
   readonly query?: string | null | undefined;
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
 }

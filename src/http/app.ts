@@ -14,7 +14,7 @@ import { errorBody, HttpRequestError, pathOf, requestIdOf } from './operation-re
 import { endWithError } from './raw-response.js';
 import { readJsonBodies, tooLarge, unsupported } from './request-body.js';
 
-export interface AppOptions {
+interface AppOptions {
   readonly logger: Logger;
   /** The allowed methods by path, for responses with status 405. */
   readonly methods: ReadonlyMap<string, string>;

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { clientNetworkOf } from '../auth/client-network.js';
 import type { ConnectionLimiter } from './connection-limiter.js';
 
-export interface HttpConnectionsOptions {
+interface HttpConnectionsOptions {
   /** How long a client may read nothing of a response. */
   readonly unreadTimeoutMs: number;
   readonly limiter: ConnectionLimiter;

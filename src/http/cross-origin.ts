@@ -10,7 +10,7 @@ import { headerOf, HttpRequestError } from './operation-request.js';
  * page open a WebSocket or send a GET to any server: those are checked here. Clients that are not browsers send no `Origin`.
  */
 
-export interface PageOriginsOptions {
+interface PageOriginsOptions {
   /** Origins of other sites whose pages may use the API. */
   readonly corsOrigins: readonly string[];
   /** `loopback` if only this machine is served, without tokens: its pages can do no more than its other programs. */

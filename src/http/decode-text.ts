@@ -8,7 +8,7 @@ export function decodeUtf8(bytes: Buffer): string | null {
 }
 
 /** Why a text cannot be decoded. Completes a sentence that begins with its name, such as "The body". */
-export interface Undecodable {
+interface Undecodable {
   readonly problem: string;
   readonly isUnknownCharset: boolean;
 }

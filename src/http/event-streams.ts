@@ -28,7 +28,7 @@ import { maxOperations, tooManyOperations } from './socket-protocol.js';
  * The library's server is not used: it keeps without a limit what slow clients have not read, and streams that are never opened.
  */
 
-export interface EventStreamsOptions {
+interface EventStreamsOptions {
   readonly pipeline: Pipeline;
   readonly connections: ConnectionLimiter;
   /** Whose pages may open a stream. */

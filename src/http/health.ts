@@ -4,7 +4,7 @@ import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
 
 export const healthPaths = ['/livez', '/startupz', '/readyz', '/readyz/accepting'] as const;
 
-export interface HealthOptions {
+interface HealthOptions {
   readonly observer: ReplicaSetObserver;
   readonly clock: Clock;
   readonly isStopping: () => boolean;

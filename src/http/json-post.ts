@@ -8,7 +8,7 @@ import type { OperationRequest } from '../graphql/prepare-operation.js';
 import { executePrepared } from '../graphql/run-operation.js';
 
 /** What the response to an operation depends on, beside the operation itself. */
-export interface JsonPostOptions {
+interface JsonPostOptions {
   readonly pipeline: Pipeline;
   readonly context: GatewayContext;
   readonly mediaType: string;

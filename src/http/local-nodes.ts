@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isLoopbackAddress, isLoopbackAuthority } from '../auth/loopback.js';
 import { isSameOrigin } from './cross-origin.js';
 
-export const localActions = ['kill', 'freeze', 'resume', 'start'] as const;
+const localActions = ['kill', 'freeze', 'resume', 'start'] as const;
 export type LocalAction = (typeof localActions)[number];
 
 export interface LocalNode {

@@ -20,7 +20,7 @@ interface Page {
   readonly alternative: string | null;
 }
 
-export interface PagesOptions {
+interface PagesOptions {
   /** The pages that are served. */
   readonly pages: readonly PageName[];
   /** True if clients need a token: then there is no link to the schema, because a link cannot send one. */

@@ -25,7 +25,7 @@ export function addSecurityHeaders(app: FastifyInstance): void {
  */
 export type CspPolicy = 'strict' | 'inline-styles';
 
-export interface InlineHashes {
+interface InlineHashes {
   readonly styleHash?: string | null;
   readonly scriptHash?: string | null;
 }

@@ -17,7 +17,7 @@ import { endWithError } from './raw-response.js';
 import { ConnectionRejectedError, type SocketContext, createSocketProtocol } from './socket-protocol.js';
 import { SocketWriteBatcher } from './socket-write-batcher.js';
 
-export interface SocketServerOptions {
+interface SocketServerOptions {
   readonly pipeline: Pipeline;
   readonly connections: ConnectionLimiter;
   readonly path: string;

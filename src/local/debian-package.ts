@@ -7,7 +7,7 @@ import { timeoutSignal } from '../clock.js';
 const timeoutMs = 300_000;
 
 /** A package, and the name of its program in messages. */
-export interface DebianPackage {
+interface DebianPackage {
   readonly name: string;
   readonly title: string;
 }

@@ -35,7 +35,7 @@ const followersTimeoutMs = 3_000;
 const restartDelayMs = 1_000;
 
 /** What runs beside the nodes: the gateway, or only an observer. */
-export interface ClusterService {
+interface ClusterService {
   readonly observer: ReplicaSetObserver;
   /** The URL of the gateway; null without one. */
   readonly url: string | null;

@@ -16,7 +16,7 @@ export interface NodeCommand {
 }
 
 /** A node of a configuration, and where its data is. Paths are absolute. */
-export interface NodePlace {
+interface NodePlace {
   readonly name: string;
   readonly configPath: string;
   readonly dataDir: string;

@@ -83,7 +83,7 @@ async function readLastLines(path: string, from: number): Promise<string> {
 }
 
 /** Nodes log the addresses of their peers: `replicator:secret@127.0.0.1:3301`. */
-export function withoutPasswords(text: string): string {
+function withoutPasswords(text: string): string {
   return text
     .replace(/:[^\s:@"'/]+@/g, ':***@')
     .replace(/("?password"?\s*[:=]\s*)("[^"]*"|'[^']*'|[^\s,}]+)/gi, '$1***');

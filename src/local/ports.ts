@@ -7,7 +7,7 @@ import { explainOpenFileLimit } from '../open-files.js';
  * - `taken`: another process listens there.
  * - `impossible`: the address is not one of this machine, or a privilege is missing. `reason` is a system error code.
  */
-export type PortState =
+type PortState =
   | { readonly kind: 'free' }
   | { readonly kind: 'taken'; readonly byTarantool: boolean }
   | { readonly kind: 'impossible'; readonly reason: string };

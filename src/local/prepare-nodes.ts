@@ -12,12 +12,12 @@ import { checkPlan } from './preflight.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
 
 /** What is going to run: the nodes of a configuration, and the gateway at an address, unless that is null. */
-export interface NodePlan {
+interface NodePlan {
   readonly configuration: Configuration;
   readonly gateway: Address | null;
 }
 
-export interface PrepareDeps {
+interface PrepareDeps {
   readonly tarantool: TarantoolBinary;
   readonly terminal: Terminal;
   readonly releases: DisposeStack;

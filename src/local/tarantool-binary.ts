@@ -23,7 +23,7 @@ const waysToInstall = [
   'if it is installed: set TARANTOOL to the path of the binary',
 ];
 
-export interface TarantoolSearch {
+interface TarantoolSearch {
   /** The setting TARANTOOL: a path, a program name, or null. */
   readonly wanted: string | null;
   readonly searchPath: string;

@@ -11,7 +11,7 @@ export interface Log {
 
 export const silentLog: Log = { info: () => {}, warn: () => {}, error: () => {} };
 
-export interface LogSettings {
+interface LogSettings {
   readonly logLevel: string;
 }
 

@@ -19,7 +19,7 @@ export interface Metrics {
   stop(): void;
 }
 
-export interface MetricsOptions {
+interface MetricsOptions {
   readonly clock: Clock;
   readonly logOutput: Pick<LogOutput, 'dropped'>;
   readonly errorCodes: readonly string[];

@@ -5,7 +5,7 @@ import type { Clock } from '../clock.js';
 import { withDeprecatedKeys } from '../deprecated-names.js';
 import type { ObservedOperation, OperationObserver, OperationResult } from './operation-observer.js';
 
-export interface OperationLogOptions {
+interface OperationLogOptions {
   readonly logger: Logger;
   readonly clock: Clock;
   /** Queries and mutations that take this long are logged; 0 for none. */

@@ -79,7 +79,7 @@ function logExportProblems(logger: Logger): void {
   );
 }
 
-export interface OperationTracesOptions extends Pick<TracingOptions, 'source'> {
+interface OperationTracesOptions extends Pick<TracingOptions, 'source'> {
   readonly tracer: Tracer;
   /** Reads the trace context of the client. */
   readonly propagator: TextMapPropagator;

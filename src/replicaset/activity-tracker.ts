@@ -3,7 +3,7 @@ import type { Clock } from '../clock.js';
 /** The default REQUEST_TIMEOUT_MS: nodes are polled at the full rate while a request can be in flight. */
 const activeAfterRequestMs = 10_000;
 
-export interface ActivityTrackerOptions {
+interface ActivityTrackerOptions {
   readonly clock: Clock;
   /** Called when activity starts. */
   readonly onBegin: () => void;

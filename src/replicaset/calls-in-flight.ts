@@ -3,7 +3,7 @@ import type { Reply } from '../tarantool/reply.js';
 import { SwapRemoveSet, type Indexed } from '../tarantool/swap-remove-set.js';
 import type { ReplicaSetView } from './view.js';
 
-export interface Call {
+interface Call {
   readonly node: string;
   /** True if the node was chosen because it led. */
   readonly toLeader: boolean;

@@ -2,7 +2,7 @@ import type { NodeStatus } from '../tarantool/node-status.js';
 import type { LeadershipState, NodeView } from './view.js';
 
 /** What one decision needs to know of the ones before. */
-export interface ElectionMemory {
+interface ElectionMemory {
   /** Highest term that a leader or a majority has confirmed. */
   readonly term: number;
   /** The first leader of `term`, and the only node that can lead it; null if there was none. */

@@ -15,7 +15,7 @@ export interface MonitoredNode {
   readonly connect: (onPhase: (phase: NodePhase) => void) => PollConnection;
 }
 
-export interface MonitorOptions {
+interface MonitorOptions {
   readonly nodes: readonly MonitoredNode[];
   readonly clock: Clock;
   readonly tracker: ReplicaSetTracker;

@@ -3,7 +3,7 @@ import { type DeclarationProblem, describeDeclarationProblem } from '../tarantoo
 import { claimsToLead } from './leadership.js';
 import type { LeadershipEvent, NodeView, ReplicaSetView } from './view.js';
 
-export interface ViewChange {
+interface ViewChange {
   readonly before: ReplicaSetView;
   readonly after: ReplicaSetView;
   readonly event: LeadershipEvent | null;

@@ -52,7 +52,7 @@ export interface BufferCounts {
   readonly refused: number;
 }
 
-export interface RequestBufferOptions {
+interface RequestBufferOptions {
   readonly clock: Clock;
   readonly maxRequests: number;
   readonly maxBytes: number;

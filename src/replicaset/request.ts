@@ -84,7 +84,7 @@ export function addFailure(
  * | `failed` | a defect, a named node that is unreachable, or the gateway is stopping |
  * | `refused` | there was no capacity, so it was never accepted |
  */
-export type RequestResult = 'completed' | 'expired' | 'cancelled' | 'failed' | 'refused';
+type RequestResult = 'completed' | 'expired' | 'cancelled' | 'failed' | 'refused';
 
 /** accepted = completed + failed + expired + cancelled + inFlight; refused ones are not accepted. */
 export interface RequestCounts extends Readonly<Record<RequestResult, number>> {

@@ -1,7 +1,7 @@
 import type { NodeErrorCode } from '../tarantool/errors.js';
 
 /** A call that failed on one node. */
-export interface Failure {
+interface Failure {
   readonly code: NodeErrorCode;
   /** Counts the calls of this request from 1. */
   readonly attempt: number;

@@ -40,7 +40,7 @@ import { decideRetry } from './retry-policy.js';
 import { chooseNode, type Choice } from './selection.js';
 import type { ReplicaSetTracker } from './tracker.js';
 
-export interface RouterDeps {
+interface RouterDeps {
   readonly clock: Clock;
   readonly tracker: ReplicaSetTracker;
   readonly buffer: RequestBuffer;

@@ -10,7 +10,7 @@ export type Choice =
   | { readonly kind: 'fail'; readonly message: string };
 
 /** Decides between nodes that are equally good. */
-export interface Preference {
+interface Preference {
   /** Rises with each read from a replica, for round-robin. */
   readonly turn: number;
   /** The node that has just failed this request: used only if there is no other. */

@@ -25,7 +25,7 @@ import {
 import { waitForView, type ReplicaSetObserver, type ReplicaSetAdmin } from './replica-set.js';
 import type { ReplicaSetView } from './view.js';
 
-export interface TransferDeps {
+interface TransferDeps {
   readonly clock: Clock;
   readonly observer: ReplicaSetObserver;
   /** The connections for requests, by name of the node. */
@@ -34,7 +34,7 @@ export interface TransferDeps {
   readonly probeAll: () => void;
 }
 
-export type TransferCheck =
+type TransferCheck =
   | { readonly kind: 'done' }
   | { readonly kind: 'refuse'; readonly reason: TransferRefusal }
   | { readonly kind: 'call'; readonly leader: string; readonly term: number };

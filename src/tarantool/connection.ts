@@ -20,7 +20,7 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
 }
 
-export interface ConnectionEvents {
+interface ConnectionEvents {
   /** Called at most once, after the login. */
   readonly onReady: () => void;
   /** Called once, as the last event, after all calls in flight were rejected. */

@@ -1,7 +1,7 @@
 import TarantoolConnection from 'tarantool-driver';
 import type { FramedSocket } from './framed-socket.js';
 
-export interface LoginFailure {
+interface LoginFailure {
   /** Has the message of Tarantool. */
   readonly error: Error;
   /** The error number of Tarantool; null if the driver itself failed. */

@@ -170,7 +170,7 @@ export class TarantoolNode {
   }
 }
 
-export interface BackoffLimits {
+interface BackoffLimits {
   readonly minMs: number;
   readonly maxMs: number;
 }

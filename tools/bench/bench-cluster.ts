@@ -4,7 +4,7 @@ import { PrivateCluster } from '../testkit/private-cluster.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { employeeCount, employees, firstNewId } from './dataset.js';
 
-export interface NodeLogin {
+interface NodeLogin {
   readonly host: string;
   readonly port: number;
   readonly user: string;

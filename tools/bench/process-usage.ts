@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 
-export interface ProcessUsage {
+interface ProcessUsage {
   /** User and system time of all threads. */
   readonly cpuMs: number;
   readonly residentBytes: number;

@@ -14,7 +14,7 @@ export type PageResult =
   | ({ readonly page: string; readonly kind: 'built'; readonly seconds: number } & Sizes)
   | { readonly page: string; readonly kind: 'failed'; readonly problem: string };
 
-export interface PageDirectories {
+interface PageDirectories {
   readonly packageRoot: string;
   readonly pagesDirectory: string;
 }

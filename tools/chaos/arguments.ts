@@ -3,7 +3,7 @@ import { readOptions, readInteger, readPositiveNumber } from '../command-options
 import type { RunPlan } from './run.js';
 import { type FaultKind, faultDescriptions, faultKinds, isFaultKind } from './schedule.js';
 
-export interface ChaosArguments {
+interface ChaosArguments {
   readonly kind: 'run';
   readonly plan: RunPlan;
   /** File for the results; null for none. */

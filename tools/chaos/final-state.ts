@@ -25,7 +25,7 @@ export type FinalState =
     }
   | { readonly kind: 'unreadable'; readonly problem: string };
 
-export interface FinalStateDeps {
+interface FinalStateDeps {
   readonly cluster: TargetCluster;
   readonly api: EmployeesApi;
   readonly client: GraphQLClient;

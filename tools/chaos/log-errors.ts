@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-export interface LogErrors {
+interface LogErrors {
   /** Lines that must never occur, each with its node. */
   readonly lines: readonly string[];
   /** Restarts by which nodes repaired the queue of synchronous writes, which Tarantool 3 sometimes corrupts. */

@@ -11,7 +11,7 @@ export interface Percentiles {
 }
 
 /** Write gaps of one kind of fault at one kind of target. */
-export interface FaultResults extends Percentiles {
+interface FaultResults extends Percentiles {
   readonly fault: string;
   readonly count: number;
   readonly worstRecoveryMs: number;

@@ -21,7 +21,7 @@ import { type SchedulePlan, planFaults } from './schedule.js';
 /** Faults from a seed, or the drill. */
 export type RunPlan = ({ readonly mode: 'chaos' } & SchedulePlan) | ({ readonly mode: 'drill' } & DrillPlan);
 
-export interface RunOptions {
+interface RunOptions {
   readonly plan: RunPlan;
   /** Stopped at the end of the run. */
   readonly target: Target;

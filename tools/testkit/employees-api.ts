@@ -1,7 +1,7 @@
 import type { GraphQLClient, GraphQLResult } from './graphql-client.js';
 import type { Outcome } from './history.js';
 
-export interface EmployeeRow {
+interface EmployeeRow {
   readonly name: string;
   readonly position: string;
   readonly salary: number;
@@ -44,7 +44,7 @@ const expected: ReadonlySet<string> = new Set([...notApplied, ...rejections, 'OU
 const graceMs = 5_000;
 const pageSize = 200;
 
-export interface Responses {
+interface Responses {
   /** Number of requests by the code of their response; `ok` without an error. */
   readonly byCode: ReadonlyMap<string, number>;
   /** Requests without the expected result or rejection. */

@@ -2,7 +2,7 @@ import { type Client, createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 
 /** An error as a client sees it. */
-export interface GraphQLProblem {
+interface GraphQLProblem {
   readonly code: string;
   readonly message: string;
   readonly extensions: Readonly<Record<string, unknown>>;
@@ -23,14 +23,14 @@ export type GraphQLResult =
   | { readonly kind: 'unanswered'; readonly problem: string };
 
 /** One operation; `signal` aborts it. */
-export interface GraphQLRequest {
+interface GraphQLRequest {
   readonly query: string;
   readonly variables?: Readonly<Record<string, unknown>>;
   readonly signal?: AbortSignal;
 }
 
 /** Callbacks of a subscription. `onEvent` gets the value of its only field. */
-export interface SubscriptionSink {
+interface SubscriptionSink {
   readonly onEvent: (value: unknown) => void;
   /** Called once, when the subscription has ended; null if it was completed. */
   readonly onEnd: (problem: string | null) => void;

@@ -6,7 +6,7 @@ import { type ReplyDrop, ReplyDropper } from './reply-dropper.js';
 import { resetSocket } from './reset-socket.js';
 
 /** As the client sees it: `to` carries requests, `from` carries replies. */
-export type Direction = 'to' | 'from';
+type Direction = 'to' | 'from';
 
 export interface LinkProxyOptions {
   /** The client and the server. */

@@ -13,7 +13,7 @@ export const warning = (text: string, fix: string): Finding => ({ level: 'warnin
 export const error = (text: string, fix: string): Finding => ({ level: 'error', text, fix });
 
 /** A finding with the id of its check. */
-export interface CheckFinding extends Finding {
+interface CheckFinding extends Finding {
   readonly item: string;
 }
 

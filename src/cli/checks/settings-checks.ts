@@ -17,7 +17,7 @@ import type { Settings } from '../../config/settings.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
 
 /** The configuration, and facts about the files that it names. */
-export interface SettingsFacts extends Configuration {
+interface SettingsFacts extends Configuration {
   /** Accepted signatures of tokens; empty without tokens. */
   readonly algorithms: readonly Algorithm[];
   readonly files: readonly {

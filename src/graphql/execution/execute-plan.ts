@@ -14,7 +14,7 @@ type Path = GraphQLResolveInfo['path'];
 type MaybePromise<T> = T | Promise<T>;
 type Data = Record<string, unknown>;
 
-export interface ExecutionInput {
+interface ExecutionInput {
   readonly contextValue: unknown;
   readonly variableValues: ArgumentValues | null | undefined;
   /** True if errors must not reveal other names of the schema. */

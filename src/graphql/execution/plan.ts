@@ -48,7 +48,7 @@ export type Shape =
   | { readonly kind: 'list'; readonly item: Shape }
   | { readonly kind: 'nonNull'; readonly of: NullableShape };
 
-export type NullableShape = Exclude<Shape, { kind: 'nonNull' }>;
+type NullableShape = Exclude<Shape, { kind: 'nonNull' }>;
 
 export type ArgumentValues = Readonly<Record<string, unknown>>;
 

@@ -8,7 +8,7 @@ import {
 } from 'graphql';
 import type { Space } from '../../records/space.js';
 
-export interface FieldCost {
+interface FieldCost {
   /** In addition to its values: for calls to the cluster, scanned rows, a transaction. */
   readonly work?: number;
   /** Size of the field, if it is a list. */

@@ -16,7 +16,7 @@ import {
 } from '../execution/plan.js';
 import { isIterable } from '../execution/values.js';
 
-export interface IntrospectionSize {
+interface IntrospectionSize {
   /** The exact number of values in the response. */
   readonly size: number;
   /** The largest size that is allowed. */

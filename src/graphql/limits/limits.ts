@@ -55,7 +55,7 @@ export const defaultLimits: Limits = {
 /** Clients receive this name in `extensions.limit`. */
 export type LimitName = keyof Limits;
 
-export interface LimitViolation {
+interface LimitViolation {
   readonly max: number;
   /** Missing if counting stopped at the limit. */
   readonly actual?: number;

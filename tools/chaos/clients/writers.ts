@@ -12,7 +12,7 @@ const readerPauseMs = 12;
 
 export const writerPosition = 'Added';
 
-export interface AddedEmployee {
+interface AddedEmployee {
   readonly id: number;
   readonly name: string;
   /** When the addition was acknowledged. */
