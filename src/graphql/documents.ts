@@ -7,6 +7,7 @@ import {
   validate,
   type DocumentNode,
   type GraphQLSchema,
+  type OperationDefinitionNode,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import type { ErrorCode } from './error-codes.js';
@@ -15,10 +16,19 @@ import type { Limits } from './limits/limits.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
 
 /** A valid document, or its errors, which have codes. */
-export type PreparedDocument = { /** False if it was cached. */ readonly isNew: boolean } & (
+type PreparedDocument = { /** False if it was cached. */ readonly isNew: boolean } & (
   | { readonly document: DocumentNode }
   | { readonly document: DocumentNode | null; readonly errors: readonly GraphQLError[] }
 );
+
+/** One operation of a valid document. */
+export interface ValidOperation {
+  readonly document: DocumentNode;
+  readonly operation: OperationDefinitionNode;
+  readonly variables: Readonly<Record<string, unknown>> | null | undefined;
+  /** `extensions` of the request. */
+  readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
+}
 
 export interface DocumentOptions {
   readonly introspection: boolean;

@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { type Address, formatAddress } from '../address.js';
-import { OperatorError } from '../errors.js';
+import { type Address, urlOf } from '../address.js';
+import { OperatorError, messageOf } from '../errors.js';
 import type { Metrics } from './metrics.js';
 
 type MetricsSource = Pick<Metrics, 'contentType' | 'text' | 'stop'>;
@@ -34,14 +33,12 @@ export class MetricsServer {
       this.#server.listen(port, host);
       await once(this.#server, 'listening');
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       throw new OperatorError('Cannot serve metrics', [`${reason}: set METRICS_ADDRESS to another address`], {
         cause,
       });
     }
-    const bound: AddressInfo | string | null = this.#server.address();
-    if (bound === null || typeof bound === 'string') throw new Error('The server listens on no TCP port');
-    return { url: `http://${formatAddress({ host, port: bound.port })}/metrics` };
+    return { url: `${urlOf(this.#server, host)}/metrics` };
   }
 
   async stop(): Promise<void> {

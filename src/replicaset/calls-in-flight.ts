@@ -3,7 +3,7 @@ import type { Reply } from '../tarantool/reply.js';
 import { SwapRemoveSet, type Indexed } from '../tarantool/swap-remove-set.js';
 import type { ReplicaSetView } from './view.js';
 
-export interface Call {
+interface Call {
   readonly node: string;
   /** True if the node was chosen because it led. */
   readonly toLeader: boolean;
@@ -23,10 +23,6 @@ interface Entry extends Indexed {
 export class CallsInFlight {
   readonly #calls = new SwapRemoveSet<Entry>();
   #leader: string | null = null;
-
-  get size(): number {
-    return this.#calls.size;
-  }
 
   /** Settles as `send()` does; rejects with a NodeError of unknown outcome if the call is aborted. */
   run(call: Call, send: () => Promise<Reply>): Promise<Reply> {

@@ -17,11 +17,13 @@
 import type { Clock } from '../clock.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
 import { NodeError } from '../tarantool/errors.js';
+import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
 import { OutOfMemoryError, OverloadedError, UnknownNodeError } from './errors.js';
 import type { ReadOptions, ReadTarget, ReplicaSet, WriteOptions } from './replica-set.js';
 import {
+  addFailure,
   cancelled,
   clusterUnavailable,
   createRequest,
@@ -38,18 +40,13 @@ import { decideRetry } from './retry-policy.js';
 import { chooseNode, type Choice } from './selection.js';
 import type { ReplicaSetTracker } from './tracker.js';
 
-/** A connection to a node. Calls settle by the deadline and reject with NodeError only. */
-export interface Callable {
-  call(fn: string, args: readonly unknown[], deadlineAt: number): Promise<Reply>;
-}
-
-export interface RouterDeps {
+interface RouterDeps {
   readonly clock: Clock;
   readonly tracker: ReplicaSetTracker;
   readonly buffer: RequestBuffer;
   readonly calls: CallsInFlight;
   /** The connections for requests, by name of the node. */
-  readonly nodes: ReadonlyMap<string, Callable>;
+  readonly nodes: ReadonlyMap<string, Pick<TarantoolNode, 'call'>>;
   /** Polls a node immediately, because a call to it failed. */
   readonly probe: (node: string) => void;
 }
@@ -154,6 +151,7 @@ export class Router implements ReplicaSet {
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
         this.#publishCall(node, request, { sentAt, failure: error });
+        addFailure(request, error, { sentAt, clock: this.#deps.clock });
         this.#observeFailure(error, asOf);
         await this.#prepareRetry(request, error);
       }
@@ -260,9 +258,6 @@ export class Router implements ReplicaSet {
 
   /** Resolves when the request must be retried; else throws a RequestFailure. */
   async #prepareRetry(request: Request, error: NodeError): Promise<void> {
-    request.failuresInRow = request.lastFailure?.code === error.code ? request.failuresInRow + 1 : 1;
-    request.lastFailure = error;
-    if (request.kind === 'write' && error.outcome === 'unknown') request.uncertainFailure ??= error;
     const timeLeftMs = request.deadlineAt - this.#deps.clock.now();
     const { attempts: attempt, failuresInRow: inRow } = request;
     const decision = decideRetry({ code: error.code, attempt, inRow, timeLeftMs });

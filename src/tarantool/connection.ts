@@ -1,4 +1,5 @@
 import type { Clock } from '../clock.js';
+import { messageOf } from '../errors.js';
 import { DeadlineSet, timeoutAfterIo } from './deadline-set.js';
 import { type Driver, openDriver } from './driver.js';
 import { classifyTarantoolError, NodeError, type NodeErrorCode, type Outcome } from './errors.js';
@@ -19,7 +20,7 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
 }
 
-export interface ConnectionEvents {
+interface ConnectionEvents {
   /** Called at most once, after the login. */
   readonly onReady: () => void;
   /** Called once, as the last event, after all calls in flight were rejected. */
@@ -101,7 +102,7 @@ export class Connection {
       try {
         this.#socket.call(fn, args, (reply) => this.#settle(call, reply));
       } catch (cause) {
-        const message = `Not sent: ${cause instanceof Error ? cause.message : String(cause)}`;
+        const message = `Not sent: ${messageOf(cause)}`;
         reject(this.#error({ code: 'NODE_FAILURE', outcome: 'not-applied', message, cause }));
         return;
       }

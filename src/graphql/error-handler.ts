@@ -1,0 +1,60 @@
+import type { GraphQLError, GraphQLSchema } from 'graphql';
+import type { Logger } from 'pino';
+import { messageOf } from '../errors.js';
+import { cutTuples } from '../observability/log.js';
+import { MutationOutcomeUnknownError } from '../records/errors.js';
+import { OutcomeUnknownError, TransferUnconfirmedError } from '../replicaset/errors.js';
+import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js';
+import { internalCauseOf, isRetryable, idempotencyKeyExtension, requestIdKey } from './format-error.js';
+import { describeOperation } from '../observability/operation-log.js';
+import type { OperationTracker } from './operation-tracker.js';
+
+/** `document` and `variables` are absent if the operation failed before they were known. */
+export interface FailedOperation {
+  readonly tracker: OperationTracker;
+  readonly document?: InvalidOperation['document'] | null | undefined;
+  readonly variables?: InvalidOperation['variables'] | null | undefined;
+}
+
+/** Adds details to errors, and logs the causes that clients do not get. Must be called before the errors are formatted. */
+export type ErrorHandler = (errors: readonly GraphQLError[], operation: FailedOperation) => void;
+
+export function createErrorHandler(
+  schema: GraphQLSchema,
+  { logger, introspection }: { readonly logger: Logger; readonly introspection: boolean },
+): ErrorHandler {
+  const hideSuggestions = !introspection;
+  return (errors, { tracker, document, variables }) => {
+    if (document != null)
+      addCoercionDetails(errors, { schema, document, variables: variables ?? {}, hideSuggestions });
+    const repetitionKey = tracker.idempotencyKeys?.repetitionKey ?? null;
+    for (const error of errors) {
+      if (repetitionKey !== null && isRetryable(error))
+        error.extensions[idempotencyKeyExtension] = repetitionKey;
+      const unknown = explainUnknownOutcome(error);
+      // Without a rate limit: each of these can need an operator.
+      if (unknown !== null) logger.warn({ ...describeOperation(tracker), ...unknown }, 'Outcome unknown');
+      const cause = internalCauseOf(error);
+      if (cause === undefined) continue;
+      error.extensions[requestIdKey] = tracker.requestId;
+      logger.error(
+        { ...describeOperation(tracker), err: cause, path: error.path },
+        'Internal error in operation',
+      );
+    }
+  };
+}
+
+/** The log fields for OUTCOME_UNKNOWN, with the path and the key of the client's error; null for other errors. */
+function explainUnknownOutcome({ originalError: error, path, extensions }: GraphQLError): object | null {
+  if (error instanceof TransferUnconfirmedError)
+    return { path, to: error.to, reason: messageOf(error.cause) };
+  if (!(error instanceof MutationOutcomeUnknownError && error.cause instanceof OutcomeUnknownError))
+    return null;
+  return {
+    path,
+    idempotencyKey: extensions[idempotencyKeyExtension] ?? error.idempotencyKey,
+    attempts: error.cause.attempts.map((each) => ({ ...each, message: cutTuples(each.message) })),
+    reason: cutTuples(messageOf(error.cause.cause)),
+  };
+}
