@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import { finished } from 'node:stream';
 import type { FastifyReply } from 'fastify';
 import { SocketWriteBatcher } from './socket-write-batcher.js';
 
@@ -27,7 +28,8 @@ export class EventStream {
     const closed = new AbortController();
     const stream = new EventStream(response, closed.signal);
     const heartbeat = setInterval(() => stream.#ping(), pingIntervalMs);
-    response.once('close', () => {
+    // Also if the client has disconnected already, during its authentication.
+    finished(response, () => {
       clearInterval(heartbeat);
       closed.abort();
     });

@@ -1,3 +1,4 @@
+import 'reflect-metadata';
 import { ObjectType } from 'type-graphql';
 import { fieldTypes } from './field-types.js';
 import type { Space, SpaceField } from './space.js';

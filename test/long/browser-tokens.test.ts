@@ -65,7 +65,7 @@ test('with a token the console reads, writes and subscribes, until the token is 
   const token = await issuer.token();
   await use(page, `Bearer ${token}`);
   await untilLive(page);
-  expect(await employeeRows(page)).toEqual(['1 | John Doe | Manager | 5,000']);
+  expect(await employeeRows(page)).toEqual(['1 | John Doe | Manager | 5000']);
   expect(await stored(page)).toEqual([token]);
 
   await page.reload();

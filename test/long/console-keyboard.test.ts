@@ -184,7 +184,7 @@ test('an employee is added, changed and removed; each closed dialog restores the
   await press('Enter');
   await dialogIsGone();
   expect(await focused()).toBe('Edit Ada Lovelace');
-  await page.locator('[data-testid=employees]', { hasText: '7,000' }).waitFor();
+  await page.locator('[data-testid=employees]', { hasText: '7000' }).waitFor();
 
   await press('Tab', 'Enter');
   expect(await focused()).toBe('Cancel');

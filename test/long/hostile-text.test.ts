@@ -38,7 +38,7 @@ const names: readonly string[] = [
   'NaN',
   '-0',
   '𝔸\u{10ffff}\u{fffd}',
-  'a\u0301\u202e\u200b',
+  'x\u0301\u200b\u202e',
 ];
 
 const add = `mutation ($name: String!, $position: String!) {

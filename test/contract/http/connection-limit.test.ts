@@ -133,8 +133,7 @@ describe('a connection that closes during its authentication does not count:', (
     await expect(openMax()).resolves.toHaveLength(max);
   });
 
-  // Known defect: `EventStream.open` waits for the `close` event of a response that is closed already.
-  test.fails('an event stream', async () => {
+  test('an event stream', async () => {
     await disconnectDuringAuthentication(async () => {
       const headers = { accept: 'text/event-stream', authorization: 'anna' };
       const stream = request(`${url}?query=subscription{leadershipChanged{term}}`, { headers }).end();
