@@ -65,14 +65,8 @@ interface DeniedField {
 /** Creates and counts the errors of denied fields in one operation. */
 export class DeniedFields {
   #count = 0;
-  readonly #omitted = {
-    code: 'FORBIDDEN',
-    omittedErrors: 0,
-    /** Its name in version 0.1.0, deprecated. */
-    get withheld() {
-      return this.omittedErrors;
-    },
-  };
+  /** `withheld` is the deprecated name of version 0.1.0. */
+  readonly #omitted = { code: 'FORBIDDEN', omittedErrors: 0, withheld: 0 };
 
   /** @throws FieldDeniedError for the first 1000 fields, and once more with the number of the others */
   deny({ coordinate, permission, info }: DeniedField): null {
@@ -84,6 +78,7 @@ export class DeniedFields {
       );
     }
     this.#omitted.omittedErrors += 1;
+    this.#omitted.withheld += 1;
     if (this.#omitted.omittedErrors > 1) return null;
     // The extensions are serialized after execution, when the count is complete.
     const message = 'Too many denied fields to list; further fields are null without an error';

@@ -41,7 +41,8 @@ export class IdempotencyKeys {
    */
   begin(given: unknown, responseKeys: readonly string[]): void {
     const field = given == null ? 'Idempotency-Key' : 'extensions.idempotencyKey';
-    const key = parseIdempotencyKey(given ?? this.#operationKey ?? randomUUID(), field);
+    const sent = given ?? this.#operationKey;
+    const key = sent === null ? randomUUID() : parseIdempotencyKey(sent, field);
     const longest = Math.max(0, ...responseKeys.slice(1).map(({ length }) => length));
     const max = maxKeyLength - 1;
     if (longest > 0 && key.length + longest > max) {

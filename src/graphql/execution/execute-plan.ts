@@ -1,5 +1,4 @@
 import {
-  getVariableValues,
   GraphQLError,
   locatedError,
   OperationTypeNode,
@@ -7,7 +6,8 @@ import {
   type ExecutionResult,
   type GraphQLResolveInfo,
 } from 'graphql';
-import type { ArgumentValues, FieldPlan, OperationPlan, PlainLeaf, SelectionPlan, Shape } from './plan.js';
+import type { InputValues } from './inputs.js';
+import type { FieldPlan, OperationPlan, PlainLeaf, SelectionPlan, Shape } from './plan.js';
 import { isIterable, isRecord, isThenable, plainValue, serialize } from './values.js';
 
 type Path = GraphQLResolveInfo['path'];
@@ -16,23 +16,17 @@ type Data = Record<string, unknown>;
 
 interface ExecutionInput {
   readonly contextValue: unknown;
-  readonly variableValues: ArgumentValues | null | undefined;
+  readonly variableValues: InputValues | null | undefined;
   /** True if errors must not reveal other names of the schema. */
   readonly hideSuggestions?: boolean | null | undefined;
 }
-
-// The limit of graphql-js.
-const maxErrors = 50;
 
 /**
  * ExecuteRequest() of the GraphQL specification (October 2021, 6.1), with the results and errors of graphql-js; a test compares
  * the two. Never throws or rejects. Returns a promise only if a resolver does.
  */
 export function executePlan(plan: OperationPlan, input: ExecutionInput): MaybePromise<ExecutionResult> {
-  const { schema, operation } = plan;
-  const definitions = operation.variableDefinitions ?? [];
-  const { coerced, errors } = getVariableValues(schema, definitions, input.variableValues ?? {}, {
-    maxErrors,
+  const { coerced, errors } = plan.variablesOf(input.variableValues ?? {}, {
     hideSuggestions: input.hideSuggestions === true,
   });
   return coerced === undefined ? { errors } : new Execution(plan, input.contextValue, coerced).run();
@@ -40,14 +34,14 @@ export function executePlan(plan: OperationPlan, input: ExecutionInput): MaybePr
 
 class Execution {
   readonly plan: OperationPlan;
-  readonly variables: ArgumentValues;
+  readonly variables: InputValues;
   readonly context: unknown;
   /** The result of `isPermitted` for the last field: in a list, the next rows have the same field. */
   #checkedField: FieldPlan | null = null;
   #isPermitted = false;
   readonly #errors: GraphQLError[] = [];
 
-  constructor(plan: OperationPlan, context: unknown, variables: ArgumentValues) {
+  constructor(plan: OperationPlan, context: unknown, variables: InputValues) {
     this.plan = plan;
     this.variables = variables;
     this.context = context;
@@ -86,7 +80,7 @@ class Execution {
   /** Fields of an object run concurrently. Throws, or rejects with, the error that makes the object null. */
   #concurrently({ fields }: SelectionPlan, source: unknown, path: Path | undefined): MaybePromise<Data> {
     const data: Data = {};
-    const pending: Pending[] = [];
+    let pending: Pending[] | null = null;
     const isObject = isRecord(source);
     try {
       for (const field of fields) {
@@ -102,16 +96,16 @@ class Execution {
             : this.#field(field, source, path);
         // Promises are assigned too, so that keys have the order of the selection.
         data[key] = value;
-        if (value instanceof Promise) pending.push({ key, value });
+        if (value instanceof Promise) (pending ??= []).push({ key, value });
       }
     } catch (error) {
-      if (pending.length === 0) throw error;
+      if (pending === null) throw error;
       // As graphql-js: rejects when all resolvers have settled.
       return Promise.allSettled(pending.map(({ value }) => value)).then(() => {
         throw error;
       });
     }
-    return pending.length === 0 ? data : whenSettled(data, pending);
+    return pending === null ? data : whenSettled(data, pending);
   }
 
   /** The fast path for leaves that are properties of their source. */

@@ -1,7 +1,5 @@
 import {
-  BREAK,
   defaultFieldResolver,
-  getArgumentValues,
   getNullableType,
   GraphQLBoolean,
   GraphQLID,
@@ -15,7 +13,6 @@ import {
   OperationTypeNode,
   SchemaMetaFieldDef,
   TypeMetaFieldDef,
-  visit,
   type DocumentNode,
   type FieldNode,
   type FragmentDefinitionNode,
@@ -30,6 +27,7 @@ import {
   type SelectionSetNode,
 } from 'graphql';
 import { collectFields, fragmentsOf, selectionsInside, type Fragments } from './collect-fields.js';
+import { planArguments, planVariables, type InputValues } from './inputs.js';
 
 /*
  * graphql-js collects fields, resolvers and types again for each object of a response. A plan has them once per document, as
@@ -50,8 +48,6 @@ export type Shape =
 
 type NullableShape = Exclude<Shape, { kind: 'nonNull' }>;
 
-export type ArgumentValues = Readonly<Record<string, unknown>>;
-
 /** Types whose values rarely need serialization. */
 export type PlainLeaf = 'String' | 'Boolean' | 'Int' | 'ID';
 
@@ -65,7 +61,7 @@ export interface FieldPlan {
   /** Null for the default resolver. */
   readonly resolve: GraphQLFieldResolver<unknown, unknown> | null;
   /** @throws GraphQLError */
-  readonly argumentsOf: (variables: ArgumentValues) => ArgumentValues;
+  readonly argumentsOf: (variables: InputValues) => InputValues;
   readonly shape: Shape;
   /** Null for fields with arguments and for other types. */
   readonly plainLeaf: PlainLeaf | null;
@@ -93,6 +89,7 @@ export interface OperationPlan {
   readonly schema: GraphQLSchema;
   readonly operation: OperationDefinitionNode;
   readonly fragments: Readonly<Record<string, FragmentDefinitionNode>>;
+  readonly variablesOf: ReturnType<typeof planVariables>;
   readonly root: SelectionPlan;
 }
 
@@ -121,7 +118,8 @@ export function planOperation(
   const fragments = fragmentsOf(document);
   try {
     const root = planSelection([operation.selectionSet], type, fragments);
-    return { schema, operation, fragments: Object.fromEntries(fragments), root };
+    const variablesOf = planVariables(schema, operation);
+    return { schema, operation, fragments: Object.fromEntries(fragments), variablesOf, root };
   } catch (error) {
     if (error instanceof NotPlannable) return null;
     throw error;
@@ -198,30 +196,4 @@ function planShape(type: GraphQLOutputType, select: (type: GraphQLObjectType) =>
   if (isLeafType(type)) return { kind: 'leaf', type };
   if (isObjectType(type) && type.isTypeOf == null) return { kind: 'object', selection: select(type) };
   throw new NotPlannable();
-}
-
-const none: ArgumentValues = Object.freeze({});
-
-function planArguments(
-  field: GraphQLField<unknown, unknown>,
-  node: FieldNode | undefined,
-): FieldPlan['argumentsOf'] {
-  if (node === undefined || field.args.length === 0) return () => none;
-  if (usesVariables(node)) return (variables) => getArgumentValues(field, node, variables);
-  // Computed during execution, so that errors have the path of the field.
-  let values: ArgumentValues | null = null;
-  return () => (values ??= getArgumentValues(field, node));
-}
-
-function usesVariables({ arguments: given = [] }: FieldNode): boolean {
-  let found = false;
-  for (const argument of given) {
-    visit(argument, {
-      Variable() {
-        found = true;
-        return BREAK;
-      },
-    });
-  }
-  return found;
 }
