@@ -19,7 +19,7 @@ registerEnumType(LeadershipChangeKind, {
 export class LeadershipChange {
   @Field(() => Int, {
     description:
-      'Counts the changes that this gateway has observed, starting at 1. CURRENT repeats the latest number, or has 0. ' +
+      'Counts the changes that this gateway has observed, starting at 1. A CURRENT event has the number of the last change, or 0 if there was none. ' +
       'A gap means that events were dropped because the subscriber was slow.',
   })
   readonly sequence!: number;
@@ -50,7 +50,7 @@ export class LeadershipChange {
   @Field(() => Int, {
     nullable: true,
     description:
-      'Milliseconds without a leader: before the election for ELECTED, so far for CURRENT. ' +
+      'For ELECTED, how many milliseconds there was no leader. For CURRENT, how many there has been none. ' +
       'Null for LOST, for CURRENT with a leader, and if the time is unknown.',
   })
   readonly leaderlessMs!: number | null;

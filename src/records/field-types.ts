@@ -22,7 +22,7 @@ type Check = (value: Value, limits: Limits) => string | null;
 
 export interface FieldType {
   readonly scalar: GraphQLScalarType;
-  /** The filter operators. */
+  /** The filter operators. Types with the same scalar share one filter input, so they must have the same. */
   readonly operators: readonly OperatorGroup[];
   /** The input of the console: web/console/state/inputs.ts. */
   readonly input:
@@ -31,15 +31,15 @@ export interface FieldType {
   readonly alias?: string;
   /** For messages and example operations, if the name of the type does not tell how a value is written. */
   readonly example?: string;
-  /** True if a value has this type. For values that GraphQL has not checked: those of cursors and of config.yaml. */
+  /** True if a value has this type. */
   readonly accepts: (value: unknown) => boolean;
   /** Replaces `accepts` for config.yaml. */
   readonly acceptsDeclared?: (value: unknown) => boolean;
   /** Absent if fields cannot declare `min` and `max`. */
   readonly limits?: LimitRules;
-  /** Checks a value that is to be stored. */
+  /** Checks a value that is to be stored. The default is `accepts`. */
   readonly check?: Check;
-  /** Checks a value of a filter, which can be outside the limits of the field. */
+  /** Checks a value of a filter, which can be outside the limits of the field. The default is `accepts`. */
   readonly checkOperand?: Check;
   /** Converts a checked value for the nodes. */
   readonly write?: (value: Value) => Value;
@@ -92,6 +92,8 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
     ...shared,
     scalar: GraphQLInt,
     input: 'integer',
+    // `gt: -1` is valid for an unsigned field.
+    checkOperand: () => null,
     // YAML rounds larger integers.
     acceptsDeclared: (value) => Number.isSafeInteger(value) && accepts(value),
     limits: {
@@ -129,7 +131,7 @@ const float: FieldType = {
 const table = <Name extends string>(types: Record<Name, FieldType>): Readonly<Record<Name, FieldType>> =>
   types;
 
-/** By their names in config.yaml, which are those of Tarantool. */
+/** By their names in config.yaml, which must be field types of Tarantool. */
 export const fieldTypes = table({
   string: {
     scalar: GraphQLString,

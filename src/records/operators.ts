@@ -15,7 +15,7 @@ export interface Operator {
 /** Each value can cost a node one index lookup. */
 export const maxListLength = 100;
 
-/** Keep the order: the fingerprints in cursors depend on it. */
+/** Append new ones: the fingerprints in cursors depend on the order. */
 export const operators: readonly Operator[] = [
   { name: 'eq', group: 'equality', operand: 'value', description: 'Equal to this value.' },
   {

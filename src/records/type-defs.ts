@@ -43,9 +43,9 @@ const sharedTypes = /* GraphQL */ `
   }
 
   type PageInfo {
-    "True if more items follow this page. With \`first\`, only items up to \`before\` count."
+    "True if more items follow this page. If \`first\` and \`before\` are given, the list ends at that cursor."
     hasNextPage: Boolean!
-    "True if more items precede this page. With \`last\`, only items that follow \`after\` count."
+    "True if more items precede this page. If \`last\` and \`after\` are given, the list starts at that cursor."
     hasPreviousPage: Boolean!
     startCursor: String
     endCursor: String
@@ -60,7 +60,7 @@ const idempotencyKey = `
   """
   Makes retries safe: a mutation with the same key and arguments is applied once, and returns the same result. 1 to
   128 visible ASCII characters. Overrides the \`Idempotency-Key\` header and \`extensions.idempotencyKey\` of the
-  request. Generated if all three are omitted.
+  request. Without any key, a client's retry can be applied twice.
   """
   idempotencyKey: String`;
 
@@ -171,7 +171,7 @@ input Add${type}Input {
 }
 
 input Add${types}Input {
-  "1 to 100 items. If one cannot be added, none is."
+  "1 to 100 items. If one item fails, nothing is added."
   ${many}: [New${type}Input!]!
   ${idempotencyKey}
 }
@@ -180,7 +180,7 @@ input Add${types}Input {
 input Update${type}Input {
   id: ID!
   ${lines(fields, changedField)}
-  "The ${one} as you read it. The update fails with ${code}_CHANGED if it has changed since."
+  "Fields of the ${one} as you read it. The update fails with ${code}_CHANGED if it has changed since."
   expected: Expected${type}Input
   ${idempotencyKey}
 }

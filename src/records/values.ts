@@ -8,9 +8,12 @@ import { isStoredValue, type StoredValue } from './stored-value.js';
  * that the client gets the field and the reason.
  */
 
-function assertValid(path: string, problem: string | null = null): void {
+function assertValid(path: string, problem: string | null): void {
   if (problem !== null) throw new BadInputError(path, problem);
 }
+
+const checkType = (value: StoredValue, { type }: SpaceField): string | null =>
+  hasType(value, type) ? null : `must be of type ${type}`;
 
 /** @throws BadInputError */
 export function parseId(text: string, path: string): number {
@@ -25,8 +28,8 @@ export function parseValue(given: unknown, field: SpaceField, path: string): Sto
     if (field.isNullable) return null;
     throw new BadInputError(path, 'must not be null: leave it out to keep what is there');
   }
-  const { check, write } = fieldTypeOf(field);
-  assertValid(path, check?.(value, field));
+  const { check = checkType, write } = fieldTypeOf(field);
+  assertValid(path, check(value, field));
   return write?.(value) ?? value;
 }
 
@@ -34,8 +37,8 @@ export function parseValue(given: unknown, field: SpaceField, path: string): Sto
 export function parseOperand(given: unknown, field: SpaceField, path: string): StoredValue {
   const value = toStored(given);
   if (value === null) return null;
-  const { checkOperand, write } = fieldTypeOf(field);
-  assertValid(path, checkOperand?.(value, field));
+  const { checkOperand = checkType, write } = fieldTypeOf(field);
+  assertValid(path, checkOperand(value, field));
   return write?.(value) ?? value;
 }
 

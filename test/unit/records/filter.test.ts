@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { fieldTypes } from '../../../src/records/field-types.js';
 import { matchesNothing, parseFilter, withEqual } from '../../../src/records/filter.js';
 import { spaceWith } from './declared.js';
 
@@ -72,4 +73,11 @@ test.each<[object, field: string, reason: string]>([
 test('the condition of a relation is added to those of the client, whatever their operators', () => {
   const filter = { id: { new_operator: 7 }, size: { gt: 1 } };
   expect(withEqual(filter, things.fields[0], 7)).toEqual({ ...filter, id: { new_operator: 7, eq: 7 } });
+});
+
+test('field types with the same scalar have the same operators: they share a filter input', () => {
+  const types = Object.values(fieldTypes);
+  for (const { scalar, operators } of types) {
+    expect(operators, scalar.name).toEqual(types.find((type) => type.scalar === scalar)?.operators);
+  }
 });
