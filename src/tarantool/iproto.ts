@@ -4,7 +4,7 @@
  *
  * Tarantool's manual, "Binary protocol": https://www.tarantool.io/en/doc/latest/reference/internals/iproto/
  */
-import { Packr, Unpackr } from 'msgpackr';
+import { addExtension, Packr, Unpackr } from 'msgpackr';
 import type { FrameHeader } from './frame-header.js';
 import { FrameError, prefixLength } from './frames.js';
 
@@ -19,6 +19,8 @@ const packer = new Packr({ useRecords: false, variableMapSize: true, encodeUndef
 // Integers beyond 53 bits become bigints. The types of the codec lack this option.
 const exactIntegers: object = { int64AsType: 'auto' };
 const unpacker = new Unpackr({ useRecords: false, mapsAsObjects: true, ...exactIntegers });
+// MP_UUID: the READONLY error of Tarantool 3 has the leader's. The codec has one table of extensions for all its instances.
+addExtension({ type: 2, unpack: (bytes) => Buffer.from(bytes).toString('hex') });
 
 /** Keys of request bodies are numbers; keys of decoded replies are property names. */
 const keyArguments = 0x21;

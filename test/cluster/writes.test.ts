@@ -301,3 +301,11 @@ describe('the id of an employee', () => {
     await remove(cluster(), leader, row[0]);
   });
 });
+
+test('the error that Tarantool itself raises on a follower is READ_ONLY, not an invalid reply', async () => {
+  const elected = await cluster().waitForLeader();
+  const other = cluster().names.find((name) => name !== elected) ?? '';
+  await expect(cluster().evaluate(other, 'box.space.employees:delete(1)')).rejects.toMatchObject({
+    code: 'READ_ONLY',
+  });
+});
