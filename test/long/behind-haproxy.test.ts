@@ -84,7 +84,7 @@ test('while each gateway is restarted, no write fails and no subscriber misses a
     expect(await client.ask({ query, variables: { to: next } })).toMatchObject({ kind: 'data' });
     await waitFor('the subscriber receives the new leader', () => leaders.at(-1) === next);
     await gateway.restart();
-    await haproxy.waitForOutput(new RegExp(`gateway${index + 1} is UP`));
+    await haproxy.waitForOutput(new RegExp(`gateway${index + 1} is UP, reason: Layer7`));
   }
   await writers.stop();
   await waitForReplication(cluster());
