@@ -78,7 +78,7 @@ async function checkLogin(
       const onPhase = (phase: NodePhase) => {
         if (phase.phase === 'ready') resolve();
         if (phase.phase !== 'waiting' || phase.reason.code !== 'ACCESS_DENIED') return;
-        const problem = `${phase.reason.message}. Set TARANTOOL_PASSWORD to its password, or unset it to use the one in CLUSTER_CONFIG`;
+        const problem = `password refused: ${phase.reason.message}. Set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD to its password, or neither to use the one in CLUSTER_CONFIG`;
         const error = new OperatorError(`The nodes reject user ${JSON.stringify(login.user)}`, [problem]);
         timer ??= setTimeout(() => reject(error), loginTimeoutMs);
       };

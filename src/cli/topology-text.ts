@@ -1,4 +1,9 @@
-import { explainNotWritable, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
+import {
+  describeUnreachable,
+  explainNotWritable,
+  type NodeView,
+  type ReplicaSetView,
+} from '../replicaset/view.js';
 import {
   describeDeclarationProblem,
   type ReplicationLink,
@@ -71,7 +76,7 @@ function renderNodes(view: ReplicaSetView, paint: Paint): string[] {
 
 function describeRole(node: NodeView, view: ReplicaSetView): string {
   if (node.reach === 'unknown') return 'unknown';
-  if (node.reach === 'unreachable' || node.status === null) return 'unreachable';
+  if (node.reach === 'unreachable' || node.status === null) return describeUnreachable(node);
   const { role, readOnlyReason } = node.status;
   if (role !== 'leader' && isOrphan(node)) return `${role}, not ready (orphan)`;
   if (role !== 'leader' || node.name === view.leader) return role;
@@ -95,7 +100,7 @@ function linksOf({
 /** One row for each ordered pair, as the node in the first column reports it. */
 function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
   const links = linksOf(view);
-  if (links.length === 0) return [paint('dim', 'Replication unknown: no node is reachable')];
+  if (links.length === 0) return [paint('dim', 'Replication unknown: no node reports it')];
   const [header = '', ...lines] = alignColumns([
     [' ', 'node', 'peer', 'upstream (from peer)', 'downstream (to peer)', ''],
     ...links.map(({ node, link }) => [

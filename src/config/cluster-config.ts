@@ -12,6 +12,8 @@ export interface ClusterDefinition extends ReplicaSetDefinition {
 export interface Login {
   readonly user: string;
   readonly password: string;
+  /** Reads the password files again; absent without such files. Resolves within a second, and never rejects. */
+  readonly readPasswords?: () => Promise<readonly string[]>;
 }
 
 /**

@@ -3,9 +3,9 @@ import { permissionsWith } from '../auth/field-permissions.js';
 import { findUnknownPermissions } from '../auth/roles.js';
 import { ConfigError } from '../errors.js';
 import { packageRoot } from '../package-root.js';
-import { type ClusterDefinition, type Login, chooseLogin, readClusterConfig } from './cluster-config.js';
-import { bareValueOf } from './environment.js';
-import { readPasswordFile, readTrustedManifest } from './setting-files.js';
+import { type ClusterDefinition, type Login, readClusterConfig } from './cluster-config.js';
+import { readLogin } from './login.js';
+import { readTrustedManifest } from './setting-files.js';
 import { type Settings, checkNames, parseSettings } from './settings.js';
 
 /** The settings and the content of the files that they name. */
@@ -22,34 +22,17 @@ export interface Configuration {
 export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise<Configuration> {
   const settings = parseSettings(environment, { cwd: process.cwd(), packageRoot });
   const cluster = await readClusterConfig(settings.clusterConfig);
-  const { tarantoolUser: user, tarantoolPassword, tarantoolPasswordFile: file } = settings;
-  const given = file === null ? tarantoolPassword : await readPasswordFile(file);
-  const login = chooseLogin(cluster, {
-    user,
-    password: given && choosePassword(given, cluster.users.get(user)),
-  });
+  const { login, warnings: loginWarnings } = await readLogin(settings, cluster);
   validateConfiguration(settings, cluster);
   const trustedManifest = await readTrustedManifest(settings);
   const warnings = [
     ...checkNames(environment),
-    ...warningsAboutPassword(given, login),
+    ...loginWarnings,
     ...warningsAbout(settings, cluster),
     ...cluster.warnings,
   ];
   return { settings, cluster, login, trustedManifest, warnings };
 }
-
-/** Spaces and quotes around a password can belong to it. They do not if config.yaml has the password without them. */
-const choosePassword = (given: string, known: string | null | undefined): string =>
-  bareValueOf(given) === known ? known : given;
-
-/** `given`: null for the password in config.yaml. */
-const warningsAboutPassword = (given: string | null, { password }: Login): readonly string[] =>
-  given === password && /^\s|\s$|^(["']).*\1$/.test(password)
-    ? [
-        'The password of the gateway is used with the spaces or quotes around it: remove them if the nodes reject the login',
-      ]
-    : [];
 
 /**
  * A write can be retried until its deadline. If the nodes had deleted its result by then, they would apply it twice.

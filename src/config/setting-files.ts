@@ -12,9 +12,24 @@ const maxPasswordBytes = 1_024;
 /** The only line of a file that is not blank. Rejects with ConfigError, which never contains the password. */
 export async function readPasswordFile(path: string): Promise<string> {
   const invalid = (problem: string) => new ConfigError(`Invalid TARANTOOL_PASSWORD_FILE ${path}`, [problem]);
-  const text = await readText(path, maxPasswordBytes, invalid);
-  const [password, ...others] = text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
-  if (password === undefined) throw invalid('it is empty');
+  const password = parsePassword(await readText(path, maxPasswordBytes, invalid), invalid);
+  if (password === null) throw invalid('it is empty');
+  return password;
+}
+
+/** As {@link readPasswordFile}, but null if the file is missing or empty: no rotation has begun. */
+export async function readNextPasswordFile(path: string): Promise<string | null> {
+  const invalid = (problem: string) =>
+    new ConfigError(`Invalid TARANTOOL_NEXT_PASSWORD_FILE ${path}`, [problem]);
+  const text = await readTextFile(path, maxPasswordBytes).catch((error: unknown) => {
+    if (error instanceof TextFileError && error.code === 'ENOENT') return '';
+    throw invalid(explainReadError(error));
+  });
+  return parsePassword(text, invalid);
+}
+
+function parsePassword(text: string, invalid: Invalid): string | null {
+  const [password = null, ...others] = text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
   if (others.length > 0) throw invalid('it has more than one line');
   return password;
 }
@@ -72,8 +87,12 @@ async function readText(path: string, maxBytes: number, invalid: Invalid): Promi
   try {
     return await readTextFile(path, maxBytes);
   } catch (error) {
-    const { message } = asError(error);
-    const code = error instanceof TextFileError ? error.code : null;
-    throw invalid(code === null ? message : `it cannot be read (${code}): ${message}`);
+    throw invalid(explainReadError(error));
   }
+}
+
+function explainReadError(error: unknown): string {
+  const { message } = asError(error);
+  const code = error instanceof TextFileError ? error.code : null;
+  return code === null ? message : `it cannot be read (${code}): ${message}`;
 }

@@ -37,6 +37,8 @@ const variables = ({ cwd, packageRoot }: Directories) => ({
   // Without it: the password in CLUSTER_CONFIG.
   TARANTOOL_PASSWORD: optional(z.string()),
   TARANTOOL_PASSWORD_FILE: optional(path(cwd)),
+  // Tried when a node refuses the password. The file can be missing or empty until a rotation begins.
+  TARANTOOL_NEXT_PASSWORD_FILE: optional(path(cwd)),
   // Data and logs of the nodes that `npm start` and `npm run cluster` run.
   DATA_DIR: path(cwd).default(join(packageRoot, '.data')),
   // The binary for these nodes. A name without a slash is searched on the PATH.

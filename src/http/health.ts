@@ -22,27 +22,21 @@ interface HealthOptions {
  * | `/livez` | the process responds |
  * | `/startupz` | the state of every node is known, which takes 1 s at most |
  * | `/readyz` | there is a writable leader |
- * | `/readyz/accepting` | the gateway is not stopping, and there is a leader or requests can still wait for one |
+ * | `/readyz/accepting` | the gateway is not starting or stopping, and has not been cut off from the nodes for as long as a request waits |
  *
  * Load balancers must use the last one. Without a leader no gateway is ready, and a balancer that checks `/readyz` would reject
- * requests that a gateway would have queued until the next election. Problems of the declared spaces stop
- * nothing else, so they are only listed.
+ * requests that a gateway would have queued, read from a replica, or failed with a typed error. Problems of the declared spaces
+ * stop nothing else, so they are only listed.
  */
 export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): void {
   const { observer, clock, isStopping, requestTimeoutMs, seesCluster } = options;
-  const openedAt = clock.date().getTime();
-
-  function leaderlessForMs(): number {
-    const last = observer.history.at(-1);
-    return clock.date().getTime() - (last?.kind === 'LOST' ? last.at.getTime() : openedAt);
-  }
+  const knowsAllNodes = () => observer.view.nodes.every(({ reach }) => reach !== 'unknown');
 
   app.get('/livez', async () => ({ status: 'alive' }));
 
-  app.get('/startupz', async (_request, reply) => {
-    const isStarted = observer.view.nodes.every(({ reach }) => reach !== 'unknown');
-    return isStarted ? { status: 'started' } : reply.code(503).send({ status: 'starting' });
-  });
+  app.get('/startupz', async (_request, reply) =>
+    knowsAllNodes() ? { status: 'started' } : reply.code(503).send({ status: 'starting' }),
+  );
 
   app.get('/readyz', async (request, reply) => {
     const { leader, term, state, declarationProblems } = observer.view;
@@ -54,7 +48,11 @@ export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): v
 
   app.get('/readyz/accepting', async (_request, reply) => {
     if (isStopping()) return reply.code(503).send({ status: 'stopping' });
-    if (observer.view.leader !== null || leaderlessForMs() < requestTimeoutMs) return { status: 'accepting' };
-    return reply.code(503).send({ status: observer.view.state });
+    const { view, cutOffSince } = observer;
+    // After the first leader, an unknown node is a new member, which all gateways get at the same time.
+    const isStarting = (view.leader ?? view.previousLeader) === null && !knowsAllNodes();
+    if (isStarting) return reply.code(503).send({ status: 'starting' });
+    if (cutOffSince === null || clock.now() - cutOffSince < requestTimeoutMs) return { status: 'accepting' };
+    return reply.code(503).send({ status: view.state });
   });
 }

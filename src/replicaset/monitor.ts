@@ -1,6 +1,7 @@
 import type { Clock } from '../clock.js';
 import { messageOf } from '../errors.js';
 import { explainOpenFileLimit } from '../open-files.js';
+import type { NodeError } from '../tarantool/errors.js';
 import { parseNodeStatus } from '../tarantool/node-status.js';
 import type { NodePhase, TarantoolNode } from '../tarantool/node.js';
 import type { Observation } from './reducer.js';
@@ -145,16 +146,21 @@ class PollLoop {
   #onPhase(phase: NodePhase): void {
     if (this.#state.state === 'stopped') return;
     if (phase.phase === 'ready') void this.#run();
-    if (phase.phase === 'waiting')
-      this.#onDisconnect(explainOpenFileLimit(phase.reason) ?? phase.reason.message);
+    if (phase.phase === 'waiting') this.#onDisconnect(phase.reason);
   }
 
   /** A refused or broken connection is an observation. The result of a poll in flight is ignored. */
-  #onDisconnect(problem: string): void {
+  #onDisconnect(reason: NodeError): void {
     if (this.#state.state === 'idle') clearTimeout(this.#state.timer);
     this.#state = { state: 'disconnected' };
     const { observe, revision } = this.#options;
-    observe({ kind: 'unreachable', node: this.#connection.name, asOf: revision(), problem });
+    observe({
+      kind: 'unreachable',
+      node: this.#connection.name,
+      asOf: revision(),
+      problem: explainOpenFileLimit(reason) ?? reason.message,
+      ...(reason.code === 'ACCESS_DENIED' && { refusesPassword: true }),
+    });
   }
 
   /** Never rejects, unless the reducer throws. */

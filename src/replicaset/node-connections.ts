@@ -10,10 +10,11 @@ export interface NodeAddress extends Address {
   readonly name: string;
 }
 
-export interface NodeConnectionsOptions {
+export interface NodeConnectionsOptions extends Pick<
+  TarantoolNodeOptions,
+  'user' | 'password' | 'readPasswords'
+> {
   readonly nodes: readonly NodeAddress[];
-  readonly user: string;
-  readonly password: string;
   readonly clock: Clock;
   /** Between two polls of a node while there is a leader. */
   readonly pollIntervalMs: number;
@@ -112,8 +113,8 @@ export class NodeConnections {
   }
 
   #open(node: NodeAddress & Pick<TarantoolNodeOptions, 'backoff' | 'onPhase'>): NodeConnection {
-    const { user, password, clock, openNode } = this.#options;
-    const options = { user, password, clock, random: Math.random, ...node };
+    const { user, password, readPasswords, clock, openNode } = this.#options;
+    const options = { user, password, readPasswords, clock, random: Math.random, ...node };
     return openNode?.(options) ?? new TarantoolNode(options);
   }
 }

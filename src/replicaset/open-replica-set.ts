@@ -82,6 +82,9 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
     get history() {
       return tracker.history;
     },
+    get cutOffSince() {
+      return tracker.cutOffSince;
+    },
     get counts() {
       return { requests: router.counts, buffer: buffer.counts };
     },

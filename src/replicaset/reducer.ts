@@ -38,7 +38,7 @@ import type { LeadershipEvent, Member, NodeView, ReplicaSetView } from './view.j
  */
 export type Observation = { readonly node: string; readonly asOf: number } & (
   | { readonly kind: 'answered'; readonly status: NodeStatus }
-  | { readonly kind: 'unreachable'; readonly problem: string }
+  | { readonly kind: 'unreachable'; readonly problem: string; readonly refusesPassword?: true }
   | { readonly kind: 'refused'; readonly reason: string }
 );
 
@@ -147,10 +147,13 @@ function reduceNode(node: NodeView, observation: Observation, moment: Moment): N
     case 'answered': {
       const { status } = observation;
       const clocksAhead = status.clocks && compareClocks(status.clocks, moment);
-      return { ...node, reach: 'reachable', status, problem: null, lastSeenAt: date, clocksAhead };
+      const { name, uri } = node;
+      return { name, uri, reach: 'reachable', status, problem: null, lastSeenAt: date, clocksAhead };
     }
-    case 'unreachable':
-      return { ...node, reach: 'unreachable', problem: observation.problem };
+    case 'unreachable': {
+      const { problem, refusesPassword } = observation;
+      return { ...node, reach: 'unreachable', problem, refusesPassword };
+    }
     case 'refused': {
       const { reach, status } = node;
       if (reach !== 'reachable' || status === null || !claimsToLead(status)) return null;

@@ -1,7 +1,7 @@
 import type { Log } from '../observability/log.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { claimsToLead } from './leadership.js';
-import type { LeadershipEvent, NodeView, ReplicaSetView } from './view.js';
+import { describeUnreachable, type LeadershipEvent, type NodeView, type ReplicaSetView } from './view.js';
 
 interface ViewChange {
   readonly before: ReplicaSetView;
@@ -49,7 +49,8 @@ function explainLoss({ leader }: ReplicaSetView, after: ReplicaSetView): string 
   const node = after.nodes.find(({ name }) => name === leader);
   if (node === undefined) return 'removed from the configuration';
   const { reach, status, problem } = node;
-  if (reach !== 'reachable' || status === null) return `unreachable: ${problem ?? 'unknown reason'}`;
+  if (reach !== 'reachable' || status === null)
+    return `${describeUnreachable(node)}: ${problem ?? 'unknown reason'}`;
   if (after.state === 'split') return 'another node claims to lead the same term';
   if (status.role !== 'leader') return `it is a ${status.role} in term ${status.term}`;
   if (!status.writable) return `read-only: ${status.readOnlyReason ?? 'unknown reason'}`;
@@ -65,13 +66,14 @@ function logNodes(log: Log, before: readonly NodeView[], after: readonly NodeVie
     const { name, uri } = node;
     const last = before.find((candidate) => candidate.name === name && candidate.uri === uri);
     if (last === undefined) log.info({ node: name }, `Node added: ${name} at ${uri}`);
-    else logReach(log, last.reach, node);
+    else logReach(log, last, node);
   }
 }
 
-function logReach(log: Log, before: NodeView['reach'], { name, reach, problem }: NodeView): void {
-  if (reach === before) return;
+function logReach(log: Log, before: NodeView, { name, reach, problem, refusesPassword }: NodeView): void {
+  if (reach === before.reach && refusesPassword === before.refusesPassword) return;
   if (reach === 'reachable') log.info({ node: name }, `${name} is reachable`);
+  else if (refusesPassword === true) log.warn({ node: name, problem }, `${name}: password refused`);
   else log.warn({ node: name, problem }, `${name} is unreachable`);
 }
 

@@ -52,8 +52,8 @@ export interface ReplicaSet {
 export interface ReplicaSetAdmin {
   /**
    * Transfers leadership to the node `to`. Resolves when the view shows it as the writable leader. Rejects with
-   * UnknownNodeError, TransferRefusedError or ClusterUnavailableError if that did not happen; with TransferUnconfirmedError or
-   * StoppingError if it still can.
+   * UnknownNodeError, TransferRefusedError, NodeOutdatedError or ClusterUnavailableError if that did not happen; with
+   * TransferUnconfirmedError or StoppingError if it still can.
    */
   transferLeadership(to: string, options: { deadlineAt: number }): Promise<void>;
 }
@@ -67,6 +67,8 @@ export interface ReplicaSetObserver {
   readonly view: ReplicaSetView;
   /** Newest last; bounded. */
   readonly history: readonly LeadershipEvent[];
+  /** Monotonic: since when the gateway has reached no node, or not the leader that its nodes follow; else null. */
+  readonly cutOffSince: number | null;
   /** Notifies of each new view. Returns a function that removes the listener. A listener that throws is logged. */
   onView(listener: (view: ReplicaSetView) => void, options?: ListenOptions): () => void;
   /** Notifies of each change of leadership, in order. Returns a function that removes the listener. */

@@ -28,6 +28,8 @@ export interface Request {
   lastFailure: NodeError | null;
   /** How many of the last failures had its code. */
   failuresInRow: number;
+  /** The revision of the view at the first of them. */
+  failingSince: number;
   /** Of a write, in order. */
   failedAttempts: readonly FailedAttempts[];
 }
@@ -49,6 +51,7 @@ export function createRequest(
     admission: 'new',
     lastFailure: null,
     failuresInRow: 0,
+    failingSince: 0,
     failedAttempts: none,
   };
 }
@@ -60,10 +63,11 @@ const none: readonly FailedAttempts[] = [];
 export function addFailure(
   request: Request,
   error: NodeError,
-  { sentAt, clock }: { sentAt: number; clock: Clock },
+  { sentAt, clock, revision }: { sentAt: number; clock: Clock; revision: number },
 ): void {
   const { node, code, outcome, message } = error;
   request.failuresInRow = request.lastFailure?.code === code ? request.failuresInRow + 1 : 1;
+  if (request.failuresInRow === 1) request.failingSince = revision;
   request.lastFailure = error;
   if (request.kind === 'read') return;
   const failedAt = clock.date();

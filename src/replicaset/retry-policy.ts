@@ -8,6 +8,8 @@ interface Failure {
   /** Counts the failures in a row with this code, from 1. */
   readonly inRow: number;
   readonly timeLeftMs: number;
+  /** True if the node reported that it is set up, after the first of these failures and before this call. */
+  readonly wasSetUp?: boolean;
 }
 
 /**
@@ -25,13 +27,11 @@ export type RetryDecision =
   | { readonly kind: 'defect' };
 
 const maxBackoffMs = 50;
-/** After this many failures in a row, an error is a defect. Others before it, as in a failover, do not count. */
-const maxInRow: Readonly<Record<string, number>> = {
-  // A node that is stopping can report odd errors for some milliseconds.
-  'retry a few times': 5,
-  // About 2 s.
-  'retry for a while': 45,
-};
+/**
+ * After this many failures in a row, an error is a defect: a node that is stopping can report odd errors for some milliseconds.
+ * Other errors before them, as in a failover, do not count.
+ */
+const maxInRow = 5;
 
 const retryRules = {
   // The node or its connection is not available: another node leads soon, or this one recovers.
@@ -44,8 +44,8 @@ const retryRules = {
   BEHIND: 'retry',
   // A new node opens its port before it has users and passwords.
   ACCESS_DENIED: 'retry',
-  // A new leader creates the functions within milliseconds. Only an older node reports its status and never has the others.
-  NOT_READY: 'retry for a while',
+  // A starting node gets its functions and grants soon; one that is set up never will.
+  NOT_READY: 'retry until set up',
   // Retries would only keep the node busy: it takes seconds, or an operator, to free memory.
   OUT_OF_MEMORY: 'refuse',
   TIMEOUT: 'expire',
@@ -61,9 +61,10 @@ const retryRules = {
  * Decides what follows a failed call. A write with an unknown outcome is retried like any other: the retry has the same
  * idempotency key, so the node either finds the result of the first attempt or applies the write for the first time.
  */
-export function decideRetry({ code, attempt, inRow, timeLeftMs }: Failure): RetryDecision {
+export function decideRetry({ code, attempt, inRow, timeLeftMs, wasSetUp = false }: Failure): RetryDecision {
   const rule = retryRules[code];
-  if (inRow >= (maxInRow[rule] ?? Infinity)) return { kind: 'defect' };
+  if (rule === 'retry a few times' && inRow >= maxInRow) return { kind: 'defect' };
+  if (rule === 'retry until set up' && inRow > 1 && wasSetUp) return { kind: 'defect' };
   if (rule === 'expire' || timeLeftMs <= 0) return { kind: 'expired' };
   if (rule === 'refuse') return { kind: 'refused' };
   return { kind: 'retry', backoffMs: backoffMs(attempt) };

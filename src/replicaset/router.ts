@@ -39,6 +39,7 @@ import type { WaitResult, RequestBuffer } from './request-buffer.js';
 import { decideRetry } from './retry-policy.js';
 import { chooseNode, type Choice } from './selection.js';
 import type { ReplicaSetTracker } from './tracker.js';
+import { isSetUp } from './view.js';
 
 interface RouterDeps {
   readonly clock: Clock;
@@ -135,8 +136,10 @@ export class Router implements ReplicaSet {
         continue;
       }
       const { node } = choice;
-      const asOf = this.#deps.tracker.revision;
-      const sentAt = this.#deps.clock.now();
+      const { tracker, clock } = this.#deps;
+      const asOf = tracker.revision;
+      const sentAt = clock.now();
+      const wasSetUp = request.attempts > 0 && isSetUp(tracker.observedAfter(request.failingSince, node));
       try {
         const call = this.#call(node, request);
         const reply = await (answered === null ? call : call.finally(answered));
@@ -151,9 +154,9 @@ export class Router implements ReplicaSet {
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
         this.#publishCall(node, request, { sentAt, failure: error });
-        addFailure(request, error, { sentAt, clock: this.#deps.clock });
+        addFailure(request, error, { sentAt, clock, revision: tracker.revision });
         this.#observeFailure(error, asOf);
-        await this.#prepareRetry(request, error);
+        await this.#prepareRetry(request, error, { wasSetUp });
       }
     }
   }
@@ -257,10 +260,14 @@ export class Router implements ReplicaSet {
   }
 
   /** Resolves when the request must be retried; else throws a RequestFailure. */
-  async #prepareRetry(request: Request, error: NodeError): Promise<void> {
+  async #prepareRetry(
+    request: Request,
+    error: NodeError,
+    { wasSetUp }: { wasSetUp: boolean },
+  ): Promise<void> {
     const timeLeftMs = request.deadlineAt - this.#deps.clock.now();
     const { attempts: attempt, failuresInRow: inRow } = request;
-    const decision = decideRetry({ code: error.code, attempt, inRow, timeLeftMs });
+    const decision = decideRetry({ code: error.code, attempt, inRow, timeLeftMs, wasSetUp });
     switch (decision.kind) {
       case 'retry':
         if (decision.backoffMs > 0) await sleep(Math.min(decision.backoffMs, timeLeftMs));

@@ -63,9 +63,11 @@ function chooseReplica(view: ReplicaSetView, { turn, avoid }: Preference): strin
 }
 
 /** The lag of a healthy follower in seconds; null for any other node. */
-function lagOf({ name, reach, status }: NodeView, leader: string | null): number | null {
-  if (reach !== 'reachable' || status === null || status.role !== 'follower' || name === leader) return null;
-  return leader === null ? lagWithoutLeader(status) : lagBehind(status, leader);
+function lagOf({ reach, status }: NodeView, leader: string | null): number | null {
+  if (reach !== 'reachable' || status === null || status.role === 'leader') return null;
+  // A node that loses the quorum during an election can remain a candidate.
+  if (leader === null) return lagWithoutLeader(status);
+  return status.role === 'follower' ? lagBehind(status, leader) : null;
 }
 
 function lagBehind({ replication }: NodeStatus, leader: string): number | null {

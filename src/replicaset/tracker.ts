@@ -11,7 +11,7 @@ import {
 } from './reducer.js';
 import type { ReplicaSetObserver } from './replica-set.js';
 import { ReplicaSetLogger } from './replica-set-logger.js';
-import type { LeadershipEvent, Member, ReplicaSetView } from './view.js';
+import { isCutOff, type LeadershipEvent, type Member, type NodeView, type ReplicaSetView } from './view.js';
 
 /** A week with an election every ten minutes; about 200 kB. */
 export const maxHistory = 1_000;
@@ -27,6 +27,7 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
   readonly #logger: ReplicaSetLogger;
   #state: ReplicaSetState;
   #history: readonly LeadershipEvent[] = [];
+  #cutOffSince: number | null = null;
   readonly #viewListeners = new Set<(view: ReplicaSetView) => void>();
   readonly #leadershipListeners = new Set<(event: LeadershipEvent) => void>();
 
@@ -45,9 +46,19 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
     return this.#history;
   }
 
+  get cutOffSince(): number | null {
+    return this.#cutOffSince;
+  }
+
   /** The `asOf` of an observation is the revision when its question was sent. */
   get revision(): number {
     return this.#state.revision;
+  }
+
+  /** The node, if it was observed after this revision. */
+  observedAfter(revision: number, name: string): NodeView | undefined {
+    const { view, observedAt } = this.#state;
+    return (observedAt.get(name) ?? 0) > revision ? view.nodes.find((node) => node.name === name) : undefined;
   }
 
   onView(listener: (view: ReplicaSetView) => void): () => void {
@@ -77,6 +88,7 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
     if (state === last) return;
 
     this.#state = state;
+    this.#cutOffSince = isCutOff(state.view) ? (this.#cutOffSince ?? this.#clock.now()) : null;
     if (event !== null) this.#history = [...this.#history, event].slice(-maxHistory);
     this.#logger.log({ before: last.view, after: state.view, event });
     this.#publish(this.#viewListeners, state.view);

@@ -15,6 +15,7 @@ import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import {
   ClusterUnavailableError,
+  NodeOutdatedError,
   StoppingError,
   TransferRefusedError,
   TransferUnconfirmedError,
@@ -23,7 +24,7 @@ import {
   type TransferRefusal,
 } from './errors.js';
 import { waitForView, type ReplicaSetObserver, type ReplicaSetAdmin } from './replica-set.js';
-import type { ReplicaSetView } from './view.js';
+import { isSetUp, type ReplicaSetView } from './view.js';
 
 interface TransferDeps {
   readonly clock: Clock;
@@ -108,7 +109,7 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
 
   /** Resolves, to a text for the log, if the leader has transferred or the outcome of the call is unknown. */
   async #callLeader(leader: string, { to, deadlineAt }: { to: string; deadlineAt: number }): Promise<string> {
-    const { clock, nodes, probeAll } = this.#deps;
+    const { clock, nodes, observer, probeAll } = this.#deps;
     const timeout = Math.max(0, deadlineAt - clock.now()) / 1000;
     try {
       const reply = await nodes
@@ -119,6 +120,8 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
       if (error.code === 'READ_ONLY') throw this.#refused(to, 'NO_LEADER');
+      if (error.code === 'NOT_READY' && isSetUp(observer.view.nodes.find(({ name }) => name === leader)))
+        throw new NodeOutdatedError(leader, { cause: error });
       if (error.outcome === 'not-applied') throw this.#unavailable(error);
       return `${leader} failed with ${error.code} (${error.message})`;
     } finally {

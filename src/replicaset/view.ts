@@ -14,6 +14,8 @@ export interface NodeView extends Member {
   readonly status: NodeStatus | null;
   /** For an operator: why the node is unreachable, or why its claim to lead is ignored. */
   readonly problem: string | null;
+  /** True if it is `unreachable` only because it refuses the login of the gateway. */
+  readonly refusesPassword?: boolean | undefined;
   readonly lastSeenAt: Date | null;
   /** How far its clocks are ahead of this process's, accurate to the duration of a poll; null if not known. */
   readonly clocksAhead: NodeClocks | null;
@@ -61,13 +63,19 @@ export interface LeadershipEvent {
   readonly leaderlessMs: number | null;
 }
 
+/** For an operator: why a node that is not reachable cannot be used. */
+export const describeUnreachable = ({ refusesPassword }: NodeView): string =>
+  refusesPassword === true ? 'password refused' : 'unreachable';
+
 /** The reason why no write is possible, for an operator; null while there is a writable leader. */
 export function explainNotWritable({
   state,
   nodes,
   quorum,
 }: Pick<ReplicaSetView, 'state' | 'nodes' | 'quorum'>): string | null {
-  const answering = `${nodes.filter((node) => node.reach === 'reachable').length} of ${nodes.length} nodes answer`;
+  const refusing = nodes.filter((node) => node.refusesPassword).map(({ name }) => name);
+  const refusals = refusing.length === 0 ? '' : ` (password refused by ${refusing.join(', ')})`;
+  const answering = `${nodes.filter((node) => node.reach === 'reachable').length} of ${nodes.length} nodes answer${refusals}`;
   const reasons = {
     led: null,
     electing: `no writable leader: ${answering}, none of them is elected and writable`,
@@ -75,4 +83,29 @@ export function explainNotWritable({
     split: 'two nodes claim to lead one term: neither is used until an operator repairs the cluster',
   };
   return reasons[state];
+}
+
+/**
+ * True if another gateway may serve what this one cannot: it reaches no node, or not the leader that its nodes follow. A node
+ * can still name a leader that has died, so following means replicating from it.
+ */
+export function isCutOff({ leader, nodes }: ReplicaSetView): boolean {
+  if (leader !== null) return false;
+  const statuses = nodes.flatMap(({ reach, status }) => (reach === 'reachable' && status ? [status] : []));
+  const isReached = (peer: string) => statuses.some(({ name }) => name === peer);
+  const followsUnreached = (status: NodeStatus) =>
+    status.replication.some(
+      ({ peer, upstream }) => peer === status.leader && upstream?.status === 'follow' && !isReached(peer),
+    );
+  return statuses.length === 0 || statuses.some(followsUnreached);
+}
+
+/**
+ * True if the node has all functions and grants that it will get, so that a missing one means that it is outdated. Older nodes do
+ * not report their grants, but store the first schema version after them; an orphan is still catching up.
+ */
+export function isSetUp(node: NodeView | undefined): boolean {
+  if (node?.reach !== 'reachable' || node.status === null) return false;
+  const { awaitsGrants, schemaVersion, readOnlyReason } = node.status;
+  return awaitsGrants !== true && schemaVersion !== null && readOnlyReason !== 'orphan';
 }

@@ -18,7 +18,7 @@ const nodeErrorCodes = [
   'BAD_REPLY',
   /** The login failed: wrong user or password. */
   'ACCESS_DENIED',
-  /** The node has no functions yet: it is loading or not configured. */
+  /** The node lacks the function or its grant: it is starting, or outdated. Only its status tells which. */
   'NOT_READY',
   /** The node is not the leader, or is read-only. */
   'READ_ONLY',

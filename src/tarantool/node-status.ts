@@ -21,6 +21,8 @@ export interface NodeStatus {
   readonly lsn: number;
   /** The last migration; null before the first one, and from older nodes. */
   readonly schemaVersion: number | null;
+  /** True while the gateway's user lacks a grant that the node's config.yaml has; absent from older nodes. */
+  readonly awaitsGrants?: boolean | undefined;
   /** Null from older nodes. */
   readonly clocks: NodeClocks | null;
   /** Bytes of `memtx.memory`; null from older nodes. */
@@ -116,6 +118,7 @@ const nodeStatus = z
     /** -1 before the node has joined. */
     lsn: z.number().int().min(-1),
     schema_version: orNull(count),
+    awaits_grants: z.boolean().optional(),
     monotonic_time: orNull(z.number()),
     wall_time: orNull(z.number()),
     memory: orNull(z.object({ used: z.number(), limit: z.number().positive() })),
@@ -131,6 +134,7 @@ const nodeStatus = z
       uptime,
       read_only_reason,
       schema_version,
+      awaits_grants,
       monotonic_time,
       wall_time,
       declaration_problems,
@@ -147,6 +151,7 @@ const nodeStatus = z
       uptimeSeconds: uptime,
       readOnlyReason: read_only_reason,
       schemaVersion: schema_version,
+      awaitsGrants: awaits_grants,
     }),
   );
 

@@ -9,7 +9,7 @@ import type { Reply } from './reply.js';
  * | phase | meaning | entered | left |
  * | --- | --- | --- | --- |
  * | `stopped` | there is no connection | at first, and by `stop()` | by `start()` |
- * | `connecting` | connecting and login | by `start()`, `wake()`, or at `retryAt` | when it is ready or has failed, within `connectTimeoutMs` |
+ * | `connecting` | connecting and login | by `start()`, `wake()`, or at `retryAt` | when it is ready or has failed, within `connectTimeoutMs` for each password |
  * | `ready` | calls can be sent; `epoch` counts the connections | after the login | when the connection closes |
  * | `waiting` | the last connection has closed or failed because of `reason` | then | at `retryAt`, or by `wake()` |
  */
@@ -47,6 +47,8 @@ function publicState(state: State): NodePhase {
 }
 
 export interface TarantoolNodeOptions extends Omit<ConnectionOptions, 'connectTimeoutMs'> {
+  /** The passwords to try when one is refused, as they are now. Must resolve soon, and never reject. */
+  readonly readPasswords?: (() => Promise<readonly string[]>) | undefined;
   /** For the jitter between attempts: 0 <= x < 1. */
   readonly random: () => number;
   /** The timeout for connecting and login together. */
@@ -69,11 +71,14 @@ export class TarantoolNode {
   readonly #options: TarantoolNodeOptions;
   #state: State = { phase: 'stopped' };
   #epoch = 0;
+  /** The last one that the node accepted. Nodes differ while a new password replicates. */
+  #password: string;
 
   /** Does not connect. Throws a TypeError if the password is empty, because the driver would log in as guest. */
   constructor(options: TarantoolNodeOptions) {
     if (options.password === '') throw new TypeError(`The password of user ${options.user} is empty`);
     this.#options = options;
+    this.#password = options.password;
   }
 
   get name(): string {
@@ -125,15 +130,32 @@ export class TarantoolNode {
       : Promise.reject(this.#notConnected(state));
   }
 
-  #connect(attempt: number): void {
+  /** `refused`: the passwords that this attempt has tried. */
+  #connect(attempt: number, password = this.#password, refused: readonly string[] = []): void {
     const connection = Connection.open(
-      { connectTimeoutMs: defaultConnectTimeoutMs, ...this.#options },
+      { connectTimeoutMs: defaultConnectTimeoutMs, ...this.#options, password },
       {
-        onReady: () => this.#become({ phase: 'ready', epoch: ++this.#epoch, connection }),
-        onDisconnect: (reason) => this.#retry(reason),
+        onReady: () => {
+          this.#password = password;
+          this.#become({ phase: 'ready', epoch: ++this.#epoch, connection });
+        },
+        onDisconnect: (reason) => {
+          if (reason.code === 'ACCESS_DENIED') void this.#tryOtherPassword(reason, [...refused, password]);
+          else this.#retry(reason);
+        },
       },
     );
     this.#become({ phase: 'connecting', attempt, connection });
+  }
+
+  /** An attempt fails only when the node has refused every password. */
+  async #tryOtherPassword(reason: DisconnectReason, refused: readonly string[]): Promise<void> {
+    const state = this.#state;
+    const passwords = await this.#options.readPasswords?.();
+    if (this.#state !== state) return;
+    const other = passwords?.find((password) => !refused.includes(password));
+    if (other !== undefined && state.phase === 'connecting') this.#connect(state.attempt, other, refused);
+    else this.#retry(reason);
   }
 
   #retry(reason: DisconnectReason): void {

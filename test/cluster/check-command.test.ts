@@ -72,7 +72,9 @@ test('it reports a wrong password', async () => {
   expect(code).toBe(1);
   expect(of('nodes')).toEqual(
     cluster().names.map(() =>
-      expect.stringMatching(/^error: \w+ at \S+ rejects user gateway .*: set TARANTOOL_PASSWORD_FILE or/),
+      expect.stringMatching(
+        /^error: \w+ at \S+ rejects user gateway: password refused .*: set TARANTOOL_PASSWORD_FILE or/,
+      ),
     ),
   );
   expect(errors).toBe(cluster().names.length + 2);

@@ -36,7 +36,7 @@ describe('npm run gateway', () => {
     const gateway = place.run('bundled/employee-gateway.js', { TARANTOOL_PASSWORD: 'hidden' }, ['serve']);
     expect(await gateway.exit()).toBe(1);
     expect(gateway.output).toMatch(
-      /The nodes reject user "gateway": .*Set TARANTOOL_PASSWORD to its password/,
+      /The nodes reject user "gateway": password refused: .*TARANTOOL_PASSWORD to its password/,
     );
     expect(gateway.output).not.toContain('hidden');
   });

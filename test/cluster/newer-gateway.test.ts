@@ -3,9 +3,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/clock.js';
 import { NodeOutdatedError } from '../../src/replicaset/errors.js';
 import type { OpenReplicaSet } from '../../src/replicaset/open-replica-set.js';
+import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
 import { readRows } from '../support/reads.js';
 import { openTestReplicaSet } from '../support/replica-set.js';
+import { waitForReplication } from '../support/replication.js';
 import { add, write, writeRequest } from '../support/writes.js';
 
 /* Requests of a newer gateway version. Nodes must reject unknown fields, not ignore them. */
@@ -115,4 +117,46 @@ test('an idempotency key covers every field of its request', async () => {
   for (const other of others) expect(await send(other)).toMatchObject({ code: 'IDEMPOTENCY_KEY_REUSED' });
   expect(await send(all, { repeatable_by: 'ada' })).toMatchObject({ code: 'IDEMPOTENCY_KEY_REUSED' });
   expect(await send(all)).toMatchObject({ status: 'ok' });
+});
+
+describe('a function that cannot be called', () => {
+  const follower = () => cluster().names.find((name) => name !== leader) ?? '';
+  const readOn = (name: string, fn: string) =>
+    replicaSet.read(fn, [one], { target: { kind: 'node', name }, deadlineAt: systemClock.now() + 30_000 });
+  const grant = (fn: string) =>
+    cluster().evaluate(leader, "box.schema.user.grant('gateway', 'execute', 'function', ...)", fn);
+  // On Tarantool 3, box.schema.user.revoke leaves the grants of config.yaml.
+  const deleteGrant = `local user, func = box.space._user.index.name:get('gateway'), box.space._func.index.name:get(...)
+    box.space._priv:delete({user.id, 'function', func.id})`;
+  const revoke = (fn: string) => cluster().evaluate(leader, deleteGrant, fn);
+
+  test.each([
+    ['the node lacks it', 'records.search'],
+    ['config.yaml does not grant it', 'employees.get'],
+  ])('is outdated if %s', async (_, fn) => {
+    await waitForReplication(cluster());
+    for (const node of [leader, follower()])
+      await expect(readOn(node, fn)).rejects.toMatchObject({ name: 'NodeOutdatedError', node });
+  });
+
+  test('is outdated if the leader has made its grants, also for a transfer', async () => {
+    await revoke('replicaset.transfer_leadership');
+    expect(await cluster().status(leader)).toMatchObject({ awaitsGrants: false });
+    const transfer = replicaSet.transferLeadership(follower(), { deadlineAt: systemClock.now() + 30_000 });
+    await expect(transfer).rejects.toThrow(NodeOutdatedError);
+    await grant('replicaset.transfer_leadership');
+  });
+
+  test('is waited for if the node has yet to replicate the grant', async () => {
+    await revoke('records.get');
+    await add(cluster(), leader, [[200, 'After', 'the revocation', 1]]);
+    await waitForReplication(cluster());
+    let calls = 0;
+    const unsubscribe = replicaSet.onCall(() => (calls += 1));
+    const read = readOn(follower(), 'records.get');
+    await Promise.race([read, waitFor('the call is retried', () => calls > 15)]);
+    unsubscribe();
+    await grant('records.get');
+    expect(await read).toMatchObject({ status: 'ok' });
+  });
 });

@@ -34,6 +34,7 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
   readonly calls: RecordedCall[] = [];
   readonly history: LeadershipEvent[] = [];
   view: ReplicaSetView;
+  cutOffSince: number | null = null;
   /** Awaited before a call is carried out; what it throws is thrown to the caller. */
   beforeCall: (call: RecordedCall) => Promise<void> | void = () => undefined;
   /** Awaited before leadership is handed over; what it throws is thrown to the caller. */

@@ -106,13 +106,16 @@ const luaTableOf = ({ privileges, object, name }: Right): string =>
 function checkMajority(facts: ClusterFacts): Finding {
   const all = facts.nodes.length;
   const reachable = reachableNodes(facts);
-  const { leader } = leadershipOf(facts);
+  const { leader, views } = leadershipOf(facts);
   const stopped = reachable.filter((node) => leader !== null && !replicatesFrom(node, leader));
   const spare = reachable.length - stopped.length - quorumOf(facts.nodes);
   const text =
     `${reachable.length} of ${all} nodes are reachable, ${quorumOf(facts.nodes)} are needed` +
     (stopped.length === 0 ? '' : `; ${namesOf(stopped)} cannot help: no replication from the leader`);
-  const fix = stopped.length === 0 ? 'start the missing nodes' : seeReplicationStopped;
+  const forMissing = views.some((node) => node.refusesPassword)
+    ? 'correct the password'
+    : 'start the missing nodes';
+  const fix = stopped.length === 0 ? forMissing : seeReplicationStopped;
   if (spare < 0) return error(text, fix);
   if (spare > 0) return ok(`${text}; ${spare} more can fail`);
   return warning(
@@ -197,7 +200,7 @@ const bySystemCode: Readonly<Record<string, Explanation>> = {
 
 const byCode = (uri: string, user: string): Partial<Record<NodeErrorCode, Explanation>> => ({
   ACCESS_DENIED: [
-    `rejects user ${user}`,
+    `rejects user ${user}: password refused`,
     'set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD to the password of this user on the nodes',
   ],
   NOT_READY: [

@@ -67,6 +67,7 @@ export function leadershipOf({ nodes }: ClusterFacts): Leadership & { readonly v
     reach: result.kind === 'reply' ? 'reachable' : 'unreachable',
     status: result.kind === 'reply' ? result.status : null,
     problem: null,
+    refusesPassword: result.kind === 'failure' && result.reason.code === 'ACCESS_DENIED',
     lastSeenAt: null,
     clocksAhead: null,
   }));

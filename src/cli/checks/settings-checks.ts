@@ -13,6 +13,7 @@ import {
   webFeaturesOf,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
+import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
 
@@ -40,8 +41,11 @@ export async function gatherSettingsFacts(configuration: Configuration): Promise
   const hasOwnPasswords = [...cluster.users].some(
     ([user, password]) => password !== null && password !== defaultCredentials.get(user),
   );
+  const nextFile = settings.tarantoolNextPasswordFile;
+  const hasNextPassword = nextFile !== null && (await readNextPasswordFile(nextFile)) !== null;
   const named = [
     { setting: 'TARANTOOL_PASSWORD_FILE', path: tarantoolPasswordFile, isSecret: true },
+    { setting: 'TARANTOOL_NEXT_PASSWORD_FILE', path: hasNextPassword ? nextFile : null, isSecret: true },
     { setting: 'JWT_KEY_FILE', path: jwtKeyFile, isSecret: algorithms.some(isSymmetric) },
     {
       setting: 'TRUSTED_DOCUMENTS_MANIFEST',

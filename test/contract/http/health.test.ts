@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { UnauthenticatedError } from '../../../src/auth/errors.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { systemClock } from '../../../src/clock.js';
 import { withPermissions } from '../../support/identities.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
 
@@ -31,16 +31,22 @@ test('/startupz is 200 when the state of every node is known', async () => {
   expect(await probe('/startupz')).toEqual([200, { status: 'started' }]);
 });
 
-test('/readyz/accepting is 200 without a leader until requests time out', async () => {
-  gateway = await startGateway({ settings: { requestTimeoutMs: 300 } });
-  expect(await probe('/readyz/accepting')).toEqual([200, { status: 'accepting' }]);
+test('/readyz/accepting is 200 without a leader, unless the gateway is cut off for as long as requests wait', async () => {
+  gateway = await startGateway({ settings: { requestTimeoutMs: 60_000 } });
   gateway.replicaSet.loseLeader();
   expect(await probe('/readyz/accepting')).toEqual([200, { status: 'accepting' }]);
-  const isRefused = async () => (await fetch(`${gateway.url}/readyz/accepting`)).status === 503;
-  await waitFor('it rejects requests', isRefused);
-  expect(await probe('/readyz/accepting')).toEqual([503, { status: 'electing' }]);
-  gateway.replicaSet.elect('instance002');
+  gateway.replicaSet.cutOffSince = systemClock.now();
   expect(await probe('/readyz/accepting')).toEqual([200, { status: 'accepting' }]);
+  gateway.replicaSet.cutOffSince -= 60_000;
+  expect(await probe('/readyz/accepting')).toEqual([503, { status: 'electing' }]);
+});
+
+test('/readyz/accepting is 503 while the gateway starts, but not while it connects to a new member', async () => {
+  gateway = await startGateway();
+  gateway.replicaSet.observeNode('instance003', { reach: 'unknown' });
+  expect(await probe('/readyz/accepting')).toEqual([200, { status: 'accepting' }]);
+  gateway.replicaSet.observe({ state: 'no-quorum', leader: null, previousLeader: null });
+  expect(await probe('/readyz/accepting')).toEqual([503, { status: 'starting' }]);
 });
 
 test('the leader is shown with the permission cluster:read only, the status to all clients', async () => {

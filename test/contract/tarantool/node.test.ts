@@ -182,6 +182,16 @@ describe.each(harnesses)('a node that is $kind', ({ start }) => {
   });
 
   describe('when the login fails', () => {
+    test('the other passwords are tried before a failure is reported', async () => {
+      const node = openNode({
+        port: harness.port,
+        password: 'old',
+        readPasswords: async () => ['old', 'wrong', 'secret'],
+      });
+      await node.ready();
+      expect(node.phases.map(({ phase }) => phase)).not.toContain('waiting');
+    });
+
     test.each([
       ['there is no such user', { user: 'absent' }],
       ['the password is wrong', { password: 'guess' }],

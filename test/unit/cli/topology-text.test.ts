@@ -156,7 +156,7 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     const nodes = names.map((name) => unreachable(name, 'connect ECONNREFUSED'));
     const text = renderTopology('set', view({ state: 'no-quorum', leader: null, term: 0, nodes }), plain);
     expect(text).toContain('no writable leader: 0 of 3 nodes answer, 2 are needed to elect one');
-    expect(text).toContain('Replication unknown: no node is reachable');
+    expect(text).toContain('Replication unknown: no node reports it');
   });
 
   test('marks an elected leader that is not writable', () => {

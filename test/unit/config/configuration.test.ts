@@ -69,7 +69,7 @@ describe('the password in a file', () => {
     ['gateway \n', 'gateway'],
     ['"gateway"', 'gateway'],
   ])('%j is %j, without the line end', async (content, password) => {
-    expect((await inFile(content)).login).toEqual({ user: 'gateway', password });
+    expect((await inFile(content)).login).toMatchObject({ user: 'gateway', password });
   });
 
   test('has a warning if it has spaces around it that config.yaml does not tell about', async () => {
@@ -93,6 +93,34 @@ describe('the password in a file', () => {
     const TARANTOOL_PASSWORD_FILE = join(directory, 'nowhere');
     await expect(readConfiguration({ TARANTOOL_PASSWORD_FILE })).rejects.toThrow(
       `Invalid TARANTOOL_PASSWORD_FILE ${TARANTOOL_PASSWORD_FILE}: it cannot be read (ENOENT)`,
+    );
+  });
+});
+
+describe('the next password', () => {
+  test('can be missing or empty; both files are read again, and an invalid one does not hide the other', async () => {
+    const [current, next] = [join(directory, 'password'), join(directory, 'next')];
+    await writeFile(current, 'first');
+    const { login } = await readConfiguration({
+      TARANTOOL_PASSWORD_FILE: current,
+      TARANTOOL_NEXT_PASSWORD_FILE: next,
+    });
+    expect(await login.readPasswords?.()).toEqual(['first']);
+    for (const [file, content, passwords] of [
+      [next, '\n', ['first']],
+      [next, 'second\n', ['first', 'second']],
+      [current, '', ['first', 'second']],
+      [current, 'third', ['third', 'second']],
+      [next, 'two\nlines', ['third']],
+    ] as const) {
+      await writeFile(file, content);
+      expect(await login.readPasswords?.()).toEqual(passwords);
+    }
+  });
+
+  test('is rejected at the start if its file cannot be read', async () => {
+    await expect(readConfiguration({ TARANTOOL_NEXT_PASSWORD_FILE: directory })).rejects.toThrow(
+      `Invalid TARANTOOL_NEXT_PASSWORD_FILE ${directory}: it cannot be read (EISDIR)`,
     );
   });
 });

@@ -34,6 +34,7 @@ describe('settings', () => {
       tarantoolUser: 'gateway',
       tarantoolPassword: null,
       tarantoolPasswordFile: null,
+      tarantoolNextPasswordFile: null,
       dataDir: '/srv/gateway/.data',
       tarantool: null,
       pollIntervalMs: 100,

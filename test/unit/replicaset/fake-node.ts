@@ -19,7 +19,7 @@ export function statusReply(status: NodeStatus): Reply {
     replication,
     ...others
   } = status;
-  const { declarationProblems, ...same } = others;
+  const { declarationProblems, awaitsGrants, ...same } = others;
   return {
     ...same,
     status: 'ok',
@@ -27,6 +27,7 @@ export function statusReply(status: NodeStatus): Reply {
     boot_id: bootId,
     uptime: uptimeSeconds,
     schema_version: schemaVersion,
+    awaits_grants: awaitsGrants,
     monotonic_time: clocks && clocks.monotonicMs / 1000,
     wall_time: clocks && clocks.wallMs / 1000,
     read_only_reason: readOnlyReason,

@@ -43,15 +43,6 @@ describe('after a failed call', () => {
     expect(backoffs).toEqual([0, 1, 2, 4, 8, 16, 32, 50, 50, 50]);
   });
 
-  it('NOT_READY is a defect after 45 attempts, which take about 2 s', () => {
-    const decisions = Array.from({ length: 45 }, (_, index) =>
-      decideRetry({ code: 'NOT_READY', attempt: index + 1, inRow: index + 1, timeLeftMs: 10_000 }),
-    );
-    const backoffs = decisions.map((decision) => (decision.kind === 'retry' ? decision.backoffMs : 0));
-    expect(decisions.findIndex(({ kind }) => kind === 'defect')).toBe(44);
-    expect(backoffs.reduce((sum, backoffMs) => sum + backoffMs, 0)).toBe(1_913);
-  });
-
   it.each(['BAD_REPLY', 'NODE_FAILURE', 'UNSUPPORTED'] as const)(
     '%s is a defect after five in a row, whatever has failed before',
     (code) => {

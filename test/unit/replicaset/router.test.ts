@@ -228,7 +228,7 @@ describe('a request for the leader', () => {
     for (const { error } of endings) expect(error).toBeInstanceOf(ClusterUnavailableError);
   });
 
-  it.each(['TRY_AGAIN', 'NOT_READY', 'NOT_CONNECTED', 'ACCESS_DENIED'] as const)(
+  it.each(['TRY_AGAIN', 'NOT_CONNECTED', 'ACCESS_DENIED'] as const)(
     'is retried with growing backoff while the leader replies %s',
     async (code) => {
       await cluster.start(...aLeads);
@@ -324,13 +324,29 @@ describe('a request for the leader', () => {
     expect(ending.error).toMatchObject({ node: 'a' });
   });
 
-  it('fails long before its deadline if the leader is so old that it has no such function', async () => {
+  it('fails after one poll if the leader is set up and has no such function', async () => {
     await cluster.start(...aLeads);
     failing('a', 'NOT_READY');
     const ending = write({ forMs: 60_000 });
-    await pass(3_000);
+    await pass(20);
     expect(ending.error).toBeInstanceOf(NodeOutdatedError);
   });
+
+  it.each([{ awaitsGrants: true }, { schemaVersion: null }])(
+    'waits for a function if the next poll shows that the leader is not set up: %j',
+    async (starting) => {
+      await cluster.start(...aLeads);
+      cluster.freeze('a');
+      failing('a', 'NOT_READY');
+      const ending = write({ forMs: 60_000 });
+      await pass(500);
+      await cluster.say({ ...leaderOf('a', cluster.replicaSet.view.term), ...starting });
+      await pass(5_000);
+      cluster.node('a').onCall = (call) => call.answer(done);
+      await pass(50);
+      expect(ending.reply).toBe(done);
+    },
+  );
 
   it('causes a poll of the node if its call fails; a timeout alone does not depose the leader', async () => {
     cluster = new FakeCluster({ pollIntervalMs: 1_000 });

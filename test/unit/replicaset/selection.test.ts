@@ -95,6 +95,12 @@ describe('a request for a replica', () => {
     expect(chooseNode(viewOf(null, diverged), replica, plain)).toEqual(wait);
   });
 
+  it('goes to a candidate if there is no leader', () => {
+    expect(chooseNode(viewOf(null, reachable(statusOf('b', { role: 'candidate' }))), replica, plain)).toEqual(
+      use('b'),
+    );
+  });
+
   it('avoids the node that has just failed: another follower, else the leader, else the same node', () => {
     const both = viewOf('a', leader, follower('b'), follower('c'));
     expect(avoiding(both, 'b')).toEqual(['c', 'c', 'c'].map(use));

@@ -1,6 +1,7 @@
 -- replicaset.status(): the state of this node and of its replication. The gateway polls it on every node.
 local clock = require('clock')
 local uuid = require('uuid')
+local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
 local schema = require('records.schema')
@@ -74,6 +75,7 @@ local function status()
         read_only_reason = leader.read_only_reason,
         lsn = box.info.lsn,
         schema_version = schema.stored_version(),
+        awaits_grants = grants.are_pending(leader.term),
         declaration_problems = declaration_problems(),
         -- Seconds. Deadlines are measured by the monotonic clock; the gateway compares the wall clock with its own.
         monotonic_time = clock.monotonic(),

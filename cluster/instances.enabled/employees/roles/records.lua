@@ -5,6 +5,7 @@ local candidate_backoff = require('replicaset.candidate_backoff')
 local declaration = require('records.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
+local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
 local outcomes = require('records.outcomes')
 local query = require('records.query')
@@ -86,6 +87,7 @@ function role.apply_as(name, config)
     assert_confirmed_reads()
     outcomes.configure(config)
     spaces.configure((declaration.parse(config.spaces)))
+    grants.configure(API, version_0_2.renamed)
     if running.stop ~= nil then
         return
     end
@@ -93,8 +95,11 @@ function role.apply_as(name, config)
     publish(version_0_1)
     local names = publish(API)
     running.stop = leadership.on_writable(function()
+        local term = leadership.info().term
         local done, result = pcall(schema.ensure, names, version_0_2.renamed)
-        if not done then
+        if done then
+            grants.mark_granted(term)
+        else
             box.rollback()
             log.warn('The schema could not be updated; trying again: %s', result)
         end

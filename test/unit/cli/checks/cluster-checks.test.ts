@@ -158,7 +158,11 @@ describe('the checks of the cluster', () => {
       /cannot be checked .*: raise its limit with "ulimit/,
     ],
     ['is frozen', failure('TIMEOUT'), /does not respond .*: check its host, whether its process is frozen/],
-    ['rejects the password', failure('ACCESS_DENIED'), /rejects user gateway .*TARANTOOL_PASSWORD_FILE/],
+    [
+      'rejects the password',
+      failure('ACCESS_DENIED'),
+      /rejects user gateway: password refused .*TARANTOOL_PASSWORD_FILE/,
+    ],
     ['is not set up', failure('NOT_READY'), /is not set up .*roles\.records/],
     ['is another program', failure('BAD_REPLY'), /is not a node of this application/],
     ['closed the connection', failure('CONNECTION_LOST'), /read its log/],
@@ -167,7 +171,7 @@ describe('the checks of the cluster', () => {
     expect(node).toMatch(message);
     expect(node).toMatch(/^nodes: error: instance003 at instance003\.example:3301 .*the reason/);
     expect(quorum).toMatch(
-      /^quorum: warning: 2 of 3 nodes are reachable, .*; no more can fail: start the missing/,
+      /^quorum: warning: 2 of 3 nodes are reachable, .*; no more can fail: (start the missing|correct the password)/,
     );
     expect(others).toEqual([]);
   });
