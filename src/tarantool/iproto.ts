@@ -20,7 +20,12 @@ const packer = new Packr({ useRecords: false, variableMapSize: true, encodeUndef
 const exactIntegers: object = { int64AsType: 'auto' };
 const unpacker = new Unpackr({ useRecords: false, mapsAsObjects: true, ...exactIntegers });
 // MP_UUID: the READONLY error of Tarantool 3 has the leader's. The codec has one table of extensions for all its instances.
-addExtension({ type: 2, unpack: (bytes) => Buffer.from(bytes).toString('hex') });
+addExtension({ type: 2, unpack: unpackUuid });
+
+function unpackUuid(bytes: Uint8Array): string {
+  if (bytes.length !== 16) throw new FrameError(`A UUID of ${bytes.length} bytes`);
+  return Buffer.from(bytes).toString('hex');
+}
 
 /** Keys of request bodies are numbers; keys of decoded replies are property names. */
 const keyArguments = 0x21;

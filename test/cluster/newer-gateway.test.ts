@@ -119,17 +119,17 @@ test('an idempotency key covers every field of its request', async () => {
   expect(await send(all)).toMatchObject({ status: 'ok' });
 });
 
-describe('a function that cannot be called', () => {
-  const follower = () => cluster().names.find((name) => name !== leader) ?? '';
-  const readOn = (name: string, fn: string) =>
-    replicaSet.read(fn, [one], { target: { kind: 'node', name }, deadlineAt: systemClock.now() + 30_000 });
-  const grant = (fn: string) =>
-    cluster().evaluate(leader, "box.schema.user.grant('gateway', 'execute', 'function', ...)", fn);
-  // On Tarantool 3, box.schema.user.revoke leaves the grants of config.yaml.
-  const deleteGrant = `local user, func = box.space._user.index.name:get('gateway'), box.space._func.index.name:get(...)
+const follower = () => cluster().names.find((name) => name !== leader) ?? '';
+const readOn = (name: string, fn: string) =>
+  replicaSet.read(fn, [one], { target: { kind: 'node', name }, deadlineAt: systemClock.now() + 30_000 });
+const grant = (fn: string) =>
+  cluster().evaluate(leader, "box.schema.user.grant('gateway', 'execute', 'function', ...)", fn);
+// On Tarantool 3, box.schema.user.revoke leaves the grants of config.yaml.
+const deleteGrant = `local user, func = box.space._user.index.name:get('gateway'), box.space._func.index.name:get(...)
     box.space._priv:delete({user.id, 'function', func.id})`;
-  const revoke = (fn: string) => cluster().evaluate(leader, deleteGrant, fn);
+const revoke = (fn: string) => cluster().evaluate(leader, deleteGrant, fn);
 
+describe('a function that cannot be called', () => {
   test.each([
     ['the node lacks it', 'records.search'],
     ['config.yaml does not grant it', 'employees.get'],
