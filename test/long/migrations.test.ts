@@ -24,7 +24,7 @@ afterAll(() => Promise.all(gateways.map((gateway) => gateway.end('SIGKILL'))));
 async function nextVersion(): Promise<string> {
   const folder = join(cluster().directory, 'next-version');
   await cp(ownApplication, folder, { recursive: true });
-  const migration = join(packageRoot, 'test/support/migrations');
+  const migration = join(packageRoot, 'examples/migrations');
   await cp(migration, join(folder, 'records/migrations'), { recursive: true });
   return folder;
 }

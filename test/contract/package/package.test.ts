@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
@@ -34,8 +35,31 @@ test('The package holds the program, its pages and the cluster, and no sources, 
       'dist/pages/graphiql/index.html',
     ]),
   );
-  const unwanted = /^(?:src|test|web|examples)\/|^dist\/(?!bundled\/|pages\/|employee-gateway\.js$)|\.ts$/;
+  const unwanted =
+    /^(?:src|test|web)\/|^dist\/(?!bundled\/|pages\/|employee-gateway\.js$)|^(?!examples\/).*\.ts$/;
   expect(packed.files.filter((file) => unwanted.test(file))).toEqual([]);
+});
+
+test('It has the files that messages name, and that pages for users link to', async () => {
+  const aboutSources = /^docs\/(?:architecture|development|performance)\.md$/;
+  const named = new Set<string>();
+  for (const file of packed.files.filter(
+    (path) => !path.startsWith('dist/pages/') && !aboutSources.test(path),
+  )) {
+    const text = await packed.read(file);
+    for (const [path] of text.matchAll(/(?<![\w/])(?:docs|examples)\/[\w/-]+\.(?:md|ts|lua|sh)\b/g))
+      named.add(path);
+    if (!file.endsWith('.md')) continue;
+    for (const [link] of text.matchAll(/(?<=\]\()(?!\w+:)[^)#\s]+/g)) named.add(join(dirname(file), link));
+  }
+  expect(named).toContain('examples/migrations/0002_department.lua');
+  expect([...named].filter((path) => !existsSync(join(packed.directory, path)))).toEqual([]);
+});
+
+test('It promises only versions of Node that can require() an ES module', async () => {
+  expect(JSON.parse(await packed.read('package.json')).engines).toEqual({
+    node: '^20.19.0 || ^22.12.0 || >=24',
+  });
 });
 
 test('Its lock is the one that the tests ran with', async () => {
