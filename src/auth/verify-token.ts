@@ -15,7 +15,7 @@ export interface TokenKeys {
 export interface TokenRules {
   /** `iss` must be one of these. */
   readonly issuers: readonly string[];
-  /** `aud` must contain one of these. */
+  /** `aud` must contain one of these; in a token without `aud`, `client_id` must be one. */
   readonly audiences: readonly string[];
   readonly algorithms: readonly Algorithm[];
   readonly clockToleranceMs: number;
@@ -28,8 +28,8 @@ interface VerifiedToken {
   readonly claims: JWTPayload;
 }
 
-// 20 roles and a long name take 2 kB. Node.js accepts 16 kB for all headers.
-const maxTokenLength = 8 * 1024;
+// Microsoft Entra ID lists up to 200 groups, which makes about 12 KiB.
+const maxTokenLength = 16 * 1024;
 const maxSubjectLength = 256;
 
 interface TokenCheck {
@@ -43,12 +43,12 @@ export async function verifyToken(token: string, { keys, rules, now }: TokenChec
   if (token.length > maxTokenLength) throw new InvalidTokenError('The token is too long');
   const payload = await verifySignature(token, keys, {
     issuer: [...rules.issuers],
-    audience: [...rules.audiences],
     algorithms: [...rules.algorithms],
     clockTolerance: rules.clockToleranceMs / 1_000,
     requiredClaims: ['exp', 'sub'],
     currentDate: now,
   });
+  checkAudience(payload, rules);
   const { sub, exp } = payload;
   if (typeof sub !== 'string' || sub === '' || sub.length > maxSubjectLength) {
     throw new InvalidTokenError('The token has no valid subject (sub)');
@@ -58,6 +58,14 @@ export async function verifyToken(token: string, { keys, rules, now }: TokenChec
   if (Number.isNaN(new Date(expiresAt).getTime()))
     throw new InvalidTokenError('The token has no valid expiry (exp)');
   return { subject: sub, expiresAt, claims: payload };
+}
+
+/** Access tokens of Amazon Cognito have no `aud`. Beside an `aud`, `client_id` only names the application that got the token. */
+function checkAudience({ aud, client_id: clientId }: JWTPayload, { audiences }: TokenRules): void {
+  const claim = aud === undefined && clientId !== undefined ? 'client_id' : 'aud';
+  const named: readonly unknown[] = claim === 'aud' ? [aud].flat() : [clientId];
+  if (!audiences.some((audience) => named.includes(audience)))
+    throw new InvalidTokenError(`The token has another audience (${claim})`);
 }
 
 async function verifySignature(
@@ -91,7 +99,6 @@ async function tryEach(
 
 const wrongClaims: Readonly<Record<string, string>> = {
   iss: 'The token has another issuer (iss)',
-  aud: 'The token has another audience (aud)',
   nbf: 'The token is not valid yet (nbf)',
   sub: 'The token has no valid subject (sub)',
   exp: 'The token has no valid expiry (exp)',

@@ -9,7 +9,10 @@ export interface Rejection {
 export interface EntryPoint {
   readonly name: string;
   /** Resolves to null if the gateway accepts the token. */
-  readonly connect: (gateway: GatewayUnderTest, authorization: string | null) => Promise<Rejection | null>;
+  readonly connect: (
+    gateway: Pick<GatewayUnderTest, 'url' | 'socketUrl'>,
+    authorization: string | null,
+  ) => Promise<Rejection | null>;
 }
 
 const query = '{ topology { term } }';

@@ -33,7 +33,7 @@ const rejected: readonly (readonly [string, () => Promise<string | null>, string
     'Authorization must have the form: Bearer <token>',
   ],
   ['garbage', async () => 'Bearer garbage', notValid],
-  ['a long token', async () => `Bearer ${'x'.repeat(8_193)}`, 'The token is too long'],
+  ['a long token', async () => `Bearer ${'x'.repeat(16_385)}`, 'The token is too long'],
   ['expired', () => bearer({ claims: { exp: now() - 1 } }), 'The token has expired'],
   ['without an expiry', () => bearer({ claims: { exp: undefined } }), 'The token has no valid expiry (exp)'],
   [
@@ -57,6 +57,17 @@ const rejected: readonly (readonly [string, () => Promise<string | null>, string
     'for another audience',
     () => bearer({ claims: { aud: ['payroll'] } }),
     'The token has another audience (aud)',
+  ],
+  ['for no audience', () => bearer({ claims: { aud: undefined } }), 'The token has another audience (aud)'],
+  [
+    'for another audience, with an accepted client_id',
+    () => bearer({ claims: { aud: 'payroll', client_id: 'employee-gateway' } }),
+    'The token has another audience (aud)',
+  ],
+  [
+    'of another client',
+    () => bearer({ claims: { aud: undefined, client_id: 'payroll' } }),
+    'The token has another audience (client_id)',
   ],
   ['without a subject', () => bearer({ claims: { sub: undefined } }), 'The token has no valid subject (sub)'],
   ['with an empty subject', () => bearer({ claims: { sub: '' } }), 'The token has no valid subject (sub)'],
@@ -126,6 +137,18 @@ describe.each(entryPoints)('$name', ({ connect }) => {
     expect(
       await connect(gateway, await bearer({ claims: { aud: ['payroll', 'employee-gateway'] } })),
     ).toBeNull();
+  });
+
+  test('accepts client_id in a token without aud', async () => {
+    const claims = { aud: undefined, client_id: 'employee-gateway' };
+    expect(await connect(gateway, await bearer({ claims }))).toBeNull();
+  });
+
+  test('accepts a token of 12 KiB', async () => {
+    const groups = Array.from({ length: 240 }, () => crypto.randomUUID());
+    const authorization = await bearer({ claims: { groups } });
+    expect(authorization.length).toBeGreaterThan(12 * 1024);
+    expect(await connect(gateway, authorization)).toBeNull();
   });
 });
 
