@@ -44,11 +44,16 @@ groups:
         annotations:
           { summary: '{{ $labels.instance }} rejects many operations: limits exceeded, or no valid token' }
       - alert: NodeUnreachable
-        expr: min by (node) (employee_gateway_node_reachable) == 0
+        expr: max by (node) (employee_gateway_node_reachable) == 0
         for: 1m
         labels: { severity: ticket }
         annotations:
           { summary: 'Node {{ $labels.node }} is unreachable: if another one fails, writes can stop' }
+      - alert: GatewayCannotReachNode
+        expr: employee_gateway_node_reachable == 0 and on (node) employee_gateway_node_reachable == 1
+        for: 1m
+        labels: { severity: ticket }
+        annotations: { summary: 'Gateway {{ $labels.instance }} cannot reach {{ $labels.node }}, others can' }
       - alert: NodeMemoryLow
         expr: max by (node) (employee_gateway_node_memory_used_ratio) > 0.8 or sum by (node) (increase(employee_gateway_node_call_failures_total{reason="OUT_OF_MEMORY"}[5m])) > 0
         labels: { severity: page }
@@ -62,13 +67,33 @@ groups:
           {
             summary: 'The clocks of node {{ $labels.node }} and gateway {{ $labels.instance }} differ by {{ $value }} s',
           }
+      # Only links from the leader: all healthy nodes lose their links from a follower that fails.
       - alert: ReplicationStopped
-        expr: min by (node, peer) (employee_gateway_replication_up) == 0
+        expr: |
+          min by (node, peer) (employee_gateway_replication_up) == 0
+          and on (peer) label_replace(employee_gateway_node_is_leader == 1, "peer", "$1", "node", "(.+)")
         for: 2m
         labels: { severity: ticket }
-        annotations: { summary: 'Node {{ $labels.node }} does not replicate from {{ $labels.peer }}' }
+        annotations:
+          { summary: 'Node {{ $labels.node }} does not replicate from the leader, {{ $labels.peer }}' }
+      # Broken links that neither NodeUnreachable nor ReplicationStopped explains.
+      - alert: ReplicationLinkDown
+        expr: |
+          min by (node, peer) (employee_gateway_replication_up) == 0
+          and on (peer) label_replace(employee_gateway_node_reachable == 1, "peer", "$1", "node", "(.+)")
+          unless on () ALERTS{alertname="ReplicationStopped"}
+        for: 2m
+        labels: { severity: ticket }
+        annotations: { summary: 'The replication link from {{ $labels.peer }} to {{ $labels.node }} is down' }
+      # Tarantool's lag includes the difference between the two clocks.
       - alert: ReplicationLags
-        expr: max by (node, peer) (employee_gateway_replication_lag_seconds) > 5
+        expr: |
+          max by (node, peer) (
+            (employee_gateway_replication_lag_seconds > 5)
+            - on (instance, node) group_left () employee_gateway_node_clock_skew_seconds
+            + on (instance, peer) group_left () label_replace(employee_gateway_node_clock_skew_seconds, "peer", "$1", "node", "(.+)")
+          ) > 5
+          and on (peer) label_replace(employee_gateway_node_is_leader == 1, "peer", "$1", "node", "(.+)")
         for: 2m
         labels: { severity: ticket }
         annotations: { summary: 'Node {{ $labels.node }} is {{ $value }} s behind {{ $labels.peer }}' }
@@ -77,7 +102,7 @@ groups:
         labels: { severity: ticket }
         annotations: { summary: 'More than three elections within 15 minutes' }
       - alert: EventLoopLag
-        expr: nodejs_eventloop_lag_p99_seconds > 0.2
+        expr: nodejs_eventloop_lag_p99_seconds{job="employee-gateway"} > 0.2
         for: 2m
         labels: { severity: ticket }
         annotations: { summary: 'The event loop of gateway {{ $labels.instance }} lags by {{ $value }} s' }

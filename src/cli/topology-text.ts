@@ -27,14 +27,17 @@ export function renderSummaryLine(view: ReplicaSetView, paint: Paint): string {
   const reachable = view.nodes.filter(({ reach }) => reach === 'reachable').length;
   const links = linksOf(view);
   const broken = links.filter(({ link }) => !isHealthy(link)).length;
+  const missing = namesOfUnreachable(view);
   const orphans = view.nodes.filter(isOrphan).map((node) => node.name);
   const { declarationProblems: { length: problems } = [] } = view;
   const allHealthy =
     reachable === view.nodes.length && broken === 0 && orphans.length === 0 && problems === 0;
   return paint(
     allHealthy ? 'green' : 'yellow',
-    `Writable: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable, ` +
-      (broken === 0 ? 'replication healthy' : `replication broken in ${broken} of ${links.length} rows`) +
+    `Writable: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable` +
+      (missing.length === 0 ? '' : `, missing: ${missing.join(', ')}`) +
+      (broken === 0 && missing.length === 0 ? ', replication healthy' : '') +
+      (broken === 0 ? '' : `, replication broken in ${broken} of ${links.length} rows`) +
       (orphans.length === 0 ? '' : `, cannot lead yet: ${orphans.join(', ')}`) +
       (problems === 0 ? '' : `, problems of declared spaces: ${problems}`),
   );
@@ -82,20 +85,25 @@ function describeRole(node: NodeView, view: ReplicaSetView): string {
 const isOrphan = ({ reach, status }: NodeView): boolean =>
   reach === 'reachable' && status?.readOnlyReason === 'orphan';
 
-function linksOf({
-  nodes,
-}: ReplicaSetView): readonly { readonly node: string; readonly link: ReplicationLink }[] {
-  return nodes.flatMap((node) =>
-    node.reach === 'reachable' && node.status !== null
-      ? node.status.replication.map((link) => ({ node: node.name, link }))
-      : [],
-  );
+const namesOfUnreachable = ({ nodes }: ReplicaSetView): readonly string[] =>
+  nodes.filter(({ reach }) => reach !== 'reachable').map(({ name }) => name);
+
+/** Without broken links to unreachable peers: they would look like faults of the nodes that report them. */
+function linksOf(view: ReplicaSetView): readonly { readonly node: string; readonly link: ReplicationLink }[] {
+  const missing = namesOfUnreachable(view);
+  return view.nodes
+    .flatMap(({ name, reach, status }) =>
+      reach === 'reachable' && status !== null
+        ? status.replication.map((link) => ({ node: name, link }))
+        : [],
+    )
+    .filter(({ link }) => isHealthy(link) || !missing.includes(link.peer));
 }
 
 /** One row for each ordered pair, as the node in the first column reports it. */
 function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
   const links = linksOf(view);
-  if (links.length === 0) return [paint('dim', 'Replication unknown: no node is reachable')];
+  if (links.length === 0) return [paint('dim', 'Replication unknown: fewer than two nodes are reachable')];
   const [header = '', ...lines] = alignColumns([
     [' ', 'node', 'peer', 'upstream (from peer)', 'downstream (to peer)', ''],
     ...links.map(({ node, link }) => [

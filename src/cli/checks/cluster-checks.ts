@@ -20,6 +20,8 @@ import { type Check, type Finding, error, ok, warning } from './findings.js';
 /** Reads of replicas are as old as the lag, and leadership cannot be transferred to such a node. */
 const maxLagSeconds = 5;
 
+const minVersion = '3.3.5';
+
 /** The current state of the nodes. A check has no finding when no node returned what it needs. */
 export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
   nodes: {
@@ -49,7 +51,8 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     rule: `Every node replicates from every other, with a lag of at most ${maxLagSeconds} s.`,
     run: (facts) => {
       const nodes = reachableNodes(facts);
-      const found = nodes.flatMap((node) => checkReplication(node, nodes));
+      const { leader } = leadershipOf(facts);
+      const found = nodes.flatMap((node) => checkReplication(node, nodes, leader));
       if (found.length > 0 || nodes.length === 0) return found;
       const lags = nodes.flatMap(({ status }) =>
         status.replication.flatMap(({ upstream }) => upstream?.lagSeconds ?? []),
@@ -58,18 +61,14 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     },
   },
   version: {
-    rule: 'All nodes run the same version of Tarantool, 3.0 or later.',
+    rule: `All nodes run the same version of Tarantool, ${minVersion} or later.`,
     run: (facts) => {
       const versions = groupBy(reachableNodes(facts), ({ status }) => status.version.replace(/-.*$/, ''));
       if (versions.size > 1) {
         const list = [...versions].map(([version, nodes]) => `${version} on ${namesOf(nodes)}`).join(', ');
         return warning(`Tarantool ${list}`, 'finish the upgrade, one node at a time');
       }
-      return [...versions.keys()].map((version) =>
-        version.startsWith('2.')
-          ? warning(`Tarantool ${version} is for development only`, 'use Tarantool 3 in production')
-          : ok(`Tarantool ${version}`),
-      );
+      return [...versions.keys()].map(checkVersion);
     },
   },
   'public-rights': {
@@ -90,6 +89,18 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     },
   },
 };
+
+/** Warns about a version of Tarantool that is not fit for production. */
+export function checkVersion(version: string): Finding {
+  if (version.startsWith('2.'))
+    return warning(`Tarantool ${version} is for development only`, 'use Tarantool 3 in production');
+  return version.localeCompare(minVersion, 'en', { numeric: true }) < 0
+    ? warning(
+        `Tarantool ${version} has defects in elections and indexes`,
+        `upgrade to ${minVersion} or later`,
+      )
+    : ok(`Tarantool ${version}`);
+}
 
 /** Tarantool 3 has `read` on a function, which allows nothing, and which it refuses to revoke. */
 const isMeaningful = ({ privileges, object }: Right): boolean =>
@@ -143,10 +154,11 @@ function differentQuorums(facts: ClusterFacts): readonly Finding[] {
     );
 }
 
-/** Unreachable peers are reported by the check `nodes`. */
+/** A peer that is unreachable, or cut off from the leader, has a finding of its own: it is not the fault of this node. */
 function checkReplication(
-  { name, status }: ReachableNode,
+  { name, status, skew }: ReachableNode,
   all: readonly ReachableNode[],
+  leader: string | null,
 ): readonly Finding[] {
   return all.flatMap((peer): readonly Finding[] => {
     if (peer.name === name) return [];
@@ -155,10 +167,14 @@ function checkReplication(
       return [error(`${name} does not know ${peer.name}`, 'use the same config.yaml for all nodes')];
     const { upstream } = link;
     if (upstream === null || !isFollowing(upstream)) {
+      if (leader !== null && !replicatesFrom(peer, leader)) return [];
+      const fix = peer.name === leader ? seeReplicationStopped : 'see ReplicationLinkDown in docs/runbook.md';
       const reason = upstream === null ? 'no connection' : (upstream.message ?? upstream.status);
-      return [error(`${name} does not replicate from ${peer.name}: ${reason}`, seeReplicationStopped)];
+      return [error(`${name} does not replicate from ${peer.name}: ${reason}`, fix)];
     }
-    const lag = upstream.lagSeconds ?? 0;
+    // Tarantool's lag includes the difference between the two clocks.
+    const aheadMs = skew === null || peer.skew === null ? 0 : skew.aheadMs - peer.skew.aheadMs;
+    const lag = (upstream.lagSeconds ?? 0) - Math.max(0, aheadMs) / 1000;
     return lag > maxLagSeconds
       ? [
           warning(

@@ -269,7 +269,10 @@ const { panels } = dashboard.parse(JSON.parse(await readDeployed('grafana/dashbo
 
 /** The names of metrics in a PromQL expression: all names except functions, keywords and labels. */
 function namesIn(expression: string): readonly string[] {
-  const bare = expression.replace(/\b(?:by|on|without) \([^)]*\)|\b[a-z_]+(?=\()|\{[^}]*\}|\[[^\]]*\]/g, ' ');
+  const bare = expression.replace(
+    /\b(?:by|on|without|group_left) \([^)]*\)|\b[a-z_]+(?=\()|\{[^}]*\}|\[[^\]]*\]/g,
+    ' ',
+  );
   return bare.match(/\b[a-z]+(?:_[a-z0-9]+)+\b|\bup\b/g) ?? [];
 }
 

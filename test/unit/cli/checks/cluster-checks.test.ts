@@ -36,7 +36,7 @@ const statusOf = (name: string, changes: Partial<NodeStatus>): NodeStatus => ({
   name,
   instanceUuid: name,
   bootId: name,
-  version: '3.3.0-0-g5fc82b85d6',
+  version: '3.3.5-0-g5fc82b85d6',
   uptimeSeconds: 60,
   schemaVersion: 1,
   clocks: null,
@@ -218,7 +218,7 @@ describe('the checks of the cluster', () => {
     [
       'two versions',
       { [third]: { status: { version: '3.4.1-0-gabc' } } },
-      /^version: warning: Tarantool 3\.3\.0 on instance001, instance002, 3\.4\.1 on instance003: finish/,
+      /^version: warning: Tarantool 3\.3\.5 on instance001, instance002, 3\.4\.1 on instance003: finish/,
     ],
     [
       'a clock that is behind',
@@ -308,6 +308,25 @@ describe('the checks of the cluster', () => {
     expect(problemsOf(facts({ [second]: stopped(third), [third]: stopped(second) }))[0]).toMatch(
       /^quorum: error: 3 of 3 nodes are reachable, 2 are needed; instance002, instance003 cannot help/,
     );
+  });
+
+  test.each(['3.0.2', '3.3.4', '3.3.5', '3.3.10', '3.10.0'])(
+    'warn about Tarantool %s if it is before 3.3.5',
+    (version) => {
+      const same = { status: { version: `${version}-0-gabc` } };
+      const warning = `version: warning: Tarantool ${version} has defects in elections and indexes: upgrade to 3.3.5 or later`;
+      expect(problemsOf(facts({ [first]: same, [second]: same, [third]: same }))).toEqual(
+        ['3.0.2', '3.3.4'].includes(version) ? [warning] : [],
+      );
+    },
+  );
+
+  test('do not take a clock that is ahead for a replication lag', () => {
+    const upstream = { status: 'follow', lagSeconds: 60, idleSeconds: 0, message: null };
+    const replication = [first, third].map((peer) => ({ peer, upstream, downstream: upstream }));
+    expect(problemsOf(facts({ [second]: { aheadMs: 60_000, status: { replication } } }))).toEqual([
+      expect.stringMatching(/^clock-skew: /),
+    ]);
   });
 
   test.each<[string, number, number | null, RegExp | null]>([
