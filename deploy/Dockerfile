@@ -21,6 +21,8 @@ ENV NODE_ENV=production \
   CLUSTER_CONFIG=/etc/employees/config.yaml
 WORKDIR /opt/employee-gateway
 COPY --from=package /package ./
+# A volume that compose.yaml mounts here inherits this owner.
+RUN install -d -o 1000 -g 1000 -m 700 /etc/passwords
 # The number of the image's user "node": Kubernetes cannot tell from a name that it is not root.
 USER 1000:1000
 EXPOSE 4000
@@ -31,7 +33,7 @@ ENTRYPOINT ["node", "dist/bundled/employee-gateway.js"]
 CMD ["serve"]
 
 # A node of the replica set: the same application for each, which one it is comes from TT_INSTANCE_NAME.
-FROM tarantool/tarantool:3.3.0 AS node
+FROM tarantool/tarantool:3.3.5 AS node
 WORKDIR /opt/tarantool/employees
 COPY cluster/instances.enabled/employees ./
 # All that a node writes: a volume belongs here.

@@ -20,7 +20,7 @@ x-node: &node
 
 x-gateway: &gateway
   image: employee-gateway
-  build:
+  build: &gateway-build
     context: ../..
     dockerfile: deploy/Dockerfile
     target: gateway
@@ -36,7 +36,13 @@ x-gateway: &gateway
     TARANTOOL_USER: gateway
     # Two checks of the balancer.
     STOP_DELAY_MS: 1000
-    TARANTOOL_PASSWORD: ${GATEWAY_PASSWORD:?see passwords.env.example}
+    TARANTOOL_PASSWORD_FILE: /etc/passwords/current
+    TARANTOOL_NEXT_PASSWORD_FILE: /etc/passwords/next
+    # One in gateway.env would conflict with the file.
+    TARANTOOL_PASSWORD: ''
+  volumes: ['passwords:/etc/passwords:ro']
+  depends_on:
+    passwords: { condition: service_completed_successfully }
   configs: [{ source: cluster, target: /etc/employees/config.yaml }]
 
 x-node-passwords: &node-passwords
@@ -60,6 +66,21 @@ services:
     environment: { TT_INSTANCE_NAME: instance003, <<: *node-passwords }
     volumes: ['instance003:/opt/tarantool/employees/var']
     configs: [{ source: cluster, target: /etc/employees/config.yaml }]
+
+  # Writes the password files of the gateways, and exits. Compose cannot give a read-only container secrets from variables.
+  passwords:
+    image: employee-gateway
+    build: *gateway-build
+    read_only: true
+    network_mode: none
+    cap_drop: [ALL]
+    security_opt: ['no-new-privileges:true']
+    environment:
+      CURRENT: ${GATEWAY_PASSWORD:?see passwords.env.example}
+      NEXT: ${GATEWAY_NEXT_PASSWORD:-}
+    volumes: ['passwords:/etc/passwords']
+    working_dir: /etc/passwords
+    entrypoint: [sh, -ec, 'umask 077; printenv CURRENT >new; mv new current; printenv NEXT >new; mv new next']
 
   gateway1:
     <<: *gateway
@@ -86,3 +107,4 @@ volumes:
   instance001:
   instance002:
   instance003:
+  passwords:

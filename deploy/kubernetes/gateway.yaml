@@ -26,6 +26,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
+        fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
         - maxSkew: 1
@@ -47,8 +48,10 @@ spec:
             - { name: TARANTOOL_USER, value: gateway }
             # Until every node of Kubernetes has heard that this pod is going.
             - { name: STOP_DELAY_MS, value: '5000' }
-            - name: TARANTOOL_PASSWORD
-              valueFrom: { secretKeyRef: { name: passwords, key: GATEWAY_PASSWORD } }
+            - { name: TARANTOOL_PASSWORD_FILE, value: /etc/passwords/current }
+            - { name: TARANTOOL_NEXT_PASSWORD_FILE, value: /etc/passwords/next }
+            # One in gateway.env would conflict with the file.
+            - { name: TARANTOOL_PASSWORD, value: '' }
           ports: [{ name: http, containerPort: 4000 }, { name: metrics, containerPort: 9464 }]
           startupProbe:
             httpGet: { path: /startupz, port: http }
@@ -74,9 +77,17 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: cluster, mountPath: /etc/employees, readOnly: true }
+            - { name: passwords, mountPath: /etc/passwords, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: cluster, configMap: { name: cluster } }
+        - name: passwords
+          secret:
+            secretName: passwords
+            items: [{ key: GATEWAY_PASSWORD, path: current }, { key: GATEWAY_NEXT_PASSWORD, path: next }]
+            # The next password can be missing.
+            optional: true
+            defaultMode: 0440
         - { name: tmp, emptyDir: {} }
 ---
 apiVersion: policy/v1

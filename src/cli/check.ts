@@ -8,12 +8,13 @@ import { renderFindings, runChecks, summarize, toJson } from './checks/findings.
 import { nodeConfigChecks } from './checks/node-config-checks.js';
 import { gatherSettingsFacts, settingsChecks } from './checks/settings-checks.js';
 import { timingChecks } from './checks/timing-checks.js';
+import { readEnvironment } from './environment-file.js';
 import { readOrReport } from './run-command.js';
 
 /** `employee-gateway check`: docs/operations.md and docs/security.md list the checks. Resolves to the exit code. */
-export async function check(options: readonly string[]): Promise<number> {
+export async function check(options: readonly string[], environmentFile?: string): Promise<number> {
   const facts = await readOrReport(async () => {
-    const configuration = await readConfiguration(process.env);
+    const configuration = await readConfiguration(await readEnvironment(environmentFile));
     checkAccessMode(configuration);
     return gatherSettingsFacts(configuration);
   });

@@ -1,12 +1,22 @@
 import { alignColumns } from '../terminal.js';
 import type { Shutdown } from './run-command.js';
 
+/** What follows the name of a command. */
+interface Arguments {
+  readonly options: readonly string[];
+  readonly environmentFile: string | undefined;
+}
+
 interface Command {
   readonly summary: string;
   readonly options: Readonly<Record<string, string>>;
   /** Resolves to the exit code. Each command is loaded only when it runs. */
-  readonly run: (shutdown: Shutdown, options: readonly string[]) => Promise<number>;
+  readonly run: (shutdown: Shutdown, args: Arguments) => Promise<number>;
 }
+
+const environmentOption = {
+  '--environment-file': 'Take the settings from the file that follows, as a systemd service does',
+};
 
 /** The commands of `employee-gateway`, in the order of `--help`. */
 export const commands = {
@@ -20,13 +30,15 @@ export const commands = {
     options: {
       '--settings': 'Check only the settings, without connecting to the nodes',
       '--json': 'Print JSON',
+      ...environmentOption,
     },
-    run: async (_, options) => (await import('./check.js')).check(options),
+    run: async (_, args) => (await import('./check.js')).check(args.options, args.environmentFile),
   },
   topology: {
     summary: 'Show the nodes, the leader and replication. Exit code 1: no writable leader',
-    options: { '--json': 'Print JSON' },
-    run: async ({ signal }, options) => (await import('./topology.js')).topology(signal, options),
+    options: { '--json': 'Print JSON', ...environmentOption },
+    run: async ({ signal }, args) =>
+      (await import('./topology.js')).topology(signal, args.options, args.environmentFile),
   },
   schema: {
     summary: 'Print the GraphQL schema',
@@ -44,7 +56,7 @@ export const commands = {
 type CommandName = keyof typeof commands;
 
 type CommandLine =
-  | { readonly kind: 'run'; readonly command: CommandName; readonly options: readonly string[] }
+  | ({ readonly kind: 'run'; readonly command: CommandName } & Arguments)
   | { readonly kind: 'help' }
   | { readonly kind: 'version' }
   | { readonly kind: 'invalid'; readonly problem: string };
@@ -58,9 +70,20 @@ export function parseCommandLine([name, ...options]: readonly string[]): Command
   if (options.includes('--help')) return { kind: 'help' };
   // `npm run gateway -- --check`
   if (name === 'serve' && options[0] === '--check') return parseCommandLine(['check', ...options.slice(1)]);
-  const unknown = options.find((option) => !Object.hasOwn(commands[name].options, option));
-  if (unknown === undefined) return { kind: 'run', command: name, options };
-  return { kind: 'invalid', problem: `Unknown option ${JSON.stringify(unknown)} of ${name}` };
+  return parseArguments(name, options);
+}
+
+function parseArguments(command: CommandName, args: readonly string[]): CommandLine {
+  // Not --env-file, which Node.js takes for its own option, even after the name of the script.
+  const words = args.flatMap((word) => word.split(/(?<=^--environment-file)=/));
+  const isPath = (_: string, index: number) => words[index - 1] === '--environment-file';
+  const options = words.filter((word, index) => !isPath(word, index));
+  const unknown = options.find((option) => !Object.hasOwn(commands[command].options, option));
+  if (unknown !== undefined)
+    return { kind: 'invalid', problem: `Unknown option ${JSON.stringify(unknown)} of ${command}` };
+  if (words.at(-1) === '--environment-file')
+    return { kind: 'invalid', problem: '--environment-file needs a path' };
+  return { kind: 'run', command, options, environmentFile: words.findLast(isPath) };
 }
 
 const isCommand = (name: string): name is CommandName => Object.hasOwn(commands, name);

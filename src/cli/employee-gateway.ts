@@ -11,7 +11,7 @@ process.setSourceMapsEnabled(true);
 const line = parseCommandLine(process.argv.slice(2));
 switch (line.kind) {
   case 'run':
-    await runCommand((shutdown) => commands[line.command].run(shutdown, line.options));
+    await runCommand((shutdown) => commands[line.command].run(shutdown, line));
     // A pending DNS lookup would keep the process alive.
     if (line.command === 'serve') process.exit();
     break;

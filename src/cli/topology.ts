@@ -5,6 +5,7 @@ import { openReplicaSet } from '../replicaset/open-replica-set.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { waitForView } from '../replicaset/replica-set.js';
 import { openTerminal } from '../terminal.js';
+import { readEnvironment } from './environment-file.js';
 import { renderSummaryLine, renderTopology } from './topology-text.js';
 
 /** Healthy nodes respond in milliseconds; a frozen one is detected after a second. */
@@ -14,8 +15,12 @@ const isComplete = ({ state, nodes }: ReplicaSetView) =>
   state === 'led' && nodes.every(({ reach }) => reach !== 'unknown');
 
 /** `employee-gateway topology`: queries the nodes directly. Resolves to the exit code. */
-export async function topology(signal: AbortSignal, options: readonly string[]): Promise<number> {
-  const { settings, cluster, login } = await readConfiguration(process.env);
+export async function topology(
+  signal: AbortSignal,
+  options: readonly string[],
+  environmentFile?: string,
+): Promise<number> {
+  const { settings, cluster, login } = await readConfiguration(await readEnvironment(environmentFile));
   const { nodes } = cluster;
   const replicaSet = openReplicaSet({ ...settings, ...login, nodes, clock: systemClock, log: silentLog });
   try {

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
+import { parseEnvironmentFile } from '../../src/cli/environment-file.js';
 import { packageRoot } from '../../src/package-root.js';
 import { parseSettings } from '../../src/config/settings.js';
 
@@ -28,7 +29,22 @@ export async function readYaml(path: string): Promise<unknown[]> {
 
 /** Names and values of a file as systemd and docker read it: `NAME=value`, one a line. */
 export async function readEnvironment(path: string): Promise<Readonly<Record<string, string>>> {
-  const lines = (await readDeployed(path)).split('\n');
-  const pairs = lines.filter((line) => line !== '' && !line.startsWith('#'));
-  return Object.fromEntries(pairs.map((line) => [line.split('=', 1)[0] ?? '', line.replace(/^[^=]*=/, '')]));
+  return parseEnvironmentFile(await readDeployed(path));
+}
+
+/** Sections of a unit, each a list of what is set in it; throws for a line that is none. */
+export async function readUnit(
+  path: string,
+): Promise<ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>> {
+  const sections = new Map<string, Map<string, string[]>>();
+  let section = new Map<string, string[]>();
+  for (const line of (await readDeployed(path)).split('\n')) {
+    if (line === '' || line.startsWith('#')) continue;
+    const title = /^\[(\w+)\]$/.exec(line)?.[1];
+    const [, name, value = ''] = /^(\w+)=(.*)$/.exec(line) ?? [];
+    if (title !== undefined) sections.set(title, (section = new Map()));
+    else if (name !== undefined) section.set(name, [...(section.get(name) ?? []), value]);
+    else throw new Error(`${path} has a line that means nothing: ${line}`);
+  }
+  return sections;
 }

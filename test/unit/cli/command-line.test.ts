@@ -32,6 +32,7 @@ describe('the command line', () => {
   test.each([
     [[], 'Missing command'],
     [['server'], 'Unknown command "server"'],
+    [['check', '--environment-file'], '--environment-file needs a path'],
     [['toString'], 'Unknown command "toString"'],
     [['serve', '--port', '4000'], 'Unknown option "--port" of serve'],
   ])('rejects %j with the reason', (args, problem) =>

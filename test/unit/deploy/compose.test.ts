@@ -1,4 +1,7 @@
-import { stat } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
+import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { readClusterConfig } from '../../../src/config/cluster-config.js';
@@ -14,6 +17,8 @@ const service = z.looseObject({
   environment: z.record(z.string(), z.union([z.string(), z.number()])).default({}),
   volumes: z.array(z.string()).default([]),
   configs: z.array(z.object({ source: z.string(), target: z.string() })).default([]),
+  entrypoint: z.array(z.string()).default([]),
+  working_dir: z.string().default('/'),
   env_file: z.string().optional(),
   stop_grace_period: z.string().optional(),
   read_only: z.boolean(),
@@ -45,16 +50,34 @@ describe('deploy/compose/compose.yaml', () => {
     }
   });
 
-  test('gives the nodes the passwords that deploy/config.yaml asks for, and the gateways theirs', async () => {
+  test('gives the nodes the passwords that deploy/config.yaml asks for', async () => {
     const text = await readDeployed('config.yaml');
     const asked = [...text.matchAll(/env: (\w+_PASSWORD)/g)].map(([, name]) => name);
     for (const [, { environment }] of named(/^instance/)) {
       for (const name of asked) expect(required(environment[name ?? ''] ?? '')).toBe(name);
     }
-    for (const [, { environment }] of named(/^gateway/)) {
-      expect(required(environment['TARANTOOL_PASSWORD'] ?? '')).toBe('GATEWAY_PASSWORD');
-    }
     expect(Object.keys(passwords)).toEqual(asked);
+  });
+
+  test('writes the passwords of the gateways to the files that they read', async ({ onTestFinished }) => {
+    const {
+      entrypoint,
+      environment,
+      working_dir: directory,
+      volumes: mounts,
+    } = service.parse(services['passwords']);
+    expect(required(environment['CURRENT'] ?? '')).toBe('GATEWAY_PASSWORD');
+    const cwd = await mkdtemp(join(tmpdir(), 'passwords-'));
+    onTestFinished(() => rm(cwd, { recursive: true }));
+    const [program = '', ...args] = entrypoint;
+    execFileSync(program, args, { cwd, env: { CURRENT: '-a $b;', NEXT: '' } });
+    for (const [, gateway] of named(/^gateway/)) {
+      const read = (name: string) =>
+        readFile(String(gateway.environment[name]).replace(directory, cwd), 'utf8');
+      expect(gateway.volumes).toEqual([`${mounts[0]}:ro`]);
+      expect(await read('TARANTOOL_PASSWORD_FILE')).toBe('-a $b;\n');
+      expect(await read('TARANTOOL_NEXT_PASSWORD_FILE')).toBe('\n');
+    }
   });
 
   test('sets nothing of the gateways that is no setting, and leaves them the time that they need to stop', async () => {

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { checkVersion } from '../../../src/cli/checks/cluster-checks.js';
 import { parseCommandLine } from '../../../src/cli/command-line.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
@@ -44,6 +45,10 @@ describe('deploy/Dockerfile', () => {
   test('is based on images of exact versions', () => {
     expect([...stages.keys()]).toEqual(['package', 'gateway', 'node']);
     for (const { image } of stages.values()) expect(image).toMatch(/:\d+\.\d+\.\d+/);
+  });
+
+  test('has a Tarantool that `check` does not warn about', () => {
+    expect(checkVersion(stage('node').image.replace(/^.*:/, ''))).toMatchObject({ level: 'ok' });
   });
 
   test('copies what is there', async () => {

@@ -15,14 +15,12 @@ const probe = z.looseObject({
   tcpSocket: z.object({ port }).optional(),
 });
 const named = z.object({ name: z.string() });
-const secretKey = z.object({ name: z.string(), key: z.string() });
 const container = z.looseObject({
   image: z.string(),
   env: z.array(
     z.object({
       name: z.string(),
       value: z.string().optional(),
-      valueFrom: z.looseObject({ secretKeyRef: secretKey.optional() }).optional(),
     }),
   ),
   envFrom: z.array(z.object({ secretRef: named.optional(), configMapRef: named.optional() })).default([]),
@@ -164,10 +162,6 @@ describe.each([
   test('takes passwords that passwords.env has', () => {
     const [{ name: secret }] = secretGenerator;
     for (const { secretRef } of only.envFrom) expect(secretRef?.name ?? secret).toBe(secret);
-    for (const key of only.env.flatMap(({ valueFrom }) => valueFrom?.secretKeyRef ?? [])) {
-      expect(key.name).toBe(secret);
-      expect(Object.keys(passwords)).toContain(key.key);
-    }
   });
 });
 
@@ -205,6 +199,23 @@ test('gateway.yaml sets nothing that is no setting, and leaves the gateway the t
   expect(terminationGracePeriodSeconds * 1000).toBeGreaterThan(
     settings.stopDelayMs + settings.stopTimeoutMs + 5_000,
   );
+});
+
+test('gateway.yaml mounts the passwords of the gateway, and no others, where its settings name them', () => {
+  const { containers, volumes, securityContext } = gateway.workload.spec.template.spec;
+  const [{ env, volumeMounts }] = containers;
+  const directory = volumeMounts.find(({ name }) => name === 'passwords')?.mountPath;
+  const pathOf = (setting: string) =>
+    env.find(({ name }) => name === setting)?.value?.replace(`${directory}/`, '');
+  expect(volumes.find(({ name }) => name === 'passwords')?.['secret']).toMatchObject({
+    secretName: secretGenerator[0].name,
+    items: [
+      { key: 'GATEWAY_PASSWORD', path: pathOf('TARANTOOL_PASSWORD_FILE') },
+      { key: 'GATEWAY_NEXT_PASSWORD', path: pathOf('TARANTOOL_NEXT_PASSWORD_FILE') },
+    ],
+    optional: true,
+  });
+  expect(securityContext).toHaveProperty('fsGroup');
 });
 
 test('the files that kustomization.yaml names are there, or are made from an example that is', async () => {

@@ -3,22 +3,7 @@ import { parseCommandLine } from '../../../src/cli/command-line.js';
 import { accessModeOf } from '../../../src/config/access-mode.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
-import { readDeployed, readEnvironment, settingNames } from '../../support/deploy.js';
-
-/** Sections of a unit, each a list of what is set in it; throws for a line that is none. */
-async function readUnit(path: string): Promise<ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>> {
-  const sections = new Map<string, Map<string, string[]>>();
-  let section = new Map<string, string[]>();
-  for (const line of (await readDeployed(path)).split('\n')) {
-    if (line === '' || line.startsWith('#')) continue;
-    const title = /^\[(\w+)\]$/.exec(line)?.[1];
-    const [, name, value = ''] = /^(\w+)=(.*)$/.exec(line) ?? [];
-    if (title !== undefined) sections.set(title, (section = new Map()));
-    else if (name !== undefined) section.set(name, [...(section.get(name) ?? []), value]);
-    else throw new Error(`${path} has a line that means nothing: ${line}`);
-  }
-  return sections;
-}
+import { readDeployed, readEnvironment, readUnit, settingNames } from '../../support/deploy.js';
 
 const gateway = (await readUnit('systemd/employee-gateway.service')).get('Service');
 const node = (await readUnit('systemd/employee-node@.service')).get('Service');
@@ -71,4 +56,9 @@ test('each unit reads its variables from the file that the head of its example n
     const [path = ''] = unit?.get('EnvironmentFile') ?? [];
     expect(await readDeployed(`systemd/${name}.env.example`)).toContain(`# ${path}, read by`);
   }
+});
+
+test.each(['employee-gateway', 'employee-node@'])('systemd never gives up restarting %s', async (name) => {
+  const unit = await readUnit(`systemd/${name}.service`);
+  expect(unit.get('Unit')?.get('StartLimitIntervalSec')).toEqual(['0']);
 });
