@@ -32,17 +32,14 @@ export function renderSummaryLine(view: ReplicaSetView, paint: Paint): string {
   const reachable = view.nodes.filter(({ reach }) => reach === 'reachable').length;
   const links = linksOf(view);
   const broken = links.filter(({ link }) => !isHealthy(link)).length;
-  const missing = namesOfUnreachable(view);
   const orphans = view.nodes.filter(isOrphan).map((node) => node.name);
   const { declarationProblems: { length: problems } = [] } = view;
   const allHealthy =
     reachable === view.nodes.length && broken === 0 && orphans.length === 0 && problems === 0;
   return paint(
     allHealthy ? 'green' : 'yellow',
-    `Writable: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable` +
-      (missing.length === 0 ? '' : `, missing: ${missing.join(', ')}`) +
-      (broken === 0 && missing.length === 0 ? ', replication healthy' : '') +
-      (broken === 0 ? '' : `, replication broken in ${broken} of ${links.length} rows`) +
+    `Writable: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable, ` +
+      (broken === 0 ? 'replication healthy' : `replication broken in ${broken} of ${links.length} rows`) +
       (orphans.length === 0 ? '' : `, cannot lead yet: ${orphans.join(', ')}`) +
       (problems === 0 ? '' : `, problems of declared spaces: ${problems}`),
   );
@@ -90,19 +87,14 @@ function describeRole(node: NodeView, view: ReplicaSetView): string {
 const isOrphan = ({ reach, status }: NodeView): boolean =>
   reach === 'reachable' && status?.readOnlyReason === 'orphan';
 
-const namesOfUnreachable = ({ nodes }: ReplicaSetView): readonly string[] =>
-  nodes.filter(({ reach }) => reach !== 'reachable').map(({ name }) => name);
-
-/** Without broken links to unreachable peers: they would look like faults of the nodes that report them. */
-function linksOf(view: ReplicaSetView): readonly { readonly node: string; readonly link: ReplicationLink }[] {
-  const missing = namesOfUnreachable(view);
-  return view.nodes
-    .flatMap(({ name, reach, status }) =>
-      reach === 'reachable' && status !== null
-        ? status.replication.map((link) => ({ node: name, link }))
-        : [],
-    )
-    .filter(({ link }) => isHealthy(link) || !missing.includes(link.peer));
+function linksOf({
+  nodes,
+}: ReplicaSetView): readonly { readonly node: string; readonly link: ReplicationLink }[] {
+  return nodes.flatMap((node) =>
+    node.reach === 'reachable' && node.status !== null
+      ? node.status.replication.map((link) => ({ node: node.name, link }))
+      : [],
+  );
 }
 
 /** One row for each ordered pair, as the node in the first column reports it. */
@@ -117,7 +109,7 @@ function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
       link.peer,
       describeStream(link.upstream),
       describeStream(link.downstream),
-      link.upstream?.message ?? link.downstream?.message ?? '',
+      explainLink(link, view),
     ]),
   ]);
   return [
@@ -127,6 +119,14 @@ function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
       return link === undefined || isHealthy(link) ? line : paint('red', line);
     }),
   ];
+}
+
+/** A link to a failed peer is no fault of the node that reports it. */
+function explainLink(link: ReplicationLink, { nodes }: ReplicaSetView): string {
+  const message = link.upstream?.message ?? link.downstream?.message ?? '';
+  const isPeerDown =
+    !isHealthy(link) && nodes.some(({ name, reach }) => name === link.peer && reach === 'unreachable');
+  return isPeerDown ? `${message} (check ${link.peer} first)`.trimStart() : message;
 }
 
 function renderDeclarationProblems({ declarationProblems = [] }: ReplicaSetView, paint: Paint): string[] {

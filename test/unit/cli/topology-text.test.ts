@@ -101,7 +101,7 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     );
   });
 
-  test('marks a dead node, and not the nodes that have lost their links to it', () => {
+  test('marks a dead node, which is disconnected and stopped at the others', () => {
     const dead = { peer: 'instance001', upstream: disconnected, downstream: stopped };
     const links = (other: string) => [dead, { peer: other, upstream: follow, downstream: follow }];
     const nodes = [
@@ -119,22 +119,15 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 *  instance002  127.0.0.1:3302  leader       7     1204  3.3.0    75 s
    instance003  127.0.0.1:3303  follower     7     1204  3.3.0    75 s
 
-   node         peer         upstream (from peer)  downstream (to peer)
-   instance002  instance003  follow, lag 0.3 ms    follow, lag 0.3 ms
-   instance003  instance002  follow, lag 0.3 ms    follow, lag 0.3 ms
+   node         peer         upstream (from peer)         downstream (to peer)
+!  instance002  instance001  disconnected, idle for 12 s  stopped               Connection refused (check instance001 first)
+   instance002  instance003  follow, lag 0.3 ms           follow, lag 0.3 ms
+!  instance003  instance001  disconnected, idle for 12 s  stopped               Connection refused (check instance001 first)
+   instance003  instance002  follow, lag 0.3 ms           follow, lag 0.3 ms
 `);
     expect(renderSummaryLine(view({ nodes }), plain)).toBe(
-      'Writable: leader instance002, 2 of 3 nodes reachable, missing: instance001',
+      'Writable: leader instance002, 2 of 3 nodes reachable, replication broken in 2 of 4 rows',
     );
-  });
-
-  test('marks a broken link between reachable nodes', () => {
-    const replication = [{ peer: 'instance001', upstream: disconnected, downstream: stopped }];
-    const nodes = view({}).nodes.with(2, reachable(statusOf('instance003', { replication })));
-    expect(renderTopology('set', view({ nodes }), plain)).toMatch(
-      /^! +instance003 +instance001 +disconnected, idle for 12 s +stopped +Connection refused$/m,
-    );
-    expect(renderSummaryLine(view({ nodes }), plain)).toMatch(/, replication broken in 1 of 5 rows$/);
   });
 
   test('marks an orphan, which replicates but cannot lead yet', () => {
@@ -159,7 +152,7 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     );
   });
 
-  test('has the reason if fewer than two nodes are reachable', () => {
+  test('has the reason if no node is reachable', () => {
     const nodes = names.map((name) => unreachable(name, 'connect ECONNREFUSED'));
     const text = renderTopology('set', view({ state: 'no-quorum', leader: null, term: 0, nodes }), plain);
     expect(text).toContain('no writable leader: 0 of 3 nodes answer, 2 are needed to elect one');

@@ -207,7 +207,7 @@ describe('the checks of the cluster', () => {
           status: { replication: [linkTo(first), linkTo(third, { status: 'stopped' })] },
         },
       },
-      /^replication: error: instance002 does not replicate from instance003: stopped: see ReplicationStopped/,
+      /^replication: error: instance002 does not replicate from instance003: stopped: see ReplicationLinkDown/,
     ],
     [
       'a node with a large lag',
