@@ -109,7 +109,7 @@ function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
       link.peer,
       describeStream(link.upstream),
       describeStream(link.downstream),
-      link.upstream?.message ?? link.downstream?.message ?? '',
+      explainLink(link, view),
     ]),
   ]);
   return [
@@ -119,6 +119,14 @@ function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
       return link === undefined || isHealthy(link) ? line : paint('red', line);
     }),
   ];
+}
+
+/** A link to a failed peer is no fault of the node that reports it. */
+function explainLink(link: ReplicationLink, { nodes }: ReplicaSetView): string {
+  const message = link.upstream?.message ?? link.downstream?.message ?? '';
+  const isPeerDown =
+    !isHealthy(link) && nodes.some(({ name, reach }) => name === link.peer && reach === 'unreachable');
+  return isPeerDown ? `${message} (check ${link.peer} first)`.trimStart() : message;
 }
 
 function renderDeclarationProblems({ declarationProblems = [] }: ReplicaSetView, paint: Paint): string[] {

@@ -120,9 +120,9 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
    instance003  127.0.0.1:3303  follower     7     1204  3.3.0    75 s
 
    node         peer         upstream (from peer)         downstream (to peer)
-!  instance002  instance001  disconnected, idle for 12 s  stopped               Connection refused
+!  instance002  instance001  disconnected, idle for 12 s  stopped               Connection refused (check instance001 first)
    instance002  instance003  follow, lag 0.3 ms           follow, lag 0.3 ms
-!  instance003  instance001  disconnected, idle for 12 s  stopped               Connection refused
+!  instance003  instance001  disconnected, idle for 12 s  stopped               Connection refused (check instance001 first)
    instance003  instance002  follow, lag 0.3 ms           follow, lag 0.3 ms
 `);
     expect(renderSummaryLine(view({ nodes }), plain)).toBe(
