@@ -163,6 +163,7 @@ export function describeTimeout(
   if (startedAt >= deadlineAt) return 'The deadline of the operation had already passed';
   const timeout = `${Math.round(deadlineAt - startedAt)} ms`;
   if (leader !== null) return `No reply within ${timeout}`;
+  if (state === 'no-quorum') return `No leader within ${timeout}: no majority of the nodes responds`;
   return state === 'split'
     ? `No leader within ${timeout}: two nodes claim to lead`
     : `No leader within ${timeout}`;

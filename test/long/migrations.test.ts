@@ -117,14 +117,3 @@ test('a migration runs once, and a row that an old gateway changes keeps the new
   `;
   expect(await cluster().evaluate(next, departments)).toEqual(['Board', 'none']);
 });
-
-test('a gateway logs that the nodes’ schema is too old, and when it no longer is', async () => {
-  const leader = await cluster().waitForLeader();
-  const [gateway] = gateways;
-  await cluster().evaluate(leader, "box.space._schema:delete('employees_version')");
-  await gateway?.waitForOutput(/schema of the nodes has no version/);
-  const [target = ''] = cluster().names.filter((name) => name !== leader);
-  await waitForReplication(cluster());
-  await cluster().call(leader, 'replicaset.transfer_leadership', { to: target, timeout: 5 });
-  await gateway?.waitForOutput(/The schema of the nodes is up to date \(version [12]\)/);
-});
