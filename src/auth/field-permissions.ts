@@ -17,6 +17,7 @@ export const fieldPermissionsOf = (spaces: readonly Space[]): RequiredPermission
   'Mutation.transferLeadership': ['cluster:manage'],
   'Subscription.leadershipChanged': ['cluster:read'],
   'Subscription.topologyChanged': ['cluster:read'],
+  'Subscription.topologySnapshots': ['cluster:read'],
 });
 
 /** Settings map the roles in a token to these. */

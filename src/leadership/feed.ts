@@ -5,12 +5,14 @@ import { maxHistory } from '../replicaset/tracker.js';
 import type { LeadershipEvent } from '../replicaset/view.js';
 import { type BroadcasterOptions, createBroadcaster } from './broadcaster.js';
 import { conflate } from './conflate.js';
-import type { LeadershipChange } from './leadership.type.js';
+import { type LeadershipChange, snapshotHistoryLength, type TopologySnapshot } from './leadership.type.js';
 import { digestOf, nodeNamed, topologyOf } from './topology.js';
 import type { Topology } from './topology.type.js';
 
 // Five elections, with a loss each, within the second that it takes to notify 10,000 subscribers.
 const maxPendingChanges = 10;
+// An idle gateway polls the nodes once a second: lag and uptime change no faster.
+const snapshotIntervalMs = 1_000;
 
 /** Leadership and topology for clients. Never calls a node. */
 export interface LeadershipFeed {
@@ -24,6 +26,8 @@ export interface LeadershipFeed {
   leadershipChanges(): AsyncGenerator<LeadershipChange>;
   /** The current topology, then each one with another digest. A slow subscriber gets only the newest one. */
   topologyChanges(): AsyncGenerator<Topology>;
+  /** A snapshot now, after each change, and every second. A slow subscriber gets only the newest one. */
+  snapshots(): AsyncGenerator<TopologySnapshot>;
 }
 
 export function createLeadershipFeed(observer: ReplicaSetObserver, clock: Clock): LeadershipFeed {
@@ -32,6 +36,15 @@ export function createLeadershipFeed(observer: ReplicaSetObserver, clock: Clock)
     source: (publish) => observer.onLeadership((event) => publish(changeOf(event))),
     maxPending: maxPendingChanges,
   });
+  const subscribeToSnapshots = createBroadcaster({
+    source: snapshotSource(observer, snapshot),
+    maxPending: 1,
+  });
+
+  function snapshot(): TopologySnapshot {
+    const history = observer.history.slice(-snapshotHistoryLength).map(changeOf);
+    return { topology: topologyOf(observer.view), history, at: clock.date() };
+  }
 
   function changeOf({ leader, previousLeader, ...event }: LeadershipEvent): LeadershipChange {
     const { view } = observer;
@@ -62,6 +75,7 @@ export function createLeadershipFeed(observer: ReplicaSetObserver, clock: Clock)
     },
     leadershipChanges: () => conflate(current, subscribeToLeadership),
     topologyChanges: () => conflate(() => topologyOf(observer.view), subscribeToTopology),
+    snapshots: () => conflate(snapshot, subscribeToSnapshots),
   };
 }
 
@@ -76,5 +90,20 @@ function topologySource(observer: ReplicaSetObserver): BroadcasterOptions<Topolo
       digest = newDigest;
       publish(topology);
     });
+  };
+}
+
+function snapshotSource(
+  observer: ReplicaSetObserver,
+  snapshot: () => TopologySnapshot,
+): BroadcasterOptions<TopologySnapshot>['source'] {
+  return (publish) => {
+    const send = () => publish(snapshot());
+    const timer = setInterval(send, snapshotIntervalMs);
+    const subscriptions = [topologySource(observer)(send), observer.onLeadership(send)];
+    return () => {
+      clearInterval(timer);
+      for (const unsubscribe of subscriptions) unsubscribe();
+    };
   };
 }

@@ -2,7 +2,7 @@ import { Arg, Ctx, Int, Mutation, Query, Resolver, Root, Subscription } from 'ty
 import { BadInputError } from '../errors.js';
 import type { ReplicaSetAdmin } from '../replicaset/replica-set.js';
 import type { LeadershipFeed } from './feed.js';
-import { LeadershipChange } from './leadership.type.js';
+import { LeadershipChange, TopologySnapshot } from './leadership.type.js';
 import { Topology } from './topology.type.js';
 
 export interface LeadershipContext {
@@ -70,6 +70,16 @@ export class LeadershipResolver {
   })
   topologyChanged(@Root() topology: Topology): Topology {
     return topology;
+  }
+
+  @Subscription(() => TopologySnapshot, {
+    description:
+      'For dashboards: sends a snapshot now, after each change, and every second. Each one replaces the last, ' +
+      'also after a reconnect to another gateway.',
+    subscribe: ({ context }: Subscriber) => context.leadership.snapshots(),
+  })
+  topologySnapshots(@Root() snapshot: TopologySnapshot): TopologySnapshot {
+    return snapshot;
   }
 }
 

@@ -1,6 +1,6 @@
 import { GraphQLDateTime } from 'graphql-scalars';
 import { Field, Int, ObjectType, registerEnumType } from 'type-graphql';
-import { ClusterNode } from './topology.type.js';
+import { ClusterNode, Topology } from './topology.type.js';
 
 export const LeadershipChangeKind = { CURRENT: 'CURRENT', ELECTED: 'ELECTED', LOST: 'LOST' } as const;
 export type LeadershipChangeKind = keyof typeof LeadershipChangeKind;
@@ -54,4 +54,23 @@ export class LeadershipChange {
       'Null for LOST, for CURRENT with a leader, and if the time is unknown.',
   })
   readonly leaderlessMs!: number | null;
+}
+
+/** Ten failovers, each a loss and an election. */
+export const snapshotHistoryLength = 20;
+
+@ObjectType({ simpleResolvers: true, description: 'Topology and history of one gateway at one moment.' })
+export class TopologySnapshot {
+  @Field(() => Topology)
+  readonly topology!: Topology;
+
+  @Field(() => [LeadershipChange], {
+    description: `The last ${snapshotHistoryLength} leadership changes, oldest first.`,
+  })
+  readonly history!: readonly LeadershipChange[];
+
+  @Field(() => GraphQLDateTime, {
+    description: 'When the snapshot was taken. All its times are of the same clock.',
+  })
+  readonly at!: Date;
 }

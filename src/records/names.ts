@@ -109,6 +109,7 @@ export const builtInNames: readonly string[] = [
   'ReplicationStream',
   'Subscription',
   'Topology',
+  'TopologySnapshot',
   'Query.leadershipHistory',
   'Query.topology',
   ...[...fieldScalars].flatMap(({ name }) => [name, `${name}Filter`, `Nullable${name}Filter`]),

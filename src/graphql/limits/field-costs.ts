@@ -6,6 +6,7 @@ import {
   isUnionType,
   type GraphQLSchema,
 } from 'graphql';
+import { snapshotHistoryLength } from '../../leadership/leadership.type.js';
 import type { Space } from '../../records/space.js';
 
 interface FieldCost {
@@ -53,6 +54,7 @@ const table: Readonly<Record<string, FieldCost>> = {
   'PageInfo.hasNextPage': { work: call },
   'PageInfo.hasPreviousPage': { work: call },
   'Query.leadershipHistory': { items: { by: ['last'], max: 1_000, otherwise: 20 } },
+  'TopologySnapshot.history': { items: fixed(snapshotHistoryLength) },
   // The largest reasonable replica set has seven nodes.
   'Topology.nodes': { items: fixed(7) },
   'ClusterNode.replication': { items: fixed(6) },

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createLeadershipFeed, type LeadershipFeed } from '../../../src/leadership/feed.js';
 import type { LeadershipChange } from '../../../src/leadership/leadership.type.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
@@ -226,4 +226,18 @@ describe('the history', () => {
   test.each([0, -1, 1001])('rejects a request for %d changes', (last) => {
     expect(() => feed.history(last)).toThrow('last must be from 1 to 1000');
   });
+});
+
+test('snapshots arrive at once, after a change, and every second, until the last subscriber leaves', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const snapshots = feed.snapshots();
+  expect(await next(snapshots)).toMatchObject({ topology: { term: 1 }, history: [] });
+  replicaSet.elect('instance002');
+  const elected = { topology: { term: 2 }, history: [{ kind: 'ELECTED' }] };
+  expect(await next(snapshots)).toMatchObject(elected);
+  vi.advanceTimersByTime(1_000);
+  expect(await next(snapshots)).toMatchObject(elected);
+  await snapshots.return(undefined);
+  expect([replicaSet.listenerCount, vi.getTimerCount()]).toEqual([0, 0]);
 });
