@@ -5,8 +5,8 @@ import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { describeSpaces } from '../records/description.js';
 import type { Space } from '../records/space.js';
-import { addSlashHash } from './add-slash.js';
 import type { PageName } from './page-names.js';
+import { pageScriptHashOf } from './page-script.js';
 import { cspHeaders, type CspPolicy } from './security-headers.js';
 
 /** A browser UI, built by `npm run pages`. */
@@ -69,6 +69,14 @@ const immutable = 'public, max-age=31536000, immutable';
 
 /** Adds the routes of the pages, and of their files under `/pages/<name>/assets/`. */
 export function addPages(app: FastifyInstance, options: PagesOptions): void {
+  void app.register(async (scope) => {
+    // The default, for errors: a file that is missing during a rolling upgrade exists after it.
+    scope.addHook('onRequest', async (_request, { raw }) => void raw.setHeader('cache-control', 'no-store'));
+    addRoutes(scope, options);
+  });
+}
+
+function addRoutes(app: FastifyInstance, options: PagesOptions): void {
   const { directory, printSchema, needToken, spaces } = options;
   const pages = knownPages.filter(({ name }) => options.pages.includes(name));
   const pagePaths: ReadonlySet<unknown> = new Set(pages.map(({ path }) => path));
@@ -84,6 +92,9 @@ export function addPages(app: FastifyInstance, options: PagesOptions): void {
     index: false,
     preCompressed: true,
     cacheControl: false,
+    // Both depend on size and time of a file only, which can be equal in the packages of two versions.
+    etag: false,
+    lastModified: false,
     setHeaders(reply, path) {
       // The route of a page has set its headers.
       if (path.replace(/\.(?:br|gz)$/, '').endsWith('.html')) return;
@@ -105,10 +116,7 @@ export function addPages(app: FastifyInstance, options: PagesOptions): void {
     });
   }
   if (pages.length > 0) {
-    app.get(spacesPath, async ({ identity }, reply) => {
-      void reply.header('cache-control', 'no-store');
-      return describeSpaces(spaces, identity.permissions);
-    });
+    app.get(spacesPath, async ({ identity }) => describeSpaces(spaces, identity.permissions));
   }
   if (printSchema !== null) {
     let schema: string | null = null;
@@ -129,12 +137,12 @@ interface PageRequest {
 async function sendPage(page: Page, { directory, links, reply }: PageRequest): Promise<FastifyReply> {
   const file = join(page.name, 'index.html');
   if (await isFile(join(directory, file))) {
-    const scriptHash = page.path === '/' ? addSlashHash : null;
+    const scriptHash = pageScriptHashOf(page.name);
     void reply.headers(Object.fromEntries(cspHeaders(page.policy, { scriptHash })));
     // Caches must revalidate it, because it has the names of the assets.
     return reply.header('cache-control', 'no-cache').sendFile(file);
   }
-  void reply.header('cache-control', 'no-store').header('vary', 'accept');
+  void reply.header('vary', 'accept');
   if (page.path === '/' && reply.request.headers.accept?.includes('text/html') !== true) {
     return reply.type('text/plain; charset=utf-8').send(summaryOf(links));
   }

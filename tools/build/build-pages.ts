@@ -1,7 +1,7 @@
 import { readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Plugin } from 'vite';
-import { addSlashScript } from '../../src/http/add-slash.js';
+import { pageScriptHashOf, pageScriptOf } from '../../src/http/page-script.js';
 import { compressFolder, type Sizes } from './compress.js';
 import { addPlaygroundFiles } from './playground-files.js';
 import { sourceHashOf } from './source-hash.js';
@@ -71,7 +71,7 @@ async function bundle(
       renderBuiltUrl: (file, { hostType }) =>
         hostType === 'html' ? `./pages/${page}/${file}` : { relative: true },
     },
-    plugins: page === 'console' ? [addSlash] : [],
+    plugins: [inlineScript(pageScriptOf(page))],
     // Warnings concern libraries only; errors are thrown.
     logLevel: 'silent',
     build: {
@@ -90,10 +90,10 @@ async function bundle(
   });
 }
 
-const addSlash: Plugin = {
-  name: 'add-slash',
-  transformIndexHtml: () => [{ tag: 'script', children: addSlashScript, injectTo: 'head-prepend' }],
-};
+const inlineScript = (script: string): Plugin => ({
+  name: 'inline-script',
+  transformIndexHtml: () => [{ tag: 'script', children: script, injectTo: 'head-prepend' }],
+});
 
 async function isFresh(page: string, directories: PageDirectories): Promise<boolean> {
   const built = await readFile(join(directories.pagesDirectory, page, hashFile), 'utf8').catch(() => null);
@@ -105,7 +105,8 @@ async function currentHash(page: string, { packageRoot }: PageDirectories): Prom
   const web = join(packageRoot, 'web');
   const entries = await readdir(web, { withFileTypes: true });
   const shared = entries.filter((entry) => entry.isFile()).map(({ name }) => join(web, name));
-  return sourceHashOf([join(web, page), ...shared, join(packageRoot, 'package-lock.json')], packageRoot);
+  const sources = [join(web, page), ...shared, join(packageRoot, 'package-lock.json')];
+  return `${await sourceHashOf(sources, packageRoot)} ${pageScriptHashOf(page)}`;
 }
 
 /** Between the two steps the page is missing, but it is never incomplete. */

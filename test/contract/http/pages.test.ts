@@ -89,6 +89,14 @@ describe.each([
     expect(await response.text()).toBe('start();');
   });
 
+  test('leaves nothing in a cache that is wrong after an upgrade', async () => {
+    await build(name);
+    const missing = await fetch(`${gateway.url}/pages/${name}/assets/of-another-version.js`);
+    expect([missing.status, missing.headers.get('cache-control')]).toEqual([404, 'no-store']);
+    const { headers } = await fetch(gateway.url + path);
+    expect([headers.get('etag'), headers.get('last-modified')]).toEqual([null, null]);
+  });
+
   test('has no other files than its assets', async () => {
     await build(name);
     const others = [
