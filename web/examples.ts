@@ -4,6 +4,13 @@ import { wordsOf, type FieldDescription, type SpaceDescription } from './spaces.
 export interface Example {
   readonly name: string;
   readonly query: string;
+  readonly variables?: string;
+}
+
+/** The operation of a link with `?query=...&variables=...`, if there is one. It is opened, never run. Pure. */
+export function linkedExamples(search: string): readonly Example[] {
+  const { query = '', variables = '' } = Object.fromEntries(new URLSearchParams(search));
+  return query === '' ? [] : [{ name: 'From the link', query, variables }];
 }
 
 /** Examples for one of the spaces, if there is any, and for the cluster. Pure. */

@@ -15,8 +15,6 @@ export interface SocketOptions {
   readonly onTokenRejected: (reason: string) => void;
 }
 
-/** The close code for a missing, invalid or expired token. */
-const tokenRejectedCode = 4403;
 /** The kernel accepts connections for a frozen gateway, so connecting needs a timeout. */
 const connectTimeoutMs = 4_000;
 const pingIntervalMs = 5_000;
@@ -72,7 +70,7 @@ export function createSocketClient(options: SocketOptions): Client {
       },
       closed: (event) => {
         clearTimeout(timeout);
-        if (isCloseEvent(event) && event.code === tokenRejectedCode) {
+        if (isTokenRejection(event)) {
           isTokenRejected = true;
           return onTokenRejected(event.reason);
         }
@@ -85,9 +83,11 @@ export function createSocketClient(options: SocketOptions): Client {
   return client;
 }
 
-const isCloseEvent = (event: unknown): event is { readonly code: unknown; readonly reason: string } =>
+/** True for the close event of a missing, invalid or expired token. */
+export const isTokenRejection = (event: unknown): event is { readonly reason: string } =>
   typeof event === 'object' &&
   event !== null &&
   'code' in event &&
+  event.code === 4403 &&
   'reason' in event &&
   typeof event.reason === 'string';

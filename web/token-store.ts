@@ -1,6 +1,6 @@
-/** The access token of all pages of this gateway. `sessionStorage` keeps it until the browser tab is closed. */
-const key = 'employee-gateway.token';
+import { readStorage, writeStorage } from './tab-storage.js';
 
+/** The access token of all pages of this gateway, in this browser tab. */
 export interface TokenState {
   /** Without `Bearer`. */
   readonly token: string | null;
@@ -8,7 +8,7 @@ export interface TokenState {
   readonly rejection: string | null;
 }
 
-let state: TokenState = { token: readStorage(), rejection: null };
+let state: TokenState = { token: readStorage('token'), rejection: null };
 const listeners = new Set<() => void>();
 
 export const tokenState = (): TokenState => state;
@@ -20,42 +20,23 @@ export function onTokenChange(listener: () => void): () => void {
 }
 
 export function saveToken(token: string): void {
-  writeStorage(token);
+  writeStorage('token', token);
   setState({ token, rejection: null });
 }
 
 export function clearToken(): void {
-  writeStorage(null);
+  writeStorage('token', null);
   setState({ token: null, rejection: null });
 }
 
 /** Ignores late responses to requests with an earlier token. */
 export function rejectToken(sent: string | null, rejection: string): void {
   if (sent !== state.token || state.rejection !== null) return;
-  writeStorage(null);
+  writeStorage('token', null);
   setState({ token: sent, rejection });
 }
 
 function setState(next: TokenState): void {
   state = next;
   for (const listener of listeners) listener();
-}
-
-// Browsers can block storage: then the token lasts until the page is closed.
-
-function readStorage(): string | null {
-  try {
-    return sessionStorage.getItem(key);
-  } catch {
-    return null;
-  }
-}
-
-function writeStorage(token: string | null): void {
-  try {
-    if (token === null) sessionStorage.removeItem(key);
-    else sessionStorage.setItem(key, token);
-  } catch {
-    // Blocked.
-  }
 }

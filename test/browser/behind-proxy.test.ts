@@ -15,7 +15,7 @@ let gateway: TestGateway;
 let proxy: PrefixProxy;
 beforeAll(async () => {
   gateway = await startGateway(cluster());
-  proxy = await startPrefixProxy(gateway.url);
+  proxy = await startPrefixProxy(() => gateway.url);
 });
 afterAll(async () => {
   await proxy?.stop();
@@ -31,7 +31,7 @@ test('the console and GraphiQL work at /staff, without a slash at the end', asyn
   await page.locator('.drawing .node.leader').waitFor();
   await page.locator('[data-testid=employees][aria-busy=false]').waitFor();
   await page.getByTestId('link').filter({ hasText: 'Live' }).waitFor();
-  expect(page.url()).toBe(`${proxy.url}/`);
+  expect(page.url()).toBe(`${proxy.url}/#space=employees`);
   expect(socketProtocols).toEqual(['graphql-transport-ws']);
 
   await page.getByRole('link', { name: 'GraphiQL' }).click();

@@ -67,7 +67,7 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
 
   // Relations lead from a row to its department, and back.
-  await button(page, title);
+  await page.getByRole('link', { name: title }).click();
   await button(page, `Employees ${title}`);
   await rowsOf(page, 'employees').filter({ hasText: 'Jane Smith' }).waitFor();
   expect(await rowsOf(page, 'employees').count()).toBe(1);
@@ -76,4 +76,17 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   await button(page, `Remove ${title}`);
   await button(page, 'Remove');
   await page.locator('dialog [role=alert]', { hasText: 'This department is in use' }).waitFor();
+});
+
+test('a text with bytes that are no UTF-8 can be corrected', async () => {
+  await cluster().evaluate(
+    await cluster().waitForLeader(),
+    String.raw`box.space.departments:insert({99, 'B\252ro'})`,
+  );
+  const { page } = await open(`${gateway.url}/#space=departments&edit=99`);
+  const title = page.locator('dialog [name=title]');
+  expect(await title.inputValue()).toContain('\ufffd');
+  await title.fill('Büro');
+  await save(page);
+  await page.getByText('Büro was changed').waitFor();
 });

@@ -30,7 +30,7 @@ test('the console loads less than 40 KiB', async () => {
   const { firstPaintMs, bytes } = await page.evaluate<Paint>(`({
       firstPaintMs: performance.getEntriesByName('first-contentful-paint')[0].startTime,
       bytes: [...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')]
-        .filter(({ name }) => name === location.href || name.includes('/pages/console/'))
+        .filter(({ name }) => new URL(name).pathname === '/' || name.includes('/pages/console/'))
         .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0),
     })`);
   process.stderr.write(

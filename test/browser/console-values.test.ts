@@ -56,6 +56,7 @@ test('a date without its time gets a message, and nothing is sent', async () => 
   const save = () => page.locator('dialog').getByRole('button', { name: 'Save' }).click();
   const problem = page.locator('#madeAt-problem', { hasText: 'Must be a date with a time' });
   const { rows } = records.space('parts');
+  page.on('dialog', (question) => void question.accept());
   const before = structuredClone(rows);
 
   await page.getByRole('button', { name: 'Add part' }).click();
@@ -78,7 +79,7 @@ test('a date without its time gets a message, and nothing is sent', async () => 
   await from.click({ position: { x: 15, y: 15 } });
   await page.keyboard.type('01012030');
   await page.getByLabel('Title contains').fill('nothing');
-  await page.locator('#filter-problem', { hasText: 'The list is unchanged' }).waitFor();
+  await page.locator('#filter-problem', { hasText: 'Must be a date with a time' }).waitFor();
   expect(await from.getAttribute('aria-invalid')).toBe('true');
   await savePicture(page, 'incomplete-filter');
   await from.fill('2030-01-01T12:00');

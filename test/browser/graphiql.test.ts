@@ -3,7 +3,7 @@ import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { useBrowser, type Visit, type VisitOptions } from '../support/browser.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
-import { listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-scenario.js';
+import { followLink, listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-scenario.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';
 
 /* The bundled GraphiQL. useBrowser checks for script errors and requests to other origins. */
@@ -35,8 +35,10 @@ async function openGraphiql(url = gateway.url, options: VisitOptions = {}): Prom
   };
 }
 
-test('GraphiQL runs its examples: a query and a mutation', async () => {
-  await listAndAdd(await openGraphiql(), 'graphiql');
+test('GraphiQL runs its examples, and the query of a link', async () => {
+  const editor = await openGraphiql();
+  await listAndAdd(editor, 'graphiql');
+  await followLink(editor);
 });
 
 test('a GraphiQL subscription receives a failover', async () => {

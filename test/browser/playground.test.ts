@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser, type Visit } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
-import { listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-scenario.js';
+import { followLink, listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-scenario.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';
 
 /* The bundled GraphQL Playground. useBrowser checks for requests to other origins. */
@@ -26,8 +26,10 @@ async function openPlayground(): Promise<Editor & Visit> {
   };
 }
 
-test('Playground runs its examples: a query and a mutation', async () => {
-  await listAndAdd(await openPlayground(), 'playground');
+test('Playground runs its examples, and the query of a link', async () => {
+  const editor = await openPlayground();
+  await listAndAdd(editor, 'playground');
+  await followLink(editor);
 });
 
 test('a Playground subscription receives a failover over subscriptions-transport-ws', async () => {

@@ -1,5 +1,6 @@
 import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { systemClock } from '../../src/clock.js';
 import { startGatewayWithIdentities } from '../contract/auth/gateway-with-identities.js';
 import type { GatewayUnderTest } from '../contract/http/gateway-under-test.js';
 import { useBrowser } from '../support/browser.js';
@@ -9,11 +10,13 @@ import { employeeRows, untilLoaded } from '../browser/console-page.js';
 
 /* The browser UIs of a gateway that requires tokens. */
 
+let aheadMs = 0;
+const clock = { ...systemClock, date: () => new Date(Date.now() + aheadMs) };
 let issuer: TokenIssuer;
 let gateway: GatewayUnderTest;
 beforeAll(async () => {
   issuer = await TokenIssuer.start();
-  ({ gateway } = await startGatewayWithIdentities({ JWT_JWKS_URL: issuer.url }));
+  ({ gateway } = await startGatewayWithIdentities({ JWT_JWKS_URL: issuer.url }, clock));
 });
 afterAll(async () => {
   await gateway?.stop();
@@ -66,7 +69,7 @@ test('with a token the console reads, writes and subscribes, until the token is 
   await use(page, `Bearer ${token}`);
   await untilLive(page);
   expect(await employeeRows(page)).toEqual(['1 | John Doe | Manager | 5000']);
-  expect(await stored(page)).toEqual([token]);
+  expect(await stored(page)).toContain(token);
 
   await page.reload();
   await untilLive(page);
@@ -87,13 +90,37 @@ test('after the token expires, the console asks for another one and does not rec
   await field(page).waitFor();
   const sockets: string[] = [];
   page.on('websocket', (socket) => sockets.push(socket.url()));
-  await use(page, await issuer.token({ claims: { exp: Math.ceil(Date.now() / 1_000) + 2 } }));
+  const expiring = await issuer.token({ claims: { exp: Math.ceil(Date.now() / 1_000) + 2 } });
+  await use(page, expiring);
   await untilLive(page);
   await page.locator('[role=alert]', { hasText: 'The token has expired' }).waitFor();
-  expect(await stored(page)).toEqual([]);
+  expect(await stored(page)).not.toContain(expiring);
   await use(page, await issuer.token());
   await untilLive(page);
   expect(sockets).toHaveLength(2);
+});
+
+test.each([
+  ['ada', 'keeps', 'John', 'Unsaved'],
+  ['bob', 'drops', '', ''],
+])('after the token of ada expires, a token of %s %s filter and form', async (sub, verb, filter, name) => {
+  const page = await openConsole();
+  await use(page, await issuer.token({ claims: { exp: Math.ceil(Date.now() / 1_000) + 600 } }));
+  await page.getByLabel('Name contains').fill('John');
+  await untilLive(page);
+  const add = () => page.getByRole('button', { name: 'Add employee' }).click();
+  await add();
+  await page.locator('dialog [name=name]').fill('Unsaved');
+  await page.locator('dialog [name=salary]').fill('1');
+  aheadMs = 700_000;
+  onTestFinished(() => void (aheadMs = 0));
+  await page.keyboard.press('Enter');
+  await field(page).waitFor();
+  await page.reload();
+  await use(page, await issuer.token({ claims: { sub } }));
+  expect(await page.getByLabel('Name contains').inputValue()).toBe(filter);
+  if (verb === 'drops') await add();
+  expect(await page.locator('dialog [name=name]').inputValue()).toBe(name);
 });
 
 test('GraphiQL uses the token entered in the console', async () => {

@@ -78,7 +78,7 @@ test('Tab reaches all controls in page order, each with a visible focus outline'
     'Name contains',
     'Position contains',
     'Salary from',
-    'to',
+    'Salary to',
     'Refresh',
     'Id↑',
     'Name',

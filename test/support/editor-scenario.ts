@@ -26,6 +26,15 @@ export async function listAndAdd({ page, choose, run, seesResult }: Editor, name
   await savePicture(page, `${name}-mutation`);
 }
 
+/** Follows a link to an operation with variables, in an editor that has stored its tabs already. */
+export async function followLink({ page, run, seesResult }: Editor): Promise<void> {
+  const query = 'query ($id: ID!) { linked: employee(id: $id) { name } }';
+  await page.goto(`${page.url()}?${new URLSearchParams({ query, variables: '{"id": 2}' }).toString()}`);
+  await seeText(page, '#root', /linked: employee/);
+  await run();
+  await seesResult(/"linked":[^}]*"Jane Smith"/);
+}
+
 /** Watches the leader, kills its process, and sees that another leads. */
 export async function watchLeaderDie(
   { page, choose, run, seesResult }: Editor,

@@ -10,19 +10,27 @@ export interface PrefixProxy {
 
 const prefix = '/staff';
 
-export async function startPrefixProxy(target: string): Promise<PrefixProxy> {
-  const forward = ({ url = '', method, headers }: IncomingMessage) =>
-    send(`${target}/${url.slice(prefix.length).replace(/^\//, '')}`, {
+/** `choose` returns the URL of a gateway for each request, or null to block it. */
+export async function startPrefixProxy(
+  choose: (request: IncomingMessage) => string | null,
+): Promise<PrefixProxy> {
+  function forward(request: IncomingMessage) {
+    const { url = '', method, headers } = request;
+    const target = choose(request);
+    if (target === null || !url.startsWith(prefix)) return null;
+    return send(`${target}/${url.slice(prefix.length).replace(/^\//, '')}`, {
       method,
       headers: { ...headers, host: new URL(target).host },
     });
+  }
 
   const server = createServer((request, response) => {
-    if (request.url?.startsWith(prefix) !== true) {
+    const forwarded = forward(request);
+    if (forwarded === null) {
       response.writeHead(404).end();
       return;
     }
-    const forwarded = forward(request);
+    response.on('close', () => forwarded.destroy());
     forwarded.on('response', (answer) => {
       response.writeHead(answer.statusCode ?? 502, answer.headers);
       answer.pipe(response);
@@ -32,6 +40,10 @@ export async function startPrefixProxy(target: string): Promise<PrefixProxy> {
   });
   server.on('upgrade', (request, socket) => {
     const forwarded = forward(request);
+    if (forwarded === null) {
+      socket.destroy();
+      return;
+    }
     forwarded.on('upgrade', ({ headers }, upstream) => {
       const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}`);
       socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('\r\n')}\r\n\r\n`);

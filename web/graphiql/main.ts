@@ -3,13 +3,13 @@ import 'graphiql/style.css';
 import './page.css';
 import { createGraphiQLFetcher, type Fetcher } from '@graphiql/toolkit';
 import { GraphiQL } from 'graphiql';
-import { Kind, parse, type DocumentNode } from 'graphql';
+import { getOperationAST, Kind, OperationTypeNode, parse, type DocumentNode } from 'graphql';
+import { createClient } from 'graphql-sse';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
-import { authorizationHeader } from '../socket-client.js';
-import { examplesFor } from '../examples.js';
+import { examplesFor, linkedExamples } from '../examples.js';
 import { servedPages } from '../page-headers.js';
-import { createSocketClient } from '../socket-client.js';
+import { authorizationHeader, backoff, createSocketClient } from '../socket-client.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { gatewayUrl } from '../gateway-url.js';
 import { rejectToken, tokenState } from '../token-store.js';
@@ -21,6 +21,8 @@ const showStatus = (text: string) => {
 };
 /** Entered in the console. */
 const { token } = tokenState();
+/** `blocked`: the gateway has sent this page, but no WebSocket has reached it. */
+let socket: 'new' | 'blocked' | 'usable' = 'new';
 const wsClient = createSocketClient({
   url,
   token,
@@ -29,8 +31,16 @@ const wsClient = createSocketClient({
     showStatus(`${reason}. To use subscriptions, enter a token in the console in this browser tab.`);
   },
   onStateChange(state) {
+    if (socket !== 'usable') socket = state === 'connected' ? 'usable' : 'blocked';
+    if (socket === 'blocked')
+      return showStatus('WebSockets do not connect. Subscriptions use event streams.');
     showStatus(state === 'connected' ? '' : 'Gateway unreachable. Reconnecting automatically.');
   },
+});
+const streamClient = createClient({
+  url: `${url}/stream`,
+  headers: authorizationHeader(token),
+  retry: backoff,
 });
 const send = createGraphiQLFetcher({
   url,
@@ -54,6 +64,16 @@ const fetcher: Fetcher = (params, options) => {
     each.kind === Kind.OPERATION_DEFINITION ? [each.name?.value ?? null] : [],
   );
   const operationName = (names.length === 1 ? names[0] : params.operationName) ?? null;
+  if (
+    socket === 'blocked' &&
+    getOperationAST(document, operationName)?.operation === OperationTypeNode.SUBSCRIPTION
+  ) {
+    return streamClient.iterate({
+      query: params.query,
+      variables: params.variables,
+      operationName: operationName ?? '',
+    });
+  }
   return send({ ...params, operationName }, { ...options, documentAST: document });
 };
 
@@ -89,13 +109,17 @@ function PageLinks() {
 
 const root = document.querySelector('#root');
 if (root !== null) {
-  const examples = examplesFor((await fetchSpaces()) ?? []);
+  const linked = linkedExamples(location.search);
+  const examples = [...linked, ...examplesFor((await fetchSpaces()) ?? [])];
+  // GraphiQL stores its tabs: a reload must show the edited query, not that of the link again.
+  history.replaceState(null, '', location.pathname);
   createRoot(root).render(
     createElement(
       GraphiQL,
       {
         fetcher,
-        defaultTabs: examples.map(({ query }) => ({ query })),
+        defaultTabs: examples.map(({ query, variables = null }) => ({ query, variables })),
+        ...(linked[0] && { initialQuery: linked[0].query, initialVariables: linked[0].variables ?? '' }),
       },
       createElement(GraphiQL.Logo, null, createElement(PageLinks)),
     ),

@@ -1,4 +1,4 @@
-import { examplesFor } from '../examples.js';
+import { examplesFor, linkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { gatewayUrl } from '../gateway-url.js';
 
@@ -9,7 +9,7 @@ declare global {
   }
 }
 
-const examples = examplesFor((await fetchSpaces()) ?? []);
+const examples = [...linkedExamples(location.search), ...examplesFor((await fetchSpaces()) ?? [])];
 const endpoint = gatewayUrl('graphql').href;
 
 // Never read the endpoint from the page URL: a crafted link could send the queries of a user to another site.

@@ -2,7 +2,7 @@ import type { Change, NodeState, StreamState, TopologyState } from '../../../web
 
 /** Data as the gateway sends it. Times are in seconds after 2030-01-01T12:00:00Z. */
 
-const at = (second: number): string =>
+export const at = (second: number): string =>
   new Date(Date.UTC(2030, 0, 1, 12, 0, 0) + second * 1_000).toISOString();
 export const instant = (second: number): number => Date.parse(at(second));
 
@@ -39,16 +39,6 @@ export const elected = (
   previousLeader: named(after),
 });
 
-export const current = (sequence: number, leader: string | null, ms: number | null = null): Change => ({
-  sequence,
-  kind: 'CURRENT',
-  term: sequence,
-  at: at(sequence),
-  leaderlessMs: ms,
-  leader: named(leader),
-  previousLeader: null,
-});
-
 export const follow = (lagSeconds = 0): StreamState => ({ status: 'follow', lagSeconds, message: null });
 
 /** A follower that replicates with each of `peers`. */
@@ -82,7 +72,7 @@ export function topology(names: readonly string[], changes: Partial<TopologyStat
     term: 1,
     writable: true,
     quorum: Math.floor(names.length / 2) + 1,
-    observedAt: at(0),
+    declarationProblems: [],
     leader: named(names[0] ?? null),
     nodes,
     ...changes,

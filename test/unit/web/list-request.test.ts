@@ -1,42 +1,46 @@
 import { describe, expect, test } from 'vitest';
+import { type Address, formatAddress, parseAddress } from '../../../web/console/state/address.js';
 import {
-  type ReadSource,
   filterInputsOf,
   filterProblemsOf,
-  firstRequest,
+  readOptionsOf,
   variablesOf,
 } from '../../../web/console/state/list-request.js';
 import { personSpace } from './console-spaces.js';
 
-const first = firstRequest(personSpace());
+const space = personSpace();
+const first = parseAddress('');
 
-test('the first request reads the first page from the leader, ordered by id', () => {
-  expect(variablesOf(first, null)).toEqual({
+test('an address keeps any text, and omits defaults', () => {
+  const address = { ...first, space: 'people', filter: { 'name-contains': ' R&D + 5% #ü=' } };
+  expect(parseAddress(formatAddress(address))).toEqual(address);
+  expect(formatAddress({ ...address, filter: { 'name-contains': '' } })).toBe('#space=people');
+});
+
+test('the first request reads the first page, ordered by id', () => {
+  expect(variablesOf(space, first)).toEqual({
     first: 10,
     filter: {},
     orderBy: { field: 'ID', direction: 'ASC' },
-    read: { consistency: 'LEADER' },
   });
 });
 
-const at = (kind: 'after' | 'before') => ({ ...first, start: { kind, cursor: 'c' } }) as const;
-
 test('further pages start at a cursor', () => {
-  expect(variablesOf(at('after'), null)).toMatchObject({ first: 10, after: 'c' });
-  expect(variablesOf(at('before'), null)).toMatchObject({ last: 10, before: 'c' });
+  expect(variablesOf(space, { ...first, after: 'c' })).toMatchObject({ first: 10, after: 'c' });
+  expect(variablesOf(space, { ...first, before: 'c' })).toMatchObject({ last: 10, before: 'c' });
 });
 
-const readFrom = (source: ReadSource) => variablesOf({ ...first, source }, 'bookmark').read;
+const readFrom = (source: Partial<Address>) => readOptionsOf({ ...first, ...source }, 'bookmark');
 
 describe('the bookmark of the last mutation', () => {
   test('is sent with reads from followers', () => {
-    expect(readFrom('REPLICA')).toEqual({ consistency: 'REPLICA', bookmark: 'bookmark' });
+    expect(readFrom({ read: 'REPLICA' })).toEqual({ consistency: 'REPLICA', bookmark: 'bookmark' });
     expect(readFrom({ node: 'paris' })).toEqual({ node: 'paris', bookmark: 'bookmark' });
   });
 
   test('is not sent with reads from the leader', () => {
-    expect(readFrom('LEADER')).toEqual({ consistency: 'LEADER' });
-    expect(readFrom('LINEARIZABLE')).toEqual({ consistency: 'LINEARIZABLE' });
+    expect(readFrom({ read: 'LEADER' })).toEqual({ consistency: 'LEADER' });
+    expect(readFrom({ read: 'LINEARIZABLE' })).toEqual({ consistency: 'LINEARIZABLE' });
   });
 });
 
@@ -45,9 +49,9 @@ test('the inputs of a filter depend on the types and permissions of the fields',
     'name-contains: Name contains',
     'isActive-eq: Is active',
     'account-gte: Account from',
-    'account-lte: to',
+    'account-lte: Account to',
     'hiredAt-gte: Hired at (UTC) from',
-    'hiredAt-lte: to',
+    'hiredAt-lte: Hired at (UTC) to',
     'departmentId-eq: Department',
   ]);
 });
@@ -60,8 +64,8 @@ test('typed values of a filter are sent with the types of their fields', () => {
     'isActive-eq': 'false',
     'departmentId-eq': '7 · Research',
   };
-  expect(filterProblemsOf(first.space, filter)).toEqual({});
-  expect(variablesOf({ ...first, filter }, null).filter).toEqual({
+  expect(filterProblemsOf(space, filter)).toEqual({});
+  expect(variablesOf(space, { ...first, filter }).filter).toEqual({
     name: { contains: 'Ada' },
     salary: { gte: 4000 },
     isActive: { eq: false },
@@ -71,7 +75,7 @@ test('typed values of a filter are sent with the types of their fields', () => {
 
 test('a value of a filter that cannot be sent has a message', () => {
   const filter = { 'salary-lte': 'abc', 'hiredAt-gte': '2030-01-01', 'departmentId-eq': 'Research' };
-  expect(filterProblemsOf(first.space, filter)).toEqual({
+  expect(filterProblemsOf(space, filter)).toEqual({
     'salary-lte': 'Salary: Must be an integer.',
     'hiredAt-gte': 'Hired at (UTC): Must be a date with a time, such as 2026-01-31 12:00.',
     'departmentId-eq': 'Department: Choose one from the list, or enter its id.',

@@ -1,8 +1,7 @@
 import { parse, validate } from 'graphql';
 import { expect, expectTypeOf, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import type { LeadershipChange } from '../../../src/leadership/leadership.type.js';
-import type { Topology } from '../../../src/leadership/topology.type.js';
+import type { TopologySnapshot } from '../../../src/leadership/leadership.type.js';
 import * as operations from '../../../web/console/api/operations.js';
 
 test('the operations of the console are valid for the schema', () => {
@@ -14,6 +13,5 @@ test('the operations of the console are valid for the schema', () => {
 type Json<T> = T extends Date ? string : T extends object ? { readonly [Key in keyof T]: Json<T[Key]> } : T;
 
 test('their results have the types of the gateway', () => {
-  expectTypeOf<Json<Topology>>().toExtend<operations.TopologyState>();
-  expectTypeOf<Json<LeadershipChange>>().toExtend<operations.Change>();
+  expectTypeOf<Json<TopologySnapshot>>().toExtend<operations.Snapshot>();
 });

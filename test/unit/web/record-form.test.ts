@@ -2,7 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { problemWithText } from '../../../src/records/texts.js';
 import type { Row } from '../../../web/console/api/records.js';
 import { ApiError } from '../../../web/console/api/response.js';
-import { expectedOf, parseText, problemsOf, textOf } from '../../../web/console/state/record-form.js';
+import {
+  type Edits,
+  parseForm,
+  problemsOf,
+  textOf,
+  withText,
+} from '../../../web/console/state/record-form.js';
 import { formatValue, nameOf, parseValue } from '../../../web/console/state/values.js';
 import { personSpace } from './console-spaces.js';
 
@@ -44,12 +50,19 @@ describe('an error of the gateway is displayed', () => {
   );
 });
 
-test('the text of a displayed row is read back as its values', () => {
-  const text = textOf(space, ada);
-  expect(text).toMatchObject({ hiredAt: '2026-01-31T12:00:00.000', departmentId: '7 · Research' });
-  const { department: _department, id: _id, ...values } = ada;
-  expect(parseText(space, text, ada)).toEqual({ values, problems: {} });
-  expect(expectedOf(space, ada)).toEqual(values);
+/** The result of a form after these texts were typed. */
+function typeInto(row: Row | null, texts: Readonly<Record<string, string>>, described = space) {
+  let edits: Edits = {};
+  for (const field of described.fields) {
+    const text = texts[field.name];
+    if (text !== undefined) edits = withText({ row, edits }, { field, text });
+  }
+  return parseForm(described, { row, edits });
+}
+
+test('only fields with another text are sent and compared', () => {
+  const texts = { salary: '7000', hiredAt: '2026-01-31T12:00:00.000', departmentId: '7 · Research' };
+  expect(typeInto(ada, texts).input).toEqual({ id: '1', salary: 7000, expected: { salary: 6000 } });
 });
 
 test('numbers are displayed as they can be typed', () => {
@@ -68,19 +81,13 @@ test('of a long text, lists and the names of buttons have the beginning, and the
   const beginning = `${'😀'.repeat(100)}…`;
   expect(space.fields.map((field) => formatValue(row, field))).toContain(beginning);
   expect(nameOf(space, row)).toBe(beginning);
-  expect(textOf(space, row)['name']).toBe(name);
-});
-
-test('a value that was not edited is sent as it was, with digits that no input shows', () => {
-  const precise: Row = { ...ada, name: 'Ada\r\nLovelace', hiredAt: '2026-01-31T12:00:00.123456789Z' };
-  const { values } = parseText(space, textOf(space, precise), precise);
-  expect(values).toMatchObject({ name: 'Ada\r\nLovelace', hiredAt: '2026-01-31T12:00:00.123456789Z' });
+  expect(space.fields.map((field) => textOf({ row, edits: {} }, field))).toContain(name);
 });
 
 test('only the types of values are checked before a request is sent', () => {
   const text = { name: ' ', salary: '-5', account: 'abc', hiredAt: '', departmentId: 'Research' };
-  expect(parseText(space, text, null)).toMatchObject({
-    values: { name: ' ', salary: -5 },
+  expect(typeInto(null, text)).toMatchObject({
+    input: { name: ' ', salary: -5 },
     problems: {
       account: 'Must be an integer.',
       departmentId: 'Choose one from the list, or enter its id.',
@@ -89,29 +96,18 @@ test('only the types of values are checked before a request is sent', () => {
 });
 
 test('an empty text is the default of a new row, and removes a value that can be null', () => {
-  expect(parseText(space, { name: 'Ada', salary: '1' }, null)).toEqual({
-    values: { name: 'Ada', salary: 1 },
+  expect(typeInto(null, { name: 'Ada', salary: '1' })).toEqual({
+    input: { name: 'Ada', salary: 1 },
     problems: {},
   });
-  const { values, problems } = parseText(space, { ...textOf(space, ada), salary: '', departmentId: '' }, ada);
-  expect(values).toMatchObject({ departmentId: null });
+  const { input, problems } = typeInto(ada, { salary: '', departmentId: '' });
+  expect(input).toMatchObject({ departmentId: null });
   expect(problems).toEqual({ salary: 'Must be an integer.' });
 });
 
-describe('a hidden salary', () => {
+test('a hidden salary is kept by an empty text, and changed without a comparison', () => {
   const { salary: _salary, ...displayed } = ada;
-  const text = textOf(withoutSalaries, displayed);
-
-  test('is an empty text, which keeps it', () => {
-    expect(text['salary']).toBe('');
-    const { values, problems } = parseText(withoutSalaries, text, displayed);
-    expect(values).not.toHaveProperty('salary');
-    expect(problems).toEqual({});
-    expect(expectedOf(withoutSalaries, displayed)).not.toHaveProperty('salary');
-  });
-
-  test('can be changed', () => {
-    const typed = { ...text, salary: '5 000' };
-    expect(parseText(withoutSalaries, typed, displayed).values).toMatchObject({ salary: 5000 });
-  });
+  const inputFor = (salary: string) => typeInto(displayed, { salary }, withoutSalaries).input;
+  expect(inputFor(' ')).toEqual({ id: '1', expected: {} });
+  expect(inputFor('5 000')).toEqual({ id: '1', salary: 5000, expected: {} });
 });

@@ -25,6 +25,6 @@ test('the operations of every space are valid for the schema', () => {
 
 test('fields and relations without permission are not selected', () => {
   expect(rowOperation(personSpace('salaries:read', 'departments:read')).text).toBe(
-    'query PersonNow($id: ID!) { row: person(id: $id) { id name isActive account hiredAt departmentId } }',
+    'query PersonNow($id: ID!, $read: ReadOptions) { row: person(id: $id, read: $read) { id name isActive account hiredAt departmentId } }',
   );
 });

@@ -1,103 +1,69 @@
-import { backoff, createSocketClient } from '../../socket-client.js';
-import { rejectToken, tokenState } from '../../token-store.js';
-import type { LiveEvent } from '../state/live-state.js';
-import {
-  LeadershipChanged,
-  LeadershipHistory,
-  type Operation,
-  TopologyChanged,
-  TopologyNow,
-} from './operations.js';
-import { endpoint, query } from './query.js';
-import { ApiError } from './response.js';
+import { backoff } from '../../socket-client.js';
+import type { LiveState } from '../state/live-state.js';
+import { describeError } from '../state/messages.js';
+import { Ping, type Snapshot, Snapshots } from './operations.js';
+import { query } from './query.js';
+import { ApiError, readResponse } from './response.js';
+import { overEventStream, overSocket, type Transport } from './transports.js';
 
-/** Lag and uptime cause no subscription events, so they are polled while the page is visible. */
-const pollMs = 1_000;
-const historyLength = 200;
+/** The gateway sends a snapshot every second. After four missing ones it is frozen, or the connection is dead. */
+const silenceLimitMs = 4_500;
+
+type Update = (changes: Partial<LiveState>) => void;
 
 /**
- * Follows the cluster through two subscriptions over one WebSocket, which reconnects. Missed changes are read from the
- * history. Returns a function that stops it.
+ * Follows the cluster until the signal aborts. It uses one subscription, so that all data comes from one gateway, also
+ * behind a load balancer.
  */
-export function watchCluster(dispatch: (event: LiveEvent) => void): () => void {
-  const stopped = new AbortController();
-  let nextSequence = 0;
-  const connected = () => dispatch({ kind: 'connected' });
-  const disconnected = () => dispatch({ kind: 'disconnected', at: Date.now() });
-  const { token } = tokenState();
-  const client = createSocketClient({
-    url: endpoint.href,
-    token,
-    onTokenRejected: (reason) => rejectToken(token, reason),
-    onStateChange: (state) => (state === 'connected' ? connected() : disconnected()),
-  });
-
-  /** Subscribes again if the gateway ends the subscription but not the socket. */
-  async function subscribe<Result>(
-    { text, name }: Operation<Result, Record<string, never>>,
-    onData: (data: Result) => void,
-  ): Promise<void> {
-    for (let failures = 0; !stopped.signal.aborted; failures++) {
-      const reason = await new Promise<unknown>((resolve) => {
-        const next = ({ data }: { data?: Result | null }) => {
-          if (data == null) return;
-          failures = 0;
-          connected();
-          onData(data);
-        };
-        const complete = () => resolve(null);
-        client.subscribe<Result>({ query: text, operationName: name }, { next, error: resolve, complete });
-      });
-      if (stopped.signal.aborted) return;
-      if (isForbidden(reason)) return dispatch({ kind: 'forbidden' });
-      disconnected();
-      await backoff(failures);
-    }
+export async function watchCluster(update: Update, signal: AbortSignal): Promise<void> {
+  for (let failures = 0; !signal.aborted; failures++) {
+    let end = await follow(overSocket, { update, signal });
+    if (end === 'silent' && !document.hidden) end = await follow(overEventStream, { update, signal });
+    if (signal.aborted) return;
+    if (end instanceof ApiError && end.code === 'FORBIDDEN')
+      return update({ link: 'forbidden', snapshot: null });
+    if (end === 'closed') failures = 0;
+    if (end === 'closed' || document.hidden) update({ link: 'connecting' });
+    else update({ link: 'lost', problem: await explain(end) });
+    await backoff(failures);
   }
-
-  async function loadHistory(): Promise<void> {
-    const { leadershipHistory } = await query(LeadershipHistory, { last: historyLength });
-    dispatch({ kind: 'history', changes: leadershipHistory });
-  }
-
-  void subscribe(TopologyChanged, ({ topologyChanged: topology }) =>
-    dispatch({ kind: 'topology', topology }),
-  );
-  void subscribe(LeadershipChanged, ({ leadershipChanged: change }) => {
-    dispatch({ kind: 'change', change, at: Date.now() });
-    // CURRENT is the first event of every connection. A gap means that the gateway dropped events for a slow client.
-    if (change.kind === 'CURRENT' || change.sequence > nextSequence) loadHistory().catch(() => {});
-    nextSequence = change.sequence + 1;
-  });
-
-  let isPolling = false;
-  async function poll(): Promise<void> {
-    // Requests to a frozen gateway would accumulate.
-    if (isPolling) return;
-    isPolling = true;
-    try {
-      const { topology } = await query(TopologyNow, {});
-      dispatch({ kind: 'topology', topology });
-    } catch (error) {
-      // The subscriptions report the error.
-      if (error instanceof ApiError && error.code === 'FORBIDDEN') window.clearInterval(timer);
-    } finally {
-      isPolling = false;
-    }
-  }
-  const timer = window.setInterval(() => {
-    if (!document.hidden) void poll();
-  }, pollMs);
-  // The first response arrives before the WebSocket is open.
-  void poll();
-
-  return () => {
-    stopped.abort();
-    window.clearInterval(timer);
-    // Rejects if the client is connecting.
-    Promise.resolve(client.dispose()).catch(() => {});
-  };
 }
 
-const isForbidden = (errors: unknown): boolean =>
-  Array.isArray(errors) && errors.some((error) => error?.extensions?.code === 'FORBIDDEN');
+/** Why a subscription has ended: without any snapshot, after some, or with an error of the gateway. */
+type End = 'silent' | 'closed' | ApiError;
+
+async function follow(
+  transport: Transport,
+  { update, signal }: { update: Update; signal: AbortSignal },
+): Promise<End> {
+  const connection = new AbortController();
+  const startTimer = () => setTimeout(() => connection.abort(), silenceLimitMs);
+  let timer = startTimer();
+  let end: End = 'silent';
+  try {
+    const closed = AbortSignal.any([signal, connection.signal]);
+    for await (const response of transport<{ snapshot: Snapshot }>(Snapshots.text, closed)) {
+      update({ link: 'live', snapshot: readResponse(response).snapshot, receivedAt: Date.now() });
+      end = 'closed';
+      clearTimeout(timer);
+      timer = startTimer();
+    }
+  } catch (error) {
+    if (error instanceof ApiError && error.code !== 'NO_RESPONSE') end = error;
+  }
+  clearTimeout(timer);
+  connection.abort();
+  return end;
+}
+
+/** A plain request tells a blocked transport from an unreachable gateway, and detects an expired token. */
+async function explain(end: 'silent' | ApiError): Promise<string> {
+  try {
+    await query(Ping, {}, AbortSignal.timeout(silenceLimitMs));
+  } catch (error) {
+    return error instanceof ApiError ? describeError(error) : 'Gateway unreachable.';
+  }
+  return end === 'silent'
+    ? 'The gateway responds, but WebSockets and event streams are blocked.'
+    : describeError(end);
+}

@@ -34,6 +34,10 @@ export async function mutate(
   }
 }
 
+/** True if the mutation was refused. After other errors, this attempt or an earlier one may have been applied. */
+export const isRefusal = ({ retryable, code }: ApiError): boolean =>
+  !retryable && !['UNAUTHENTICATED', 'FORBIDDEN', 'INTERNAL_SERVER_ERROR'].includes(code);
+
 /** 128 random bits. `crypto.randomUUID` is missing on pages loaded over plain HTTP from another host. */
 export function newIdempotencyKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));

@@ -38,9 +38,9 @@ export interface TopologyState {
   readonly term: number;
   readonly writable: boolean;
   readonly quorum: number;
-  readonly observedAt: string;
   readonly leader: { readonly name: string } | null;
   readonly nodes: readonly NodeState[];
+  readonly declarationProblems: readonly { readonly path: string; readonly message: string }[];
 }
 
 export interface Change {
@@ -53,9 +53,17 @@ export interface Change {
   readonly previousLeader: { readonly name: string } | null;
 }
 
+/** All that the page shows of the cluster. Its times are of the clock of one gateway. */
+export interface Snapshot {
+  readonly topology: TopologyState;
+  /** Oldest first. */
+  readonly history: readonly Change[];
+  readonly at: string;
+}
+
 const stream = '{ status lagSeconds message }';
 const topology = `{
-  term writable quorum observedAt leader { name }
+  term writable quorum leader { name } declarationProblems { path message }
   nodes {
     name uri role reachable writable readOnlyReason term version uptimeSeconds lastSeenAt
     replication { peer upstream ${stream} downstream ${stream} }
@@ -63,35 +71,14 @@ const topology = `{
 }`;
 const change = '{ sequence kind term at leaderlessMs leader { name } previousLeader { name } }';
 
-type NoVariables = Record<string, never>;
-
-export const TopologyNow: Operation<{ readonly topology: TopologyState }, NoVariables> = {
-  name: 'TopologyNow',
-  text: `query TopologyNow { topology ${topology} }`,
+export const Snapshots: Operation<{ readonly snapshot: Snapshot }, never> = {
+  name: 'Snapshots',
+  text: `subscription Snapshots { snapshot: topologySnapshots { at topology ${topology} history ${change} } }`,
 };
 
-export const TopologyChanged: Operation<{ readonly topologyChanged: TopologyState }, NoVariables> = {
-  name: 'TopologyChanged',
-  text: `subscription TopologyChanged { topologyChanged ${topology} }`,
-};
-
-export const LeadershipHistory: Operation<
-  { readonly leadershipHistory: readonly Change[] },
-  { readonly last: number }
-> = {
-  name: 'LeadershipHistory',
-  text: `query LeadershipHistory($last: Int!) { leadershipHistory(last: $last) ${change} }`,
-};
-
-export const LeadershipChanged: Operation<{ readonly leadershipChanged: Change }, NoVariables> = {
-  name: 'LeadershipChanged',
-  text: `subscription LeadershipChanged { leadershipChanged ${change} }`,
-};
-
-export const TransferLeadership: Operation<
-  { readonly transferLeadership: TopologyState | null },
-  { readonly to: string }
-> = {
+export const TransferLeadership: Operation<object, { readonly to: string }> = {
   name: 'TransferLeadership',
-  text: `mutation TransferLeadership($to: String!) { transferLeadership(to: $to) ${topology} }`,
+  text: 'mutation TransferLeadership($to: String!) { transferLeadership(to: $to) { term } }',
 };
+
+export const Ping: Operation<object, object> = { name: 'Ping', text: 'query Ping { __typename }' };

@@ -1,7 +1,7 @@
 import { gatewayUrl } from '../../gateway-url.js';
 import { authorizationHeader } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';
-import type { Operation } from './operations.js';
+import { type Operation, Ping } from './operations.js';
 import { ApiError, type GraphQLResponse, noResponse, readResponse } from './response.js';
 
 export const endpoint = gatewayUrl('graphql');
@@ -28,7 +28,7 @@ export async function query<Result, Variables>(
 /** Resolves to the reason why the token is invalid, or null. Rejects with ApiError if it cannot be verified now. */
 export async function checkToken(token: string): Promise<string | null> {
   try {
-    readResponse(await post({ query: '{ __typename }' }, { token }));
+    readResponse(await post({ query: Ping.text }, { token }));
     return null;
   } catch (error) {
     if (isUnauthenticated(error)) return error.message;

@@ -15,9 +15,10 @@ export function valueOf(row: Row, name: string): Value {
   return typeof value === 'object' ? null : value;
 }
 
-interface Page {
+export interface Page {
   readonly nodes: readonly Row[];
-  readonly pageInfo: {
+  /** Missing for a row that was read by its id. */
+  readonly pageInfo?: {
     readonly hasNextPage: boolean;
     readonly hasPreviousPage: boolean;
     readonly startCursor: string | null;
@@ -63,9 +64,12 @@ export function listOperation(space: SpaceDescription): Operation<{ readonly pag
 
 export function rowOperation(
   space: SpaceDescription,
-): Operation<{ readonly row: Row | null }, { readonly id: string }> {
+): Operation<{ readonly row: Row | null }, { readonly id: string; readonly read?: object }> {
   const name = `${space.type}Now`;
-  return { name, text: `query ${name}($id: ID!) { row: ${space.one}(id: $id) { ${selectionOf(space)} } }` };
+  return {
+    name,
+    text: `query ${name}($id: ID!, $read: ReadOptions) { row: ${space.one}(id: $id, read: $read) { ${selectionOf(space)} } }`,
+  };
 }
 
 export function writeOperation(

@@ -20,8 +20,8 @@ export class ApiError extends Error {
 }
 
 export interface GraphQLResponse<Result> {
-  readonly data?: Result | null;
-  readonly errors?: readonly ResponseError[];
+  readonly data?: Result | null | undefined;
+  readonly errors?: readonly ResponseError[] | undefined;
 }
 
 interface ResponseError {

@@ -38,8 +38,13 @@ export function formatLag(seconds: number): string {
 }
 
 const clock = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' });
-/** The local time of day. */
-export const formatTime = (at: number): string => clock.format(at);
+const day = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' });
+
+/** The local time of day, with the date unless it is that of `now`. Both are ISO times of one clock. */
+export function formatTime(at: string, now: string): string {
+  const [date, time] = [day.format(new Date(at)), clock.format(new Date(at))];
+  return date === day.format(new Date(now)) ? time : `${date}, ${time}`;
+}
 
 const number = new Intl.NumberFormat('en-GB');
 /** For counts: `23,000`. Values of rows have no separators, so that they can be typed as they are displayed. */

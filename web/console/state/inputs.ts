@@ -59,7 +59,11 @@ function parseTime(typed: string): string | null {
 const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
   text: { control: 'text', filter: 'part', parse: (text) => text },
   code: { control: 'text', filter: 'value', parse: (text) => text.trim() },
-  boolean: { control: 'choice', filter: 'value', parse: (text) => (text === '' ? null : text === 'true') },
+  boolean: {
+    control: 'choice',
+    filter: 'value',
+    parse: (text) => (['true', 'false'].includes(text) ? text === 'true' : null),
+  },
   integer: numberInput((text) => (Number.isSafeInteger(Number(text)) ? Number(text) : null), explainInteger),
   bigInteger: numberInput(toBigInteger, explainInteger),
   float: numberInput((text) => (Number.isFinite(Number(text)) ? Number(text) : null), explainFraction),

@@ -1,72 +1,25 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
+import type { Address, FilterText } from './address.js';
 import { inputOf } from './inputs.js';
 import { fieldTitle, parseValue, problemOf } from './values.js';
 
-/** The consistency of a read, or the node to read from. */
-export type ReadSource = 'LEADER' | 'LINEARIZABLE' | 'REPLICA' | { readonly node: string };
-
-/** The typed filter values, by the key of their input. */
-export type FilterText = Readonly<Record<string, string>>;
-
-/** The start of the list, or a cursor of the current page. */
-export type PageStart =
-  { readonly kind: 'start' } | { readonly kind: 'after' | 'before'; readonly cursor: string };
-
-export interface ListRequest {
-  readonly space: SpaceDescription;
-  readonly source: ReadSource;
-  readonly filter: FilterText;
-  /** The value of `orderBy.field`. */
-  readonly field: string;
-  readonly direction: 'ASC' | 'DESC';
-  readonly start: PageStart;
-}
-
-export const firstRequest = (space: SpaceDescription): ListRequest => ({
-  space,
-  source: 'LEADER',
-  filter: {},
-  field: 'ID',
-  direction: 'ASC',
-  start: { kind: 'start' },
-});
-
 const pageSize = 10;
 
-/**
- * The variables of the query. Reads from followers include the bookmark of the last mutation, so that they return the
- * user's own writes. Pure.
- */
-export function variablesOf(
-  { space, source, filter, field, direction, start }: ListRequest,
-  bookmark: string | null,
-) {
+/** The variables of the query for a page, without `read`. Pure. */
+export function variablesOf(space: SpaceDescription, { filter, order, direction, after, before }: Address) {
   return {
-    ...pageOf(start),
+    ...(before === '' ? { first: pageSize, ...(after !== '' && { after }) } : { last: pageSize, before }),
     filter: filterOf(space, filter),
-    orderBy: { field, direction },
-    read: readOf(source, bookmark),
+    orderBy: { field: order, direction },
   };
 }
 
-function pageOf(start: PageStart) {
-  switch (start.kind) {
-    case 'start':
-      return { first: pageSize };
-    case 'after':
-      return { first: pageSize, after: start.cursor };
-    case 'before':
-      return { last: pageSize, before: start.cursor };
-    default:
-      return start satisfies never;
-  }
-}
-
-function readOf(source: ReadSource, bookmark: string | null) {
-  if (source === 'LEADER' || source === 'LINEARIZABLE') return { consistency: source };
+/** Reads from followers include the bookmark of the last mutation, so that they return the user's own writes. Pure. */
+export function readOptionsOf({ read, node }: Address, bookmark: string | null) {
+  const isFollower = node !== '' || read === 'REPLICA';
   return {
-    ...(source === 'REPLICA' ? { consistency: source } : source),
-    ...(bookmark !== null && { bookmark }),
+    ...(node === '' ? { consistency: read } : { node }),
+    ...(isFollower && bookmark !== null && { bookmark }),
   };
 }
 
@@ -94,7 +47,7 @@ export const filterInputsOf = ({ fields }: SpaceDescription): readonly FilterInp
         operator,
       });
       if (filter === 'part') return [input('contains', `${title} contains`)];
-      if (filter === 'range') return [input('gte', `${title} from`), input('lte', 'to')];
+      if (filter === 'range') return [input('gte', `${title} from`), input('lte', `${title} to`)];
       return [input('eq', title)];
     });
 
@@ -103,8 +56,9 @@ export const filterKey = (field: string, operator: FilterInput['operator']): str
 /** Why typed values cannot be sent, by the key of their input. Pure. */
 export const filterProblemsOf = (space: SpaceDescription, text: FilterText): FilterText =>
   Object.fromEntries(
-    filterInputsOf(space).flatMap(({ key, field }) => {
-      const typed = text[key] ?? '';
+    Object.entries(text).flatMap(([key, typed]) => {
+      const field = filterInputsOf(space).find((input) => input.key === key)?.field;
+      if (field === undefined) return [[key, `The filter ${key} does not exist, or needs a permission.`]];
       const isValid = typed === '' || parseValue(typed, field) !== null;
       return isValid ? [] : [[key, `${fieldTitle(field)}: ${problemOf(field, typed)}`]];
     }),
@@ -119,5 +73,3 @@ function filterOf(space: SpaceDescription, text: FilterText): object {
   }
   return filter;
 }
-
-export const isFiltered = (filter: FilterText): boolean => Object.values(filter).some((text) => text !== '');

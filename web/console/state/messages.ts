@@ -11,9 +11,16 @@ export interface ClusterStatus {
   readonly headline: string;
 }
 
-export function clusterStatusOf({ topology, isForbidden }: LiveState): ClusterStatus {
-  if (isForbidden) return { tone: 'unknown', headline: 'No permission to view the cluster' };
-  if (topology === null) return { tone: 'unknown', headline: 'Loading cluster status…' };
+export function clusterStatusOf({ link, snapshot }: LiveState): ClusterStatus {
+  if (link === 'forbidden') return { tone: 'unknown', headline: 'No permission to view the cluster' };
+  if (snapshot === null)
+    return {
+      tone: 'unknown',
+      headline: link === 'lost' ? 'Cluster status unknown' : 'Loading cluster status…',
+    };
+  const { topology } = snapshot;
+  if (link !== 'live')
+    return { tone: 'unknown', headline: `Last known leader: ${topology.leader?.name ?? 'none'}` };
   if (topology.leader !== null) return { tone: 'good', headline: `Leader: ${topology.leader.name}` };
   return hasQuorum(topology)
     ? { tone: 'electing', headline: 'Election in progress' }
@@ -81,6 +88,8 @@ export function describeError({ code, message, reason }: ApiError): string {
       return 'The query scans too many rows. Narrow the filter.';
     case 'BAD_USER_INPUT':
       return reason === null ? `${message}.` : sentence(reason);
+    case 'GRAPHQL_VALIDATION_FAILED':
+      return 'This page and the gateway differ in their version or declaration. Reload the page.';
     case 'INTERNAL_SERVER_ERROR':
       return 'Internal error. See the gateway log.';
     default:

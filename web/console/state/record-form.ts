@@ -1,11 +1,11 @@
-import type { SpaceDescription } from '../../spaces.js';
-import { type Row, valueOf } from '../api/records.js';
+import type { FieldDescription, SpaceDescription } from '../../spaces.js';
+import { type Row, type Value, valueOf } from '../api/records.js';
 import type { ApiError } from '../api/response.js';
 import { describeError, sentence } from './messages.js';
 import { inputText, parseValue, problemOf } from './values.js';
 
-/** The typed values by field. */
-export type RecordText = Readonly<Record<string, string>>;
+/** The edited fields by name: the typed text, and the value that the user saw before. */
+export type Edits = Readonly<Record<string, { readonly text: string; readonly seen: Value }>>;
 
 /** Error messages by field. The one with the empty name belongs to no field. */
 export type FormProblems = Readonly<Record<string, string>>;
@@ -13,37 +13,55 @@ export type FormProblems = Readonly<Record<string, string>>;
 /** The fields of a form: all but the id. */
 export const inputsOf = ({ fields }: SpaceDescription) => fields.slice(1);
 
-export const textOf = (space: SpaceDescription, row: Row | null): RecordText =>
-  Object.fromEntries(inputsOf(space).map((field) => [field.name, row === null ? '' : inputText(row, field)]));
+/** A row with the edits of the user. `row` is null for a new one. All functions of a form are pure. */
+export interface Form {
+  readonly row: Row | null;
+  readonly edits: Edits;
+}
 
-/** The input for the typed values, or the problems with their types. `displayed` is null for a new row. Pure. */
-export function parseText(
+export const textOf = ({ row, edits }: Form, field: FieldDescription): string =>
+  edits[field.name]?.text ?? (row === null ? '' : inputText(row, field));
+
+/** A field that has the text of the row again is not edited. */
+export function withText(
+  { row, edits }: Form,
+  { field, text }: { field: FieldDescription; text: string },
+): Edits {
+  const { [field.name]: before = { seen: row && valueOf(row, field.name) }, ...others } = edits;
+  return text === textOf({ row, edits: {} }, field)
+    ? others
+    : { ...others, [field.name]: { text, seen: before.seen } };
+}
+
+/** The same texts, after the user has seen a newer state of the row. */
+export const rebase = (edits: Edits, row: Row): Edits =>
+  Object.fromEntries(
+    Object.entries(edits).map(([name, { text }]) => [name, { text, seen: valueOf(row, name) }]),
+  );
+
+/** The input of the mutation, and the problems with its types. A change sends and compares only the edited fields. */
+export function parseForm(
   space: SpaceDescription,
-  text: RecordText,
-  displayed: Row | null,
-): { readonly values: Readonly<Record<string, unknown>>; readonly problems: FormProblems } {
-  const values: Record<string, unknown> = {};
+  { row, edits }: Form,
+): { readonly input: object; readonly problems: FormProblems } {
+  const values: Record<string, Value> = {};
+  const expected: Record<string, Value> = {};
   const problems: Record<string, string> = {};
   for (const field of inputsOf(space)) {
     const { name, isNullable, isReadable, isRequired } = field;
-    const typed = text[name] ?? '';
-    const isEmpty = typed.trim() === '';
+    if (row !== null && !Object.hasOwn(edits, name)) continue;
+    const { text = '', seen = null } = edits[name] ?? {};
+    const isEmpty = text.trim() === '';
     // A new row gets the default. A hidden value is kept.
-    if (isEmpty && (displayed === null ? !isRequired : !isReadable)) continue;
-    // What was not edited is as it was, with digits and characters that an input cannot show.
-    const isSame = displayed !== null && !isEmpty && typed === inputText(displayed, field);
-    const value = isSame ? valueOf(displayed, name) : isEmpty && isNullable ? null : parseValue(typed, field);
-    if (value === null && !(isEmpty && isNullable)) problems[name] = problemOf(field, typed);
-    values[name] = value;
+    if (isEmpty && (row === null ? !isRequired : !isReadable)) continue;
+    const isNull = isEmpty && isNullable;
+    values[name] = isNull ? null : parseValue(text, field);
+    if (values[name] === null && !isNull) problems[name] = problemOf(field, text);
+    // Bytes that are no UTF-8 are read as U+FFFD: such a text never equals the stored one.
+    if (isReadable && !String(seen).includes('\ufffd')) expected[name] = seen;
   }
-  return { values, problems };
+  return { input: row === null ? values : { id: row.id, ...values, expected }, problems };
 }
-
-/** The row as the user saw it, for a change that fails if it has changed. Pure. */
-export const expectedOf = (space: SpaceDescription, row: Row): object =>
-  Object.fromEntries(
-    inputsOf(space).flatMap(({ name, isReadable }) => (isReadable ? [[name, row[name]]] : [])),
-  );
 
 /** Assigns an error of the gateway to its field: `input.title` belongs to `title`. Pure. */
 export function problemsOf(space: SpaceDescription, error: ApiError): FormProblems {

@@ -40,7 +40,7 @@ export function suggestionFor(label: string, suggestions: readonly string[]): st
 }
 
 /** The label of the row that a reference refers to; null if it has none. */
-export function relatedLabel(row: Row, { relation }: FieldDescription): string | null {
+function relatedLabel(row: Row, { relation }: FieldDescription): string | null {
   const related = relation === null ? null : row[relation.name];
   const label = typeof related === 'object' ? related?.[relation?.label ?? ''] : null;
   return label == null ? null : String(label);

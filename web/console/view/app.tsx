@@ -1,7 +1,7 @@
-import { useEffect, useReducer, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { wordsOf } from '../../spaces.js';
 import { watchCluster } from '../api/live.js';
-import { initialLiveState, reduceLive } from '../state/live-state.js';
+import { initialLiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
 import { Header } from './header.js';
 import { LeadershipPanel } from './leadership-panel.js';
@@ -10,7 +10,7 @@ import { TokenForm } from './token-form.js';
 import { TopologyPanel } from './topology-panel.js';
 import { useSpaces, useToken } from './hooks.js';
 
-/** The key drops all state when the token changes: the next user can have fewer permissions. */
+/** The key drops all loaded data when the token changes: the next user can have fewer permissions. */
 export function App() {
   const { token, rejection } = useToken();
   return rejection === null ? (
@@ -21,22 +21,30 @@ export function App() {
 }
 
 function Console() {
-  const [live, dispatch] = useReducer(reduceLive, initialLiveState);
+  const [live, setLive] = useState(initialLiveState);
   const [announcement, announce] = useState('');
-  useEffect(() => watchCluster(dispatch), []);
+  useEffect(() => {
+    const unmounted = new AbortController();
+    void watchCluster((changes) => setLive((before) => ({ ...before, ...changes })), unmounted.signal);
+    return () => unmounted.abort();
+  }, []);
   const [space, ...others] = useSpaces() ?? [];
 
-  const lastChange = live.changes.at(-1);
+  const lastChange = live.snapshot?.history.at(-1);
   useEffect(() => {
     if (lastChange !== undefined) announce(describeChange(lastChange));
-  }, [lastChange?.sequence]);
+  }, [lastChange?.kind, lastChange?.term]);
 
   return (
     <>
       {space !== undefined && (
-        <a class="skip" href="#records">
+        <button
+          type="button"
+          class="skip primary"
+          onClick={() => document.getElementById('records-title')?.focus()}
+        >
           Skip to {others.length === 0 ? wordsOf(space.many) : 'data'}
-        </a>
+        </button>
       )}
       <Header live={live} />
       <main>

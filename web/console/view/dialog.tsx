@@ -1,5 +1,16 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { SpaceDescription } from '../../spaces.js';
+import type { Written } from '../api/records.js';
+import type { LiveState } from '../state/live-state.js';
+
+/** What every dialog of a row gets. */
+export interface RowDialogProps {
+  readonly space: SpaceDescription;
+  readonly live: LiveState;
+  /** Closes the dialog after a mutation was sent. */
+  readonly onFinish: (message: string, written?: Written) => void;
+}
 
 interface Props {
   readonly title: string;
@@ -19,6 +30,8 @@ export function Dialog({ title, onClose, children }: Props) {
     <dialog
       ref={element}
       aria-labelledby="dialog-title"
+      // Browsers ignore `preventDefault` for a second Escape.
+      onClose={() => element.current?.showModal()}
       onCancel={(event) => {
         event.preventDefault();
         onClose();

@@ -1,9 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
 import { servedPages } from '../../page-headers.js';
 import { clearToken } from '../../token-store.js';
+import type { TopologyState } from '../api/operations.js';
 import { formatUptime } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
 import { clusterStatusOf, detailsOf } from '../state/messages.js';
+import { setUser } from './drafts.js';
 import { useNow, useToken } from './hooks.js';
 
 const pages = [
@@ -17,7 +19,7 @@ export function Header({ live }: { live: LiveState }) {
   useEffect(() => {
     document.title = `${headline} · Employee gateway`;
   }, [headline]);
-  const isStale = live.link.phase === 'lost';
+  const problems = live.snapshot?.topology.declarationProblems ?? [];
   return (
     <header class="top">
       <div class="bar">
@@ -30,20 +32,28 @@ export function Header({ live }: { live: LiveState }) {
           ))}
         </nav>
         {useToken().token !== null && (
-          <button type="button" class="small" onClick={clearToken}>
+          <button
+            type="button"
+            class="small"
+            onClick={() => {
+              setUser(null);
+              clearToken();
+            }}
+          >
             Clear token
           </button>
         )}
-        <ConnectionState live={live} />
+        <ConnectionState link={live.link} hasProblems={problems.length > 0} />
       </div>
-      <div class={`cluster-status ${isStale ? 'unknown' : tone}`} data-testid="cluster-status">
+      <div class={`cluster-status ${tone}`} data-testid="cluster-status">
         <p class="headline">
           <span class="status-dot" aria-hidden="true" />
           {headline}
         </p>
         <p class="muted">{detailsOfAll(live)}</p>
       </div>
-      {live.link.phase === 'lost' && <DisconnectedNotice since={live.link.since} />}
+      {live.link === 'lost' && <DisconnectedNotice live={live} />}
+      {problems.length > 0 && <DeclarationProblems problems={problems} />}
     </header>
   );
 }
@@ -55,26 +65,50 @@ function useServedPages(): readonly (typeof pages)[number][] {
   return served === null ? pages : pages.filter(([, href]) => served.has(href.slice(1)));
 }
 
-function detailsOfAll({ topology, isForbidden }: LiveState): string {
-  if (topology !== null) return detailsOf(topology);
-  return isForbidden ? 'Requires the permission cluster:read' : 'Connecting to the gateway…';
+function detailsOfAll({ snapshot, link }: LiveState): string {
+  if (snapshot !== null) return detailsOf(snapshot.topology);
+  return link === 'forbidden' ? 'Requires the permission cluster:read' : 'Connecting to the gateway…';
 }
 
-function ConnectionState({ live: { link } }: { live: LiveState }) {
-  const label = { connecting: 'Connecting', live: 'Live', lost: 'Connection lost' }[link.phase];
+const linkLabels = {
+  connecting: 'Connecting',
+  live: 'Live',
+  degraded: 'Live, with problems',
+  lost: 'Connection lost',
+};
+
+function ConnectionState({ link, hasProblems }: { link: LiveState['link']; hasProblems: boolean }) {
+  if (link === 'forbidden') return null;
+  const state = link === 'live' && hasProblems ? 'degraded' : link;
   return (
-    <span class={`link ${link.phase}`} role="status" data-testid="link">
-      {label}
+    <span class={`link ${state}`} role="status" data-testid="link">
+      {linkLabels[state]}
     </span>
   );
 }
 
-function DisconnectedNotice({ since }: { since: number }) {
+function DisconnectedNotice({ live: { problem, snapshot, receivedAt } }: { live: LiveState }) {
   const now = useNow(1_000);
   return (
     <p class="banner" data-testid="lost">
-      <strong>Gateway unreachable.</strong> Showing data from {formatUptime((now - since) / 1_000)} ago.
+      <strong role="alert">{problem}</strong>{' '}
+      {snapshot !== null && `Showing the cluster as it was ${formatUptime((now - receivedAt) / 1_000)} ago. `}
       Reconnecting automatically.
     </p>
+  );
+}
+
+function DeclarationProblems({ problems }: { problems: TopologyState['declarationProblems'] }) {
+  return (
+    <div class="banner" role="alert">
+      <strong>The cluster cannot apply these parts of config.yaml:</strong>
+      <ul>
+        {problems.map(({ path, message }) => (
+          <li key={path + message}>
+            <code>{path}</code>: {message}
+          </li>
+        ))}
+      </ul>
+    </div>
   );
 }

@@ -1,6 +1,6 @@
-import type { Change } from '../api/operations.js';
+import type { Change, Snapshot } from '../api/operations.js';
 import { formatDuration, formatTime, splitDuration } from '../state/format.js';
-import type { LiveState } from '../state/live-state.js';
+import { leaderlessSince, type LiveState } from '../state/live-state.js';
 import {
   lastLeaderlessInterval,
   leaderIntervalsOf,
@@ -13,43 +13,52 @@ import { useNow } from './hooks.js';
 const listLength = 8;
 
 export function LeadershipPanel({ live }: { live: LiveState }) {
-  const { changes } = live;
+  const { snapshot, link } = live;
   return (
     <section class="panel leadership" aria-labelledby="leadership-title">
       <h2 id="leadership-title">Leadership</h2>
-      <LeaderlessTime live={live} />
-      {changes.length > 0 && <Timeline changes={changes} />}
-      <ol class="changes" aria-label="Changes of leadership, newest first">
-        {changes
-          .slice(-listLength)
-          .toReversed()
-          .map((change) => (
-            <Entry key={change.sequence} change={change} />
-          ))}
-      </ol>
-      {changes.length === 0 && <p class="muted">{explainEmptyList(live)}</p>}
+      {snapshot === null ? (
+        <p class="muted">
+          {link === 'forbidden' ? 'No permission to view the leader.' : 'Waiting for the gateway…'}
+        </p>
+      ) : (
+        <>
+          <LeaderlessTime snapshot={snapshot} since={leaderlessSince(live)} />
+          {snapshot.history.length > 0 && <Timeline snapshot={snapshot} />}
+          <ol class="changes" aria-label="Changes of leadership, newest first">
+            {snapshot.history
+              .slice(-listLength)
+              .toReversed()
+              .map((change) => (
+                <Entry key={change.sequence} change={change} now={snapshot.at} />
+              ))}
+          </ol>
+        </>
+      )}
     </section>
   );
 }
 
-function explainEmptyList({ isHistoryKnown, isForbidden }: LiveState): string {
-  if (isForbidden) return 'No permission to view the leader.';
-  return isHistoryKnown ? 'No leader changes since the gateway started.' : 'Loading history…';
-}
-
-function LeaderlessTime({ live: { changes, leaderlessSince, isHistoryKnown, link } }: { live: LiveState }) {
-  const isLeaderless = leaderlessSince !== null && link.phase === 'live';
-  const now = useNow(isLeaderless ? 100 : null);
-  const last = lastLeaderlessInterval(changes);
-  if (isLeaderless) {
-    const { value, unit } = splitDuration(now - leaderlessSince);
-    return <Large value={value} unit={unit} caption="No leader. Requests are queued." class="open" />;
+function LeaderlessTime({
+  snapshot: { topology, history },
+  since,
+}: {
+  snapshot: Snapshot;
+  since: number | null;
+}) {
+  const now = useNow(since === null ? null : 100);
+  if (topology.leader === null) {
+    const duration = since === null ? { value: '–', unit: '' } : splitDuration(now - since);
+    return <Large {...duration} caption="No leader. Requests are queued." class="open" />;
   }
+  const last = lastLeaderlessInterval(history);
   if (last === null) {
-    return isHistoryKnown ? (
-      <Large value="None" unit="" caption="Time without a leader since the gateway started" />
-    ) : (
-      <Large value="–" unit="" caption="Last time without a leader" />
+    return (
+      <Large
+        value="0"
+        unit="interruptions"
+        caption={`${topology.leader.name} leads. This gateway has seen no loss of a leader.`}
+      />
     );
   }
   const { value, unit } = splitDuration(last.ms);
@@ -69,9 +78,9 @@ function Large(props: { value: string; unit: string; caption: string; class?: st
   );
 }
 
-function Timeline({ changes }: { changes: readonly Change[] }) {
-  const now = useNow(1_000);
-  const intervals = leaderIntervalsOf(changes);
+function Timeline({ snapshot: { history, at } }: { snapshot: Snapshot }) {
+  const now = Date.parse(at);
+  const intervals = leaderIntervalsOf(history);
   const spanMs = timelineSpanOf(intervals, now);
   const segments = timelineOf(intervals, now, spanMs);
   return (
@@ -109,8 +118,9 @@ function Timeline({ changes }: { changes: readonly Change[] }) {
   );
 }
 
-function Entry({ change: { kind, leader, previousLeader, term, at, leaderlessMs } }: { change: Change }) {
-  const time = <time dateTime={at}>{formatTime(Date.parse(at))}</time>;
+function Entry({ change, now }: { change: Change; now: string }) {
+  const { kind, leader, previousLeader, term, at, leaderlessMs } = change;
+  const time = <time dateTime={at}>{formatTime(at, now)}</time>;
   if (kind === 'LOST') {
     return (
       <li class="lost">

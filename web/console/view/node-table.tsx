@@ -1,5 +1,5 @@
 import type { LocalAction, LocalNode } from '../api/local-nodes.js';
-import type { NodeState, TopologyState } from '../api/operations.js';
+import type { NodeState, Snapshot } from '../api/operations.js';
 import { formatTime, formatUptime } from '../state/format.js';
 import { roleOf } from '../state/messages.js';
 import { Button } from './button.js';
@@ -12,11 +12,11 @@ interface Actions {
 }
 
 interface Props extends Actions {
-  readonly topology: TopologyState;
+  readonly snapshot: Snapshot;
   readonly localNodes: readonly LocalNode[] | null;
 }
 
-export function NodeTable({ topology, localNodes, ...actions }: Props) {
+export function NodeTable({ snapshot: { topology, at }, localNodes, ...actions }: Props) {
   return (
     <div class="scroll">
       <table class="nodes">
@@ -36,7 +36,7 @@ export function NodeTable({ topology, localNodes, ...actions }: Props) {
           {topology.nodes.map((node) => {
             const local = localNodes?.find(({ name }) => name === node.name) ?? null;
             const canLead = topology.leader !== null && node.reachable && !node.writable;
-            return <Row key={node.name} node={node} local={local} canLead={canLead} {...actions} />;
+            return <Row key={node.name} node={node} now={at} local={local} canLead={canLead} {...actions} />;
           })}
         </tbody>
       </table>
@@ -47,10 +47,11 @@ export function NodeTable({ topology, localNodes, ...actions }: Props) {
 interface RowProps extends Actions {
   readonly node: NodeState;
   readonly local: LocalNode | null;
+  readonly now: string;
   readonly canLead: boolean;
 }
 
-function Row({ node, local, canLead, busy, onMakeLeader, onAct }: RowProps) {
+function Row({ node, now, local, canLead, busy, onMakeLeader, onAct }: RowProps) {
   const { name, uri, version, uptimeSeconds, writable } = node;
   const kind = writable ? 'leader' : node.role.toLowerCase();
   return (
@@ -59,7 +60,8 @@ function Row({ node, local, canLead, busy, onMakeLeader, onAct }: RowProps) {
         {name} <span class="muted">{uri}</span>
       </th>
       <td>
-        <span class="role">{roleOf(node)}</span> <span class="muted">{detailOf(node, local)}</span>
+        <span class="role">{roleOf(node)}</span>{' '}
+        <span class="muted">{local?.state === 'frozen' ? 'frozen' : detailOf(node, now)}</span>
       </td>
       <td class="version">{version?.split('-')[0] ?? '–'}</td>
       <td class="uptime">{uptimeSeconds === null ? '–' : formatUptime(uptimeSeconds)}</td>
@@ -98,13 +100,9 @@ const actionsOf: Readonly<Record<LocalNode['state'], readonly (readonly [LocalAc
   ended: [['start', 'Start']],
 };
 
-function detailOf(
-  { reachable, readOnlyReason, lastSeenAt, writable }: NodeState,
-  local: LocalNode | null,
-): string {
-  if (local?.state === 'frozen') return 'frozen';
+function detailOf({ reachable, readOnlyReason, lastSeenAt, writable }: NodeState, now: string): string {
   if (!reachable) {
-    return lastSeenAt === null ? 'never reached' : `last seen ${formatTime(Date.parse(lastSeenAt))}`;
+    return lastSeenAt === null ? 'never reached' : `last seen ${formatTime(lastSeenAt, now)}`;
   }
   if (writable) return 'writable';
   return readOnlyReason === null ? '' : `read-only: ${readOnlyReason}`;

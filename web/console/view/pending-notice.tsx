@@ -1,18 +1,19 @@
+import { useState } from 'preact/hooks';
 import { formatDuration } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
 import { useNow } from './hooks.js';
 
-/** Fast requests show no notice. */
-const delayMs = 250;
+/** Fast requests show no notice, also after the pause for typing. */
+const delayMs = 500;
 
 interface Props {
-  readonly since: number;
   readonly live: LiveState;
   readonly action: 'Loading' | 'Saving' | 'Removing';
 }
 
 /** Shows why a request is pending, and for how long. */
-export function PendingNotice({ since, live, action }: Props) {
+export function PendingNotice({ live, action }: Props) {
+  const [since] = useState(Date.now);
   const elapsedMs = useNow(100) - since;
   if (elapsedMs < delayMs) return null;
   return (
@@ -26,7 +27,7 @@ export function PendingNotice({ since, live, action }: Props) {
   );
 }
 
-function reasonOf({ link, topology }: LiveState): string | null {
-  if (link.phase === 'lost') return 'Gateway unreachable. Retrying…';
-  return topology !== null && topology.leader === null ? 'No leader. The request is queued.' : null;
+function reasonOf({ link, problem, snapshot }: LiveState): string | null {
+  if (link === 'lost') return problem;
+  return snapshot?.topology.leader === null ? 'No leader. The request is queued.' : null;
 }

@@ -1,13 +1,13 @@
 import type { NodeState } from '../api/operations.js';
-import type { ReadSource } from '../state/list-request.js';
+import type { Address } from '../state/address.js';
 import { roleOf } from '../state/messages.js';
 import { Choice } from './choice.js';
+import { navigate } from './navigation.js';
 
 interface Props {
-  readonly source: ReadSource;
+  readonly address: Address;
   readonly nodes: readonly NodeState[];
   readonly answeredBy: string | null;
-  readonly onChange: (source: ReadSource) => void;
 }
 
 const consistencies = [
@@ -16,7 +16,7 @@ const consistencies = [
   ['REPLICA', 'Replica', 'Reads from a healthy follower; includes your own writes'],
 ] as const;
 
-export function ReadSourceSelect({ source, nodes, answeredBy, onChange }: Props) {
+export function ReadSourceSelect({ address, nodes, answeredBy }: Props) {
   const answeringNode = nodes.find(({ name }) => name === answeredBy);
   return (
     <fieldset class="source">
@@ -28,8 +28,8 @@ export function ReadSourceSelect({ source, nodes, answeredBy, onChange }: Props)
             name="source"
             label={label}
             title={title}
-            chosen={source === value}
-            onChoose={() => onChange(value)}
+            chosen={address.node === '' && address.read === value}
+            onChoose={() => navigate({ read: value, node: '' })}
           />
         ))}
         {nodes.map((node) => (
@@ -38,8 +38,8 @@ export function ReadSourceSelect({ source, nodes, answeredBy, onChange }: Props)
             name="source"
             label={node.name}
             title={`Reads from ${node.name}, regardless of its role`}
-            chosen={typeof source === 'object' && source.node === node.name}
-            onChoose={() => onChange({ node: node.name })}
+            chosen={address.node === node.name}
+            onChoose={() => navigate({ node: node.name })}
           />
         ))}
       </div>

@@ -1,69 +1,80 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { wordsOf, type SpaceDescription } from '../../spaces.js';
-import { rowOperation, type Row, type Written } from '../api/records.js';
-import { query } from '../api/query.js';
+import { wordsOf } from '../../spaces.js';
+import { type Row, writeOperation } from '../api/records.js';
 import {
-  expectedOf,
+  type Edits,
   type FormProblems,
   inputsOf,
-  parseText,
+  parseForm,
   problemsOf,
-  type RecordText,
+  rebase,
   textOf,
+  withText,
 } from '../state/record-form.js';
-import type { LiveState } from '../state/live-state.js';
-import { formatValue, nameOf } from '../state/values.js';
-import { Dialog } from './dialog.js';
+import { fieldTitle, formatValue, nameOf } from '../state/values.js';
+import { Button } from './button.js';
+import { Dialog, type RowDialogProps } from './dialog.js';
+import { readDraft, writeDraft } from './drafts.js';
 import { Field } from './field.js';
+import { closeDialog } from './navigation.js';
 import { useMutation } from './use-mutation.js';
 import { PendingNotice } from './pending-notice.js';
-import { unreadableInputs } from './value-input.js';
 
-interface Props {
-  readonly space: SpaceDescription;
+interface Props extends RowDialogProps {
   /** Null to add a row. */
   readonly row: Row | null;
-  readonly live: LiveState;
-  readonly onDone: (message: string, written: Written) => void;
-  readonly onClose: (sent: 'nothing-sent' | 'still-pending') => void;
+  readonly reloadRow: () => Promise<Row | null>;
 }
 
-/** Adds or changes a row. A change fails if another user has changed the row since it was displayed. */
-export function RecordDialog({ space, row, live, onDone, onClose }: Props) {
-  const [text, setText] = useState<RecordText>(() => textOf(space, row));
-  const [displayed, setDisplayed] = useState(row);
-  const [latest, setLatest] = useState<Row | null>(null);
-  const [typeProblems, setTypeProblems] = useState<FormProblems | null>(null);
-  const { state, submit } = useMutation(row === null ? 'add' : 'update', space);
-  const isPending = state.phase === 'pending';
-  const close = () => onClose(isPending ? 'still-pending' : 'nothing-sent');
-  const problems = typeProblems ?? (state.phase === 'failed' ? problemsOf(space, state.error) : {});
-  const hasChanged = state.phase === 'failed' && state.error.code.endsWith('_CHANGED');
+/** Adds or changes a row. A change fails if another user has changed one of the edited fields. */
+export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
+  const draftName = `${space.many} edit ${row?.id ?? 'new'}`;
+  const [edits, setEdits] = useState(readDraft(draftName).edits);
+  const edited = inputsOf(space).filter(({ name }) => Object.hasOwn(edits, name));
+  const [hasNotice, setHasNotice] = useState(edited.length > 0);
+  /** Replace the error of the last mutation. */
+  const [ownProblems, setOwnProblems] = useState<FormProblems | null>(null);
+  const { isPending, error, submit } = useMutation(
+    writeOperation(row === null ? 'add' : 'update', space),
+    draftName,
+  );
+  const problems = ownProblems ?? (error === null ? {} : problemsOf(space, error));
 
   // Focuses the first invalid field before the error is painted.
   useLayoutEffect(() => {
     const invalid = inputsOf(space).find(({ name }) => problems[name] !== undefined);
     if (invalid !== undefined) document.getElementById(`field-${invalid.name}`)?.focus();
-  }, [state, typeProblems]);
+  }, [error, ownProblems]);
 
-  async function save(form: HTMLFormElement): Promise<void> {
-    const parsed = parseText(space, { ...text, ...unreadableInputs(form) }, displayed);
-    if (Object.keys(parsed.problems).length > 0) return setTypeProblems(parsed.problems);
-    setTypeProblems(null);
-    const written = await submit(
-      displayed === null
-        ? parsed.values
-        : { id: displayed.id, ...parsed.values, expected: expectedOf(space, displayed) },
-    );
-    if (written !== null)
-      onDone(`${nameOf(space, written.row)} was ${row === null ? 'added' : 'changed'}`, written);
+  function edit(next: Edits): void {
+    writeDraft(draftName, { edits: next });
+    setEdits(next);
+    if (Object.keys(next).length === 0) setHasNotice(false);
   }
 
-  async function loadLatest(): Promise<void> {
-    if (displayed === null) return;
-    const { row: current } = await query(rowOperation(space), { id: displayed.id });
-    setLatest(current);
-    if (current !== null) setDisplayed(current);
+  function close(): void {
+    if (isPending) return onFinish('Stopped waiting. The change may still be saved.');
+    if (edited.length > 0 && !confirm('Discard what you have typed?')) return;
+    writeDraft(draftName, null);
+    closeDialog();
+  }
+
+  async function save(): Promise<void> {
+    if (row !== null && edited.length === 0) return close();
+    const parsed = parseForm(space, { row, edits });
+    if (Object.keys(parsed.problems).length > 0) return setOwnProblems(parsed.problems);
+    setOwnProblems(null);
+    const written = await submit(parsed.input);
+    if (written !== null)
+      onFinish(`${nameOf(space, written.row)} was ${row === null ? 'added' : 'changed'}`, written);
+  }
+
+  async function showCurrent(): Promise<void> {
+    const current = await reloadRow();
+    if (current === null) return;
+    edit(rebase(readDraft(draftName).edits, current));
+    setOwnProblems({});
+    setHasNotice(true);
   }
 
   const one = wordsOf(space.one);
@@ -73,60 +84,50 @@ export function RecordDialog({ space, row, live, onDone, onClose }: Props) {
         noValidate
         onSubmit={(event) => {
           event.preventDefault();
-          if (!isPending) void save(event.currentTarget);
+          if (!isPending) void save();
         }}
       >
         {inputsOf(space).map((field) => {
           const { name, isReadable, isRequired } = field;
-          const isHidden = displayed !== null && !isReadable;
+          const isHidden = row !== null && !isReadable;
           return (
             <Field
               key={name}
               field={field}
-              value={text[name] ?? ''}
+              value={textOf({ row, edits }, field)}
               placeholder={isHidden ? 'hidden – leave empty to keep' : isRequired ? null : 'optional'}
               problem={problems[name] ?? null}
-              onInput={(value) => setText({ ...text, [name]: value })}
+              onInput={(text) => edit(withText({ row, edits }, { field, text }))}
             />
           );
         })}
         {problems[''] !== undefined && (
           <p class="problem" role="alert">
             {problems['']}{' '}
-            {hasChanged && latest === null && (
-              <button type="button" class="small" onClick={() => void loadLatest()}>
+            {error?.code.endsWith('_CHANGED') === true && (
+              <Button kind="small" onPress={() => void showCurrent()}>
                 Show current values
-              </button>
+              </Button>
             )}
           </p>
         )}
-        {latest !== null && (
-          <p class="conflict" role="status">
-            Current values:{' '}
-            {inputsOf(space)
-              .map((field) => formatValue(latest, field))
-              .join(', ')}
-            . Saving overwrites them.{' '}
-            <button
-              type="button"
-              class="small"
-              onClick={({ currentTarget }) => {
-                // Clears incomplete dates, which are not in the state.
-                currentTarget.form?.reset();
-                setText(textOf(space, latest));
-              }}
-            >
-              Use current values
-            </button>
+        {hasNotice && (
+          <p class="notice" role="status">
+            {row === null
+              ? 'This is what you typed earlier.'
+              : `Your changes are not saved. They replace ${edited.map((field) => `${fieldTitle(field)}: ${formatValue(row, field)}`).join(', ')}.`}{' '}
+            <Button kind="small" onPress={() => edit({})}>
+              {row === null ? 'Clear form' : 'Use current values'}
+            </Button>
           </p>
         )}
-        {isPending && <PendingNotice since={state.since} live={live} action="Saving" />}
+        {isPending && <PendingNotice live={live} action="Saving" />}
         <div class="buttons">
           <button type="button" onClick={close}>
             {isPending ? 'Stop waiting' : 'Cancel'}
           </button>
           <button type="submit" class="primary" aria-disabled={isPending}>
-            {state.phase === 'failed' && state.error.retryable ? 'Try again' : 'Save'}
+            {error?.retryable === true ? 'Try again' : 'Save'}
           </button>
         </div>
       </form>

@@ -1,119 +1,98 @@
-import { useEffect, useState } from 'preact/hooks';
-import { wordsOf } from '../../spaces.js';
-import { type FilterText, type ListRequest, type PageStart, isFiltered } from '../state/list-request.js';
+import { wordsOf, type SpaceDescription } from '../../spaces.js';
+import { type Address, allRows, firstPage, inSpace } from '../state/address.js';
 import type { LiveState } from '../state/live-state.js';
 import { describeError } from '../state/messages.js';
 import { Button } from './button.js';
+import { navigate } from './navigation.js';
 import { PendingNotice } from './pending-notice.js';
 import { ReadSourceSelect } from './read-source-select.js';
-import type { Editing } from './record-editing.js';
 import { RecordFilterForm } from './record-filter.js';
 import { RecordTable } from './record-table.js';
-import type { ListState } from './use-record-list.js';
-import type { Page, RecordsState } from './use-records.js';
+import type { RecordsState } from './use-records.js';
 
-interface Props {
-  readonly list: ListState;
-  readonly editing: Editing;
-  readonly live: LiveState;
-  readonly onShow: (many: string, filter: FilterText) => void;
+interface List {
+  readonly space: SpaceDescription;
+  readonly address: Address;
+  readonly records: RecordsState;
 }
 
 /** A page of rows, with the controls that choose it. */
-export function RecordList({ list, editing: { notice, openDialog }, live, onShow }: Props) {
-  const { request, records, reload, change, order } = list;
+export function RecordList({ live, onReload, ...list }: List & { live: LiveState; onReload: () => void }) {
+  const { space, address } = list;
+  const { page, isLoading, error } = list.records;
   return (
     <>
       <ReadSourceSelect
-        source={request.source}
-        nodes={live.topology?.nodes ?? []}
-        answeredBy={records.page?.answeredBy ?? null}
-        onChange={(source) => change({ source })}
+        address={address}
+        nodes={live.snapshot?.topology.nodes ?? []}
+        answeredBy={page?.answeredBy ?? null}
       />
-      <RecordFilterForm
-        space={request.space}
-        filter={request.filter}
-        onChange={(filter) => change({ filter })}
-        onReload={reload}
-      />
-      {notice !== null && (
-        <p class="notice" role="status">
-          {notice}{' '}
-          <Button kind="small" onPress={reload}>
-            Refresh
+      <RecordFilterForm space={space} filter={address.filter} onReload={onReload} />
+      {isLoading && <PendingNotice key={JSON.stringify(address.filter)} live={live} action="Loading" />}
+      {error !== null && (
+        <p class="problem" role="alert">
+          {describeError(error)}{' '}
+          <Button kind="small" onPress={onReload}>
+            Try again
           </Button>
+          {!error.retryable && (
+            <Button kind="small" onPress={() => navigate(inSpace(address, space.many))}>
+              Reset list
+            </Button>
+          )}
         </p>
       )}
-      <LoadStatus records={records} live={live} onRetry={reload} />
-      <RecordTable
-        records={records}
-        request={request}
-        onOrder={order}
-        onEdit={(row) => openDialog({ kind: 'edit', row })}
-        onRemove={(row) => openDialog({ kind: 'remove', row })}
-        onShow={onShow}
-      />
-      <EmptyState records={records} request={request} onClear={() => change({ filter: {} })} />
-      <Pager
-        page={records.page}
-        isAtStart={request.start.kind === 'start'}
-        onGo={(start) => change({ start })}
-      />
+      <RecordTable {...list} />
+      <Explanation {...list} />
+      <Pager {...list} />
     </>
   );
 }
 
-function LoadStatus(props: { records: RecordsState; live: LiveState; onRetry: () => void }) {
-  const { isLoading, error } = props.records;
-  const [since, setSince] = useState<number | null>(null);
-  useEffect(() => setSince(isLoading ? Date.now() : null), [isLoading]);
-  if (isLoading)
-    return since === null ? null : <PendingNotice since={since} live={props.live} action="Loading" />;
-  if (error === null) return null;
-  return (
-    <p class="problem" role="alert">
-      {describeError(error)}{' '}
-      <Button kind="small" onPress={props.onRetry}>
-        Try again
-      </Button>
-    </p>
-  );
-}
+const showAll = (label: string) => (
+  <Button kind="small" onPress={() => navigate(allRows)}>
+    {label}
+  </Button>
+);
 
-function EmptyState(props: { records: RecordsState; request: ListRequest; onClear: () => void }) {
-  const { page, isLoading, error } = props.records;
-  const { space, filter } = props.request;
-  if (page === null || page.rows.length > 0 || isLoading || error !== null) return null;
-  if (!isFiltered(filter)) return <p class="empty">No {wordsOf(space.many)} yet. Add the first one.</p>;
+/** Says why the list has one row, or none. */
+function Explanation({ space, address: { id, filter }, records: { page, isLoading } }: List) {
+  if (page === null || isLoading) return null;
+  const [one, many] = [wordsOf(space.one), wordsOf(space.many)];
+  if (id !== '') {
+    const text = page.totalCount === 0 ? `There is no ${one} ${id}.` : `Only ${one} ${id} is listed.`;
+    return (
+      <p class="empty">
+        {text} {showAll('Show all')}
+      </p>
+    );
+  }
+  if (page.nodes.length > 0) return null;
+  if (page.totalCount > 0) return <p class="empty">No {many} are left on this page.</p>;
+  if (Object.keys(filter).length === 0) return <p class="empty">No {many} yet. Add the first one.</p>;
   return (
     <p class="empty">
-      No {wordsOf(space.many)} match this filter.{' '}
-      <Button kind="small" onPress={props.onClear}>
-        Clear filter
-      </Button>
+      No {many} match this filter. {showAll('Clear filter')}
     </p>
   );
 }
 
-function Pager(props: { page: Page | null; isAtStart: boolean; onGo: (start: PageStart) => void }) {
-  const { page, isAtStart, onGo } = props;
-  if (page === null || (!page.hasNext && !page.hasPrevious && isAtStart)) return null;
-  const { hasPrevious, hasNext, start, end } = page;
+function Pager({ space, address, records: { page } }: List) {
+  if (page?.pageInfo === undefined) return null;
+  const { hasPreviousPage, hasNextPage, startCursor, endCursor } = page.pageInfo;
+  const before = hasPreviousPage ? (startCursor ?? '') : '';
+  const after = hasNextPage ? (endCursor ?? '') : '';
+  const isFirst = address.after === '' && address.before === '';
+  if (isFirst && after === '') return null;
   return (
-    <nav class="pager" aria-label={`Pages of ${wordsOf(page.many)}`}>
-      <Button isDisabled={isAtStart} onPress={() => onGo({ kind: 'start' })}>
+    <nav class="pager" aria-label={`Pages of ${wordsOf(space.many)}`}>
+      <Button isDisabled={isFirst} onPress={() => navigate(firstPage)}>
         First
       </Button>
-      <Button
-        isDisabled={!hasPrevious || start === null}
-        onPress={() => start !== null && onGo({ kind: 'before', cursor: start })}
-      >
+      <Button isDisabled={before === ''} onPress={() => navigate({ before, after: '' })}>
         Previous
       </Button>
-      <Button
-        isDisabled={!hasNext || end === null}
-        onPress={() => end !== null && onGo({ kind: 'after', cursor: end })}
-      >
+      <Button isDisabled={after === ''} onPress={() => navigate({ before: '', after })}>
         Next
       </Button>
     </nav>

@@ -1,28 +1,24 @@
 import { titleOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import { type Row, valueOf } from '../api/records.js';
-import { filterKey, type FilterText, type ListRequest } from '../state/list-request.js';
-import { fieldTitle, formatValue, isNumber, nameOf, referenceText, relatedLabel } from '../state/values.js';
+import { type Address, firstPage, formatAddress, inSpace } from '../state/address.js';
+import { filterKey } from '../state/list-request.js';
+import { fieldTitle, formatValue, isNumber, nameOf, referenceText } from '../state/values.js';
+import { navigate } from './navigation.js';
 import type { RecordsState } from './use-records.js';
 
-interface RowActions {
-  readonly onEdit: (row: Row) => void;
-  readonly onRemove: (row: Row) => void;
-  /** Shows the rows of a space that match a filter. */
-  readonly onShow: (many: string, filter: FilterText) => void;
-}
-
-interface Props extends RowActions {
+interface Props {
+  readonly space: SpaceDescription;
+  readonly address: Address;
   readonly records: RecordsState;
-  readonly request: ListRequest;
-  readonly onOrder: (field: string) => void;
 }
 
 const classOf = (field: FieldDescription): string => (field.name === 'id' || isNumber(field) ? 'number' : '');
 
-export function RecordTable({ records, request, onOrder, ...actions }: Props) {
-  const { page, isLoading } = records;
-  const { space, field: orderedBy, direction } = request;
-  if (page === null) return <div class="placeholder rows" aria-hidden="true" />;
+export function RecordTable({ space, address, records: { page, isLoading } }: Props) {
+  const { order: orderedBy, direction } = address;
+  const orderBy = (order: string) =>
+    navigate({ ...firstPage, order, direction: order === orderedBy && direction === 'ASC' ? 'DESC' : 'ASC' });
+  if (page === null) return isLoading ? <div class="placeholder rows" aria-hidden="true" /> : null;
   return (
     <div class="scroll">
       <table
@@ -41,7 +37,7 @@ export function RecordTable({ records, request, onOrder, ...actions }: Props) {
                   {order === null ? (
                     fieldTitle(field)
                   ) : (
-                    <button type="button" class="order" onClick={() => onOrder(order)}>
+                    <button type="button" class="order" onClick={() => orderBy(order)}>
                       {fieldTitle(field)}
                       <span aria-hidden="true" class="mark">
                         {sort === 'none' ? '' : sort === 'ascending' ? '↑' : '↓'}
@@ -57,8 +53,8 @@ export function RecordTable({ records, request, onOrder, ...actions }: Props) {
           </tr>
         </thead>
         <tbody>
-          {page.rows.map((row) => (
-            <RecordRow key={row.id} space={space} row={row} {...actions} />
+          {page.nodes.map((row) => (
+            <RecordRow key={row.id} space={space} row={row} address={address} />
           ))}
         </tbody>
       </table>
@@ -66,18 +62,18 @@ export function RecordTable({ records, request, onOrder, ...actions }: Props) {
   );
 }
 
-function RecordRow({
-  space,
-  row,
-  onEdit,
-  onRemove,
-  onShow,
-}: { space: SpaceDescription; row: Row } & RowActions) {
+function RecordRow({ space, address, row }: Omit<Props, 'records'> & { row: Row }) {
   const hiddenName = <span class="visually-hidden"> {nameOf(space, row)}</span>;
   return (
     <tr>
       {space.fields.map((field) => (
-        <Cell key={field.name} isName={field.name === space.label} field={field} row={row} onShow={onShow} />
+        <Cell
+          key={field.name}
+          isName={field.name === space.label}
+          field={field}
+          row={row}
+          address={address}
+        />
       ))}
       <td class="actions">
         {space.referrers.map(({ name, many, field }) => (
@@ -86,17 +82,20 @@ function RecordRow({
             type="button"
             class="small"
             onClick={() =>
-              onShow(many, { [filterKey(field, 'eq')]: referenceText(row.id, nameOf(space, row)) })
+              navigate({
+                ...inSpace(address, many),
+                filter: { [filterKey(field, 'eq')]: referenceText(row.id, nameOf(space, row)) },
+              })
             }
           >
             {titleOf(name)}
             {hiddenName}
           </button>
         ))}
-        <button type="button" class="small" onClick={() => onEdit(row)}>
+        <button type="button" class="small" onClick={() => navigate({ edit: row.id })}>
           Edit{hiddenName}
         </button>
-        <button type="button" class="small" onClick={() => onRemove(row)}>
+        <button type="button" class="small" onClick={() => navigate({ remove: row.id })}>
           Remove{hiddenName}
         </button>
       </td>
@@ -104,30 +103,25 @@ function RecordRow({
   );
 }
 
-interface CellProps extends Pick<RowActions, 'onShow'> {
+interface CellProps {
+  readonly address: Address;
   readonly field: FieldDescription;
   readonly row: Row;
   readonly isName: boolean;
 }
 
 /** A reference is a link to the row that it refers to. */
-function Cell({ field, row, isName, onShow }: CellProps) {
+function Cell({ field, row, isName, address }: CellProps) {
   const text = formatValue(row, field);
   if (isName) return <th scope="row">{text}</th>;
   const { name, relation } = field;
-  const related = relatedLabel(row, field);
+  const value = valueOf(row, name);
   return (
     <td class={classOf(field)} data-label={fieldTitle(field)}>
-      {relation !== null && relation.label !== null && related !== null ? (
-        <button
-          type="button"
-          class="relation"
-          onClick={() => onShow(relation.many, { [filterKey(relation.label ?? '', 'contains')]: related })}
-        >
-          {text}
-        </button>
+      {relation !== null && value !== null ? (
+        <a href={formatAddress({ ...inSpace(address, relation.many), id: String(value) })}>{text}</a>
       ) : (
-        <span class={name === 'id' || valueOf(row, name) === null ? 'muted' : ''}>{text}</span>
+        <span class={name === 'id' || value === null ? 'muted' : ''}>{text}</span>
       )}
     </td>
   );

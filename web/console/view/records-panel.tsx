@@ -1,12 +1,15 @@
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../spaces.js';
+import type { Written } from '../api/records.js';
+import { inSpace } from '../state/address.js';
 import { formatCount } from '../state/format.js';
-import type { FilterText } from '../state/list-request.js';
 import type { LiveState } from '../state/live-state.js';
 import { Button } from './button.js';
 import { Choice } from './choice.js';
-import { EditingDialog, useEditing } from './record-editing.js';
+import { closeDialog, navigate, useAddress } from './navigation.js';
+import { OpenRow } from './open-row.js';
 import { RecordList } from './record-list.js';
-import { useRecordList } from './use-record-list.js';
+import { useRecords } from './use-records.js';
 
 interface Props {
   /** At least one. */
@@ -16,18 +19,38 @@ interface Props {
 
 /** The rows of one space at a time. */
 export function RecordsPanel({ spaces, live }: Props) {
-  const list = useRecordList(spaces[0], live);
-  const editing = useEditing(list);
-  const { space } = list.request;
-  const { page } = list.records;
+  const chosen = useAddress();
+  const space = spaces.find(({ many }) => many === chosen.space) ?? spaces[0];
+  // The filter and the open row of an unknown space must not be applied to another one.
+  const address = chosen.space === space.many ? chosen : inSpace(chosen, space.many);
+  const [status, setStatus] = useState('');
+  useLayoutEffect(() => {
+    if (address === chosen) return;
+    if (chosen.space !== '') setStatus(`The space ${chosen.space} does not exist, or needs a permission.`);
+    navigate(address, 'same');
+  }, [chosen.space]);
 
-  function show(many: string, filter: FilterText): void {
-    list.show(spaces.find((each) => each.many === many) ?? space, filter);
-    editing.clearSuccess();
+  const [bookmark, setBookmark] = useState<string | null>(null);
+  const [reloads, setReloads] = useState(0);
+  const reload = () => setReloads((before) => before + 1);
+  useReloadOnRecovery(live, reload);
+  const records = useRecords({ space, address, bookmark, revision: reloads });
+
+  function finish(message: string, written?: Written): void {
+    if (written !== undefined) setBookmark(written.bookmark);
+    setStatus(message);
+    reload();
+    closeDialog();
   }
 
+  const isOpen = address.edit !== '' || address.remove !== '';
+  // Screen readers announce the next status only if it is a change.
+  useLayoutEffect(() => {
+    if (isOpen) setStatus('');
+  }, [isOpen]);
+
   return (
-    <section class="panel data" id="records" aria-labelledby="records-title">
+    <section class="panel data" aria-labelledby="records-title">
       {spaces.length > 1 && (
         <fieldset class="source spaces">
           <legend>Show</legend>
@@ -38,7 +61,7 @@ export function RecordsPanel({ spaces, live }: Props) {
                 name="space"
                 label={titleOf(many)}
                 chosen={many === space.many}
-                onChoose={() => show(many, {})}
+                onChoose={() => navigate(inSpace(address, many))}
               />
             ))}
           </div>
@@ -48,20 +71,39 @@ export function RecordsPanel({ spaces, live }: Props) {
         <h2 id="records-title" tabIndex={-1}>
           {titleOf(space.many)}
         </h2>
-        <span class="muted count" data-testid="count">
-          {page !== null && countOf(space, page.total)}
+        <span class="muted count" role="status" data-testid="count">
+          {records.page !== null && countOf(space, records.page.totalCount)}
         </span>
         <p class="muted success" role="status">
-          {editing.success}
+          {status}
         </p>
-        <Button kind="primary" onPress={() => editing.openDialog({ kind: 'add' })}>
+        <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
           Add {wordsOf(space.one)}
         </Button>
       </div>
-      <RecordList list={list} editing={editing} live={live} onShow={show} />
-      <EditingDialog editing={editing} space={space} live={live} />
+      <RecordList space={space} address={address} records={records} live={live} onReload={reload} />
+      {isOpen && (
+        <OpenRow
+          key={`${space.many} ${address.edit} ${address.remove}`}
+          space={space}
+          address={address}
+          records={records}
+          live={live}
+          onFinish={finish}
+        />
+      )}
     </section>
   );
+}
+
+/** Reloads the list after an election and after a reconnect. */
+function useReloadOnRecovery({ link, snapshot }: LiveState, reload: () => void): void {
+  const leader = link === 'live' ? snapshot?.topology.leader?.name : undefined;
+  const isFirst = useRef(true);
+  useEffect(() => {
+    if (leader !== undefined && !isFirst.current) reload();
+    if (link !== 'connecting') isFirst.current = false;
+  }, [leader, link]);
 }
 
 const countOf = ({ one, many }: SpaceDescription, count: number): string =>

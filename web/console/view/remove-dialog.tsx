@@ -1,41 +1,36 @@
-import { wordsOf, type SpaceDescription } from '../../spaces.js';
-import type { Row, Written } from '../api/records.js';
-import type { LiveState } from '../state/live-state.js';
+import { wordsOf } from '../../spaces.js';
+import { type Row, writeOperation } from '../api/records.js';
 import { describeError } from '../state/messages.js';
 import { formatValue, nameOf } from '../state/values.js';
-import { Dialog } from './dialog.js';
+import { Dialog, type RowDialogProps } from './dialog.js';
+import { closeDialog } from './navigation.js';
 import { useMutation } from './use-mutation.js';
 import { PendingNotice } from './pending-notice.js';
 
-interface Props {
-  readonly space: SpaceDescription;
-  readonly row: Row;
-  readonly live: LiveState;
-  readonly onDone: (message: string, written: Written) => void;
-  readonly onClose: (sent: 'nothing-sent' | 'still-pending') => void;
-}
-
-export function RemoveDialog({ space, row, live, onDone, onClose }: Props) {
-  const { state, submit } = useMutation('remove', space);
-  const isPending = state.phase === 'pending';
-  const close = () => onClose(isPending ? 'still-pending' : 'nothing-sent');
+export function RemoveDialog({ space, row, live, onFinish }: RowDialogProps & { readonly row: Row }) {
+  const { isPending, error, submit } = useMutation(
+    writeOperation('remove', space),
+    `${space.many} remove ${row.id}`,
+  );
+  const close = () =>
+    isPending ? onFinish('Stopped waiting. The row may still be removed.') : closeDialog();
   const name = nameOf(space, row);
   const texts = space.fields.flatMap((field) => (field.type === 'String' ? formatValue(row, field) : []));
 
   async function remove(): Promise<void> {
     const written = await submit({ id: row.id });
-    if (written !== null) onDone(`${name} was removed`, written);
+    if (written !== null) onFinish(`${name} was removed`, written);
   }
 
   return (
     <Dialog title={`Remove ${name}?`} onClose={close}>
       <p>This deletes {[`${wordsOf(space.one)} ${row.id}`, ...texts].join(', ')}.</p>
-      {state.phase === 'failed' && (
+      {error !== null && (
         <p class="problem" role="alert">
-          {describeError(state.error)}
+          {describeError(error)}
         </p>
       )}
-      {isPending && <PendingNotice since={state.since} live={live} action="Removing" />}
+      {isPending && <PendingNotice live={live} action="Removing" />}
       <div class="buttons">
         <button type="button" onClick={close}>
           {isPending ? 'Stop waiting' : 'Cancel'}
@@ -46,7 +41,7 @@ export function RemoveDialog({ space, row, live, onDone, onClose }: Props) {
           aria-disabled={isPending}
           onClick={() => !isPending && void remove()}
         >
-          {state.phase === 'failed' && state.error.retryable ? 'Try again' : 'Remove'}
+          {error?.retryable === true ? 'Try again' : 'Remove'}
         </button>
       </div>
     </Dialog>

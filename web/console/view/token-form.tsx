@@ -3,6 +3,7 @@ import { saveToken } from '../../token-store.js';
 import { checkToken } from '../api/query.js';
 import { ApiError } from '../api/response.js';
 import { describeError } from '../state/messages.js';
+import { setUser } from './drafts.js';
 
 interface Props {
   /** Null if no token was sent. */
@@ -27,7 +28,10 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
     setIsPending(true);
     const token = parseToken(text);
     const invalid = token === null ? 'Invalid token.' : await findProblem(token);
-    if (token !== null && invalid === null) return saveToken(token);
+    if (token !== null && invalid === null) {
+      setUser(token);
+      return saveToken(token);
+    }
     setProblem(invalid);
     setIsPending(false);
     focus();
@@ -49,7 +53,10 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
         }}
       >
         <h2 id="token-title">Access token required</h2>
-        <p class="muted">The console and GraphiQL keep the token until you close this browser tab.</p>
+        <p class="muted">
+          The console and GraphiQL keep the token until you close this browser tab.
+          {rejectedToken !== null && ' With a token of the same user, you continue where you were.'}
+        </p>
         <div class="field">
           <label for="token">Access token</label>
           <input

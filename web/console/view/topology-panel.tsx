@@ -3,7 +3,7 @@ import { actOnNode, type LocalAction } from '../api/local-nodes.js';
 import { TransferLeadership } from '../api/operations.js';
 import { query } from '../api/query.js';
 import { ApiError } from '../api/response.js';
-import type { LiveState } from '../state/live-state.js';
+import { leaderlessSince, type LiveState } from '../state/live-state.js';
 import { describeError } from '../state/messages.js';
 import { NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
@@ -23,10 +23,10 @@ const done: Readonly<Record<LocalAction, string>> = {
 };
 
 export function TopologyPanel({ live, onAnnounce }: Props) {
-  const { topology } = live;
+  const { snapshot } = live;
   const [busy, setBusy] = useState<string | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
-  const [localNodes, setLocalNodes] = useLocalNodes(topology);
+  const [localNodes, setLocalNodes] = useLocalNodes(snapshot?.topology ?? null);
 
   async function run(name: string, action: () => Promise<string>): Promise<void> {
     setBusy(name);
@@ -56,28 +56,28 @@ export function TopologyPanel({ live, onAnnounce }: Props) {
       <h2 id="topology-title" tabIndex={-1}>
         Topology
       </h2>
-      {topology === null ? (
-        live.isForbidden ? (
+      {snapshot === null ? (
+        live.link === 'forbidden' ? (
           <p class="muted">No permission to view the nodes.</p>
         ) : (
           <div class="placeholder drawing" aria-hidden="true" />
         )
       ) : (
         <>
-          <TopologyDrawing topology={topology} leaderlessSince={live.leaderlessSince} />
+          <TopologyDrawing topology={snapshot.topology} leaderlessSince={leaderlessSince(live)} />
           {problem !== null && (
             <p class="problem" role="alert">
               {problem}
             </p>
           )}
           <NodeTable
-            topology={topology}
+            snapshot={snapshot}
             localNodes={localNodes}
             busy={busy}
             onMakeLeader={(to) => void makeLeader(to)}
             onAct={(name, action) => void act(name, action)}
           />
-          <StreamTable topology={topology} />
+          <StreamTable topology={snapshot.topology} />
         </>
       )}
     </section>

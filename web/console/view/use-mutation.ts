@@ -1,49 +1,36 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { mutate, newIdempotencyKey } from '../api/mutate.js';
-import { writeOperation, type Written } from '../api/records.js';
+import { useEffect, useState } from 'preact/hooks';
+import { isRefusal, mutate, newIdempotencyKey } from '../api/mutate.js';
+import type { writeOperation, Written } from '../api/records.js';
 import { ApiError } from '../api/response.js';
+import { readDraft, writeDraft } from './drafts.js';
 
 /**
- * | phase | meaning |
- * | --- | --- |
- * | `idle` | not sent, or succeeded |
- * | `pending` | sent at `since`, no result yet |
- * | `failed` | rejected or timed out |
+ * The mutation of a dialog. `submit` resolves to null if it fails. While the outcome is unknown, the same input is sent
+ * with the same idempotency key, also after a reload. A refusal ends the key: the cluster would repeat its stored result.
  */
-export type MutationState =
-  | { readonly phase: 'idle' }
-  | { readonly phase: 'pending'; readonly since: number }
-  | { readonly phase: 'failed'; readonly error: ApiError };
+export function useMutation(operation: ReturnType<typeof writeOperation>, draftName: string) {
+  const [state, setState] = useState<'idle' | 'pending' | ApiError>('idle');
+  const [unmounted] = useState(() => new AbortController());
+  useEffect(() => () => unmounted.abort(), []);
 
-/**
- * Runs one mutation at a time. `submit` resolves to null if it fails. A retry with the same input uses the same
- * idempotency key.
- */
-export function useMutation(...[kind, space]: Parameters<typeof writeOperation>) {
-  const [state, setState] = useState<MutationState>({ phase: 'idle' });
-  const keyed = useRef<{ readonly content: string; readonly key: string } | null>(null);
-  const current = useRef<AbortController | null>(null);
-  useEffect(() => () => current.current?.abort(), []);
-
-  async function submit(input: object): Promise<Written | null> {
-    const content = JSON.stringify(input);
-    if (keyed.current?.content !== content) keyed.current = { content, key: newIdempotencyKey() };
-    const controller = new AbortController();
-    current.current = controller;
-    setState({ phase: 'pending', since: Date.now() });
+  async function submit(values: object): Promise<Written | null> {
+    const input = JSON.stringify(values);
+    const { sent } = readDraft(draftName);
+    const idempotencyKey = sent?.input === input ? sent.idempotencyKey : newIdempotencyKey();
+    writeDraft(draftName, { sent: { input, idempotencyKey } });
+    setState('pending');
     try {
-      const keyedInput = { ...input, idempotencyKey: keyed.current.key };
-      const written = await mutate(writeOperation(kind, space), keyedInput, controller.signal);
-      keyed.current = null;
-      setState({ phase: 'idle' });
+      const written = await mutate(operation, { ...values, idempotencyKey }, unmounted.signal);
+      writeDraft(draftName, null);
       return written;
     } catch (error) {
-      if (controller.signal.aborted) return null;
+      if (unmounted.signal.aborted) return null;
       if (!(error instanceof ApiError)) throw error;
-      setState({ phase: 'failed', error });
+      if (isRefusal(error)) writeDraft(draftName, { sent: null });
+      setState(error);
       return null;
     }
   }
 
-  return { state, submit };
+  return { isPending: state === 'pending', error: state instanceof ApiError ? state : null, submit };
 }

@@ -1,70 +1,64 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { listOperation, type Row } from '../api/records.js';
+import { useEffect, useState } from 'preact/hooks';
+import type { SpaceDescription } from '../../spaces.js';
 import { query } from '../api/query.js';
+import { listOperation, type Page, rowOperation } from '../api/records.js';
 import { ApiError } from '../api/response.js';
-import { type ListRequest, variablesOf } from '../state/list-request.js';
+import { type Address, formatAddress } from '../state/address.js';
+import { filterProblemsOf, readOptionsOf, variablesOf } from '../state/list-request.js';
+import { typingPauseMs } from './value-input.js';
 
-export interface Page {
-  /** The name of the space. */
-  readonly many: string;
-  readonly rows: readonly Row[];
-  readonly total: number;
-  readonly hasNext: boolean;
-  readonly hasPrevious: boolean;
-  readonly start: string | null;
-  readonly end: string | null;
-  readonly answeredBy: string | null;
-}
-
-/** `page` keeps its value while the next page of the same space loads. */
 export interface RecordsState {
+  /** Kept while the next page of the same space loads. Null after an error, and for an invalid filter. */
   readonly page: Page | null;
   readonly isLoading: boolean;
   readonly error: ApiError | null;
 }
 
-export interface ReadPosition {
-  readonly request: ListRequest;
+interface Request {
+  readonly space: SpaceDescription;
+  readonly address: Address;
   readonly bookmark: string | null;
   /** A new value reloads the page. */
   readonly revision: number;
 }
 
-/** Loads a page of a space and cancels the previous request. */
-export function useRecords({ request, bookmark, revision }: ReadPosition): RecordsState {
-  const [state, setState] = useState<RecordsState>({ page: null, isLoading: true, error: null });
-  const latest = useRef<AbortController | null>(null);
+const keyOf = ({ address, revision }: Request): string =>
+  `${formatAddress({ ...address, edit: '', remove: '' })} ${revision}`;
+
+/** Loads the rows of an address, and cancels the previous request. */
+export function useRecords(request: Request): RecordsState {
+  const [last, setLast] = useState<(Request & Omit<RecordsState, 'isLoading'>) | null>(null);
   useEffect(() => {
-    latest.current?.abort();
-    const controller = new AbortController();
-    latest.current = controller;
-    setState((before) => ({ ...before, isLoading: true }));
-    readPage({ request, bookmark }, controller.signal).then(
-      (page) => setState({ page, isLoading: false, error: null }),
-      (error: unknown) => {
-        if (controller.signal.aborted) return;
+    const replaced = new AbortController();
+    async function load(): Promise<void> {
+      try {
+        setLast({ ...request, page: await readPage(request, replaced.signal), error: null });
+      } catch (error) {
+        if (replaced.signal.aborted) return;
         if (!(error instanceof ApiError)) throw error;
-        setState((before) => ({ ...before, isLoading: false, error }));
-      },
-    );
-  }, [request, revision]);
-  return state.page?.many === request.space.many ? state : { ...state, page: null };
+        setLast({ ...request, page: null, error });
+      }
+    }
+    const isTyping =
+      last?.space === request.space &&
+      JSON.stringify(last.address.filter) !== JSON.stringify(request.address.filter);
+    const timer = setTimeout(() => void load(), isTyping ? typingPauseMs : 0);
+    return () => {
+      clearTimeout(timer);
+      replaced.abort();
+    };
+  }, [keyOf(request)]);
+  if (last?.space !== request.space) return { page: null, isLoading: true, error: null };
+  const isLoading = keyOf(last) !== keyOf(request);
+  return { page: last.page, isLoading, error: isLoading ? null : last.error };
 }
 
-async function readPage(
-  { request, bookmark }: Pick<ReadPosition, 'request' | 'bookmark'>,
-  signal: AbortSignal,
-): Promise<Page> {
-  const { page } = await query(listOperation(request.space), variablesOf(request, bookmark), signal);
-  const { nodes, pageInfo, totalCount, answeredBy } = page;
-  return {
-    many: request.space.many,
-    rows: nodes,
-    total: totalCount,
-    hasNext: pageInfo.hasNextPage,
-    hasPrevious: pageInfo.hasPreviousPage,
-    start: pageInfo.startCursor,
-    end: pageInfo.endCursor,
-    answeredBy,
-  };
+async function readPage({ space, address, bookmark }: Request, signal: AbortSignal): Promise<Page | null> {
+  if (Object.keys(filterProblemsOf(space, address.filter)).length > 0) return null;
+  const read = readOptionsOf(address, bookmark);
+  if (address.id === '')
+    return (await query(listOperation(space), { ...variablesOf(space, address), read }, signal)).page;
+  const { row } = await query(rowOperation(space), { id: address.id, read }, signal);
+  const nodes = row === null ? [] : [row];
+  return { nodes, totalCount: nodes.length, answeredBy: null };
 }

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { FieldDescription, RelationDescription } from '../../spaces.js';
 import { query } from '../api/query.js';
 import { searchOperation, valueOf } from '../api/records.js';
@@ -21,17 +21,6 @@ interface Props {
 
 /** Sends one query per word, not one per letter. */
 export const typingPauseMs = 250;
-
-/**
- * The inputs of a form that the browser cannot read, such as a date without its time, by name. Their value is '': each gets
- * a text that is no date and no number instead.
- */
-export const unreadableInputs = (form: HTMLFormElement): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    Array.from(form.querySelectorAll('input'))
-      .filter(({ validity }) => validity.badInput)
-      .map(({ name }) => [name, '\ufffd']),
-  );
 
 /** The input for values of a field. For a reference it suggests rows whose label contains the text. */
 export function ValueInput({ field, value, onInput, type = 'text', ...attributes }: Props) {
@@ -56,16 +45,14 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   // Filters look for a part of a line.
   if (field.isMultiline && type === 'text')
     return <textarea {...attributes} rows={5} value={value} onInput={input} />;
-  const isTime = control === 'time';
+  if (control === 'time') return <TimeInput {...attributes} value={value} onInput={onInput} />;
   const listId = `${attributes.name}-suggestions`;
   return (
     <>
       <input
         {...attributes}
-        // The input would be empty with more digits. The text keeps them until it is edited.
-        value={isTime ? value.replace(/(\.\d{3})\d+$/, '$1') : value}
-        type={isTime ? 'datetime-local' : type}
-        step={isTime ? 1 : undefined}
+        value={value}
+        type={type}
         inputMode={control === 'number' ? 'decimal' : 'text'}
         autocomplete="off"
         list={relation === null ? undefined : listId}
@@ -84,6 +71,37 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
         </datalist>
       )}
     </>
+  );
+}
+
+/** The text of a date that lacks a part. The browser reports it as '', like no date. */
+const incomplete = 'incomplete';
+
+function TimeInput({ value, onInput, ...attributes }: Omit<Props, 'field' | 'type'>) {
+  const element = useRef<HTMLInputElement>(null);
+  // The input would be empty with more digits. The text keeps them until it is edited.
+  const shown = value.replace(/(\.\d{3})\d+$/, '$1');
+  const typed = () =>
+    element.current?.validity.badInput === true ? incomplete : (element.current?.value ?? '');
+  /** As the browser writes it, which omits zero seconds. */
+  const known = useRef('');
+  useLayoutEffect(() => {
+    if (element.current !== null && shown !== typed())
+      element.current.value = shown === incomplete ? '' : shown;
+    known.current = shown === incomplete ? shown : typed();
+  }, [shown]);
+  const report = () => typed() !== known.current && onInput(typed());
+  // Browsers send no `input` event for a new date until it is complete.
+  return (
+    <input
+      {...attributes}
+      ref={element}
+      type="datetime-local"
+      step={1}
+      onInput={report}
+      onKeyUp={report}
+      onBlur={report}
+    />
   );
 }
 
