@@ -61,7 +61,9 @@ export function timelineOf(
     const until = Math.min(interval.until ?? now, now);
     if (until < start || from > now) return [];
     const width = Math.max(minWidth, ((until - from) / spanMs) * 100);
-    return [{ ...interval, x: Math.min(100 - width, ((from - start) / spanMs) * 100), width }];
+    // A past loss must not cover the current leader.
+    const end = interval.leader === null && interval.until !== null ? 100 - minWidth : 100;
+    return [{ ...interval, x: Math.min(end - width, ((from - start) / spanMs) * 100), width }];
   });
 }
 

@@ -136,8 +136,8 @@ function Entry({ change, now }: { change: Change; now: string }) {
     <li class="elected">
       {time}
       <span>
-        <strong>{leader?.name ?? 'A leader'}</strong> elected
-        {leaderlessMs !== null && <span class="muted"> after {formatDuration(leaderlessMs)}</span>}
+        <strong>{leader?.name ?? 'A leader'}</strong> elected{' '}
+        {leaderlessMs !== null && <span class="muted">after {formatDuration(leaderlessMs)}</span>}
       </span>
       <span class="muted">term {term}</span>
     </li>

@@ -115,7 +115,7 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
           <p class="notice" role="status">
             {row === null
               ? 'This is what you typed earlier.'
-              : `Your changes are not saved. They replace ${edited.map((field) => `${fieldTitle(field)}: ${formatValue(row, field)}`).join(', ')}.`}{' '}
+              : `Saving replaces the current values. ${edited.map((field) => `${fieldTitle(field)}: ${formatValue(row, field)}`).join('. ')}.`}{' '}
             <Button kind="small" onPress={() => edit({})}>
               {row === null ? 'Clear form' : 'Use current values'}
             </Button>
