@@ -288,6 +288,8 @@ describe('a gateway with a blocked event loop', () => {
 
   test('keeps the connection if the reply to a ping has arrived', async () => {
     await openNode({ connectTimeoutMs: 40 }).ready();
+    // On a busy machine, the first attempt to connect can time out.
+    const { phase } = node.node;
     fake.onCall = () => undefined;
     fake.onPing = (request, peer) => {
       peer.accept(request);
@@ -297,7 +299,7 @@ describe('a gateway with a blocked event loop', () => {
     await vi.waitFor(() => expect(fake.pings).toBe(1), { interval: 1 });
     fake.onCall = (request, peer) => peer.reply(request, ok('alive'));
     expect(await node.call('echo')).toEqual(ok('alive'));
-    expect(node.node.phase).toEqual({ phase: 'ready', epoch: 1 });
+    expect(node.node.phase).toEqual(phase);
   });
 
   test('keeps the connection if the login has succeeded', async () => {

@@ -7,7 +7,8 @@ local names = {}
 -- The names that the gateway uses itself, besides the scalars and their filters.
 local BUILT_IN = {
     'ClusterNode', 'Consistency', 'DeclarationProblem', 'LeadershipChange', 'LeadershipChangeKind', 'Mutation', 'NodeRole', 'OrderDirection',
-    'PageInfo', 'Query', 'ReadOptions', 'ReplicationLink', 'ReplicationStream', 'Subscription', 'Topology', 'Query.topology', 'Query.leadershipHistory',
+    'PageInfo', 'Query', 'ReadOptions', 'ReplicationLink', 'ReplicationStream', 'Subscription', 'Topology', 'TopologySnapshot',
+    'Query.topology', 'Query.leadershipHistory',
 }
 -- Used by the primary key, by the inputs of mutations, and by every JavaScript object.
 local RESERVED_FIELDS = {
