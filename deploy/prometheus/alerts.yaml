@@ -98,7 +98,7 @@ groups:
         labels: { severity: ticket }
         annotations: { summary: 'Node {{ $labels.node }} is {{ $value }} s behind {{ $labels.peer }}' }
       - alert: LeaderFlapping
-        expr: increase(employee_gateway_leadership_changes_total{kind="elected"}[15m]) > 3
+        expr: max(increase(employee_gateway_leadership_changes_total{kind="elected"}[15m])) > 3
         labels: { severity: ticket }
         annotations: { summary: 'More than three elections within 15 minutes' }
       - alert: EventLoopLag

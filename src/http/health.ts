@@ -50,9 +50,14 @@ export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): v
     if (isStopping()) return reply.code(503).send({ status: 'stopping' });
     const { view, cutOffSince } = observer;
     // After the first leader, an unknown node is a new member, which all gateways get at the same time.
-    const isStarting = (view.leader ?? view.previousLeader) === null && !knowsAllNodes();
+    const isStarting =
+      (view.leader ?? view.previousLeader) === null && (!knowsAllNodes() || isLockedOut(view));
     if (isStarting) return reply.code(503).send({ status: 'starting' });
     if (cutOffSince === null || clock.now() - cutOffSince < requestTimeoutMs) return { status: 'accepting' };
     return reply.code(503).send({ status: view.state });
   });
 }
+
+/** A gateway that starts with a wrong password exits after some seconds. */
+const isLockedOut = ({ nodes }: ReplicaSetObserver['view']): boolean =>
+  nodes.every(({ reach }) => reach === 'unreachable') && nodes.some(({ refusesPassword }) => refusesPassword);

@@ -100,3 +100,23 @@ test('without step 1, the log, topology and check say "password refused" until t
   await writeFile(files().TARANTOOL_PASSWORD_FILE, 'canary-third\n');
   await waitForLine(`${leader} is reachable`);
 });
+
+test('a node that leads again restores its password, after another leader has stored a different one', async () => {
+  const first = await waitUntilHealthy();
+  const [second = ''] = cluster().names.filter((name) => name !== first);
+  const hasPassword = `return box.space._user.index.name:get('gateway').auth['chap-sha1'] == box.schema.user.password('%s')`;
+  const transfer = async (from: string, to: string, password: string) => {
+    await cluster().evaluate(from, `return replicaset.transfer_leadership({to = '${to}', timeout = 5})`);
+    await waitFor(
+      `${to} has stored ${password}`,
+      async () => (await cluster().evaluate(from, hasPassword.replace('%s', password))) === true,
+    );
+    await waitUntilHealthy();
+  };
+  await writeFile(files().TARANTOOL_NEXT_PASSWORD_FILE, 'canary-other\n');
+  await giveToNodes('canary-other');
+  await restart(second, 'SIGTERM');
+  await waitUntilHealthy();
+  await transfer(first, second, 'canary-other');
+  await transfer(second, first, 'canary-third');
+});

@@ -49,6 +49,15 @@ test('/readyz/accepting is 503 while the gateway starts, but not while it connec
   expect(await probe('/readyz/accepting')).toEqual([503, { status: 'starting' }]);
 });
 
+test('/readyz/accepting is 503 for a gateway that starts with a wrong password', async () => {
+  gateway = await startGateway();
+  const { replicaSet } = gateway;
+  for (const { name } of replicaSet.view.nodes)
+    replicaSet.observeNode(name, { reach: 'unreachable', refusesPassword: true });
+  replicaSet.observe({ state: 'no-quorum', leader: null, previousLeader: null });
+  expect(await probe('/readyz/accepting')).toEqual([503, { status: 'starting' }]);
+});
+
 test('the leader is shown with the permission cluster:read only, the status to all clients', async () => {
   gateway = await startGateway({ authenticator: withPermissions('employees:read') });
   expect(await probe('/readyz')).toEqual([200, { status: 'ready' }]);

@@ -4,6 +4,7 @@ local fiber = require('fiber')
 local log = require('log')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local early_election = require('replicaset.early_election')
+local passwords = require('replicaset.passwords')
 local replication_recovery = require('replicaset.replication_recovery')
 
 -- Seconds. Tarantool ends all shutdown triggers after three.
@@ -57,6 +58,7 @@ function role.apply()
         early_election.start(),
         replication_recovery.watch(replication_recovery.reconnect),
         candidate_backoff.watch_orphan(),
+        passwords.watch(),
     }
     box.ctl.on_shutdown(resign)
 end
