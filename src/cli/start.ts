@@ -67,12 +67,18 @@ async function waitForFirstResponse(url: string, { spaces, observer, signal }: F
       body: JSON.stringify({ query }),
       signal,
     });
-    const { errors = [] }: { errors?: readonly SpaceError[] } = Object(await response.json());
-    if (response.ok && errors.every(isExplained)) return;
+    const { data, errors = [] }: { data?: unknown; errors?: readonly SpaceError[] } = Object(
+      await response.json(),
+    );
+    // Without data, the gateway has refused the query: it needs a token, or trusts only some documents.
+    if (data === undefined ? hasSchema(observer.view) : errors.every(isExplained)) return;
     // The gateway itself waits for a leader; this delay is for errors that come at once.
     await delay(50, undefined, { signal });
   }
 }
+
+const hasSchema = ({ leader, nodes }: ReplicaSetObserver['view']): boolean =>
+  nodes.some(({ name, status }) => name === leader && status?.schemaVersion != null);
 
 /** `npm start` */
 await runCommand((shutdown) => launch(shutdown, gatewayFactory));

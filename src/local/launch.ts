@@ -141,6 +141,7 @@ async function waitUntilReady(
     const ready = service.ready(AbortSignal.any([shutdown.signal, failed, limit]));
     await terminal.during('Waiting for a leader', ready);
   } catch (error) {
+    failed.throwIfAborted();
     throw limit.aborted
       ? describeLateStart(service.observer.view, startTimeoutMs, configuration.settings.dataDir)
       : error;

@@ -46,6 +46,17 @@ describe('npm start', () => {
     expect(await place.nodeProcesses()).toEqual([]);
   });
 
+  test('gets ready although requests need a token', async () => {
+    const launched = place.run('src/cli/start.js', {
+      JWT_JWKS_URL: `${place.url}/keys`,
+      JWT_ISSUER: 'issuer',
+      JWT_AUDIENCE: 'gateway',
+      JWT_ROLE_PERMISSIONS: 'hr=employees:read',
+    });
+    await launched.waitForOutput(isUp);
+    expect((await fetch(`${place.url}/graphql?query={__typename}`)).status).toBe(401);
+  });
+
   test('treats two SIGINT in a row as one, because npm forwards a Ctrl-C', async () => {
     const launched = place.run('src/cli/start.js');
     await launched.waitForOutput(isUp);

@@ -31,7 +31,7 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
   const draftName = `${space.many} edit ${row?.id ?? 'new'}`;
   const [edits, setEdits] = useState(readDraft(draftName).edits);
   const edited = inputsOf(space).filter(({ name }) => Object.hasOwn(edits, name));
-  const [hasNotice, setHasNotice] = useState(edited.length > 0);
+  const [notice, setNotice] = useState<'restored' | 'conflict' | null>(edited.length > 0 ? 'restored' : null);
   /** Replace the error of the last mutation. */
   const [ownProblems, setOwnProblems] = useState<FormProblems | null>(null);
   const { isPending, error, submit } = useMutation(
@@ -49,7 +49,7 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
   function edit(next: Edits): void {
     writeDraft(draftName, { edits: next });
     setEdits(next);
-    if (Object.keys(next).length === 0) setHasNotice(false);
+    if (Object.keys(next).length === 0) setNotice(null);
   }
 
   function close(): void {
@@ -74,7 +74,7 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
     if (current === null) return;
     edit(rebase(readDraft(draftName).edits, current));
     setOwnProblems({});
-    setHasNotice(true);
+    setNotice('conflict');
   }
 
   const one = wordsOf(space.one);
@@ -111,10 +111,10 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
             )}
           </p>
         )}
-        {hasNotice && (
+        {notice !== null && (
           <p class="notice" role="status">
-            {row === null
-              ? 'This is what you typed earlier.'
+            {row === null || notice === 'restored'
+              ? `This is what you typed earlier. Not saved yet: ${edited.map(fieldTitle).join(', ')}.`
               : `Saving replaces the current values. ${edited.map((field) => `${fieldTitle(field)}: ${formatValue(row, field)}`).join('. ')}.`}{' '}
             <Button kind="small" onPress={() => edit({})}>
               {row === null ? 'Clear form' : 'Use current values'}

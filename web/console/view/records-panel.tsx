@@ -1,11 +1,12 @@
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../spaces.js';
 import type { Written } from '../api/records.js';
-import { inSpace } from '../state/address.js';
-import { formatCount } from '../state/format.js';
+import { formatAddress, inSpace } from '../state/address.js';
+import { formatCount, formatDuration } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
 import { Button } from './button.js';
 import { Choice } from './choice.js';
+import { useNow } from './hooks.js';
 import { closeDialog, navigate, useAddress } from './navigation.js';
 import { OpenRow } from './open-row.js';
 import { RecordList } from './record-list.js';
@@ -48,6 +49,11 @@ export function RecordsPanel({ spaces, live }: Props) {
   useLayoutEffect(() => {
     if (isOpen) setStatus('');
   }, [isOpen]);
+  // A link to certain rows opens at these rows.
+  useEffect(() => {
+    const isLink = formatAddress(address) !== formatAddress(inSpace(address, space.many));
+    if (isLink) document.getElementById('records-title')?.scrollIntoView();
+  }, []);
 
   return (
     <section class="panel data" aria-labelledby="records-title">
@@ -74,6 +80,7 @@ export function RecordsPanel({ spaces, live }: Props) {
         <span class="muted count" role="status" data-testid="count">
           {records.page !== null && countOf(space, records.page.totalCount)}
         </span>
+        {records.page !== null && <Age of={records.page} />}
         <p class="muted success" role="status">
           {status}
         </p>
@@ -94,6 +101,15 @@ export function RecordsPanel({ spaces, live }: Props) {
       )}
     </section>
   );
+}
+
+const staleAfterMs = 10_000;
+
+/** The cluster is shown live, but rows are not. */
+function Age({ of: page }: { readonly of: object }) {
+  const readAt = useMemo(() => Date.now(), [page]);
+  const ageMs = useNow(1_000) - readAt;
+  return ageMs < staleAfterMs ? null : <span class="muted">read {formatDuration(ageMs)} ago</span>;
 }
 
 /** Reloads the list after an election and after a reconnect. */
