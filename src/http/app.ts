@@ -10,6 +10,7 @@ import {
 import type { ErrorCode } from '../graphql/error-codes.js';
 import { formatError } from '../graphql/format-error.js';
 import { GraphQLHttpError } from '../graphql/http-error.js';
+import { joinWave } from '../waves.js';
 import { errorBody, HttpRequestError, pathOf, requestIdOf } from './operation-request.js';
 import { closeLingering, endWithError } from './raw-response.js';
 import { readJsonBodies, tooLarge, unsupported } from './request-body.js';
@@ -60,7 +61,7 @@ export function createApp(options: AppOptions): FastifyInstance {
   // Hooks use callbacks, because a promise for each request costs more than their work.
   app.addHook('onRequest', (request, reply, done) => {
     void reply.header('x-request-id', request.id);
-    done();
+    joinWave(done);
   });
   // A kept connection would delay the stop.
   app.addHook('onSend', (_request, reply, _payload, done) => {

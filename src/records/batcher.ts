@@ -1,4 +1,5 @@
 import type { CancelSignal, ReplicaSetObserver } from '../replicaset/replica-set.js';
+import { joinWave } from '../waves.js';
 import { keyOfReadMode, type ReadMode } from './read-mode.js';
 
 /** The operation that a read belongs to. All reads of one operation share this object. */
@@ -30,7 +31,7 @@ interface Batch<T, R> {
 }
 
 /**
- * Collects the reads of all operations during one event-loop iteration, and runs them together; equal reads run once. The call is
+ * Collects the reads of all operations of one wave (waves.ts), and runs them together; equal reads run once. The call is
  * sent after the last read was requested, so no result is older than its request.
  *
  * Without a leader, each operation has its own batch: it needs its own entry in the request queue, which is removed if its client
@@ -63,7 +64,8 @@ export class Batcher<T, R> {
   }
 
   #batchFor(mode: ReadMode, operation: Operation): Batch<T, R> {
-    if (this.#batches.size === 0) setImmediate(() => this.#send());
+    // The promise keeps the trace of the first operation.
+    if (this.#batches.size === 0) void new Promise<void>(joinWave).then(() => this.#send());
     const owner = this.#replicaSet.view.leader === null ? operation : null;
     let byMode = this.#batches.get(owner);
     if (byMode === undefined) this.#batches.set(owner, (byMode = new Map()));

@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { messageOf } from '../errors.js';
+import { joinWave } from '../waves.js';
 import { checkDecodedSize } from './decoded-size.js';
 import type { NodeErrorCode } from './errors.js';
 import { readHeader, type FrameHeader } from './frame-header.js';
@@ -118,10 +119,10 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
       const message = `The node has not replied to ${this.#pending.size} requests`;
       process.nextTick(() => this.destroy({ code: 'CONNECTION_LOST', message }));
     }
-    // All requests of one event-loop iteration are sent in one system call.
+    // All requests of one wave are sent in one system call.
     if (this.#socket.writableCorked === 0) {
       this.#socket.cork();
-      setImmediate(() => this.#socket.uncork());
+      joinWave(() => this.#socket.uncork());
     }
     this.#socket.write(request);
   }

@@ -125,6 +125,31 @@ local function run_scan(scan, max_rows, deadline, visit)
     return nil
 end
 
+-- scan_page() and select_page() return the rows of a page, their bytes, and the key where the page stopped.
+local function scan_page(scan, max_bytes, max_rows, deadline)
+    local found, bytes = {}, 0
+    local scanned_to = run_scan(scan, max_rows, deadline, function(row)
+        table.insert(found, row)
+        bytes = bytes + row:bsize()
+        return #found >= scan.limit or bytes >= max_bytes
+    end)
+    return found, bytes, scanned_to
+end
+
+-- For a scan without conditions. Creates no closure, which LuaJIT cannot compile.
+local function select_page(scan, max_bytes)
+    local found, bytes = rows.first(scan), 0
+    for i = 1, #found do
+        if bytes < max_bytes then
+            bytes = bytes + box.tuple.bsize(found[i])
+        else
+            found[i] = nil
+        end
+    end
+    local is_full = #found >= scan.limit or bytes >= max_bytes
+    return found, bytes, is_full and spaces.key_to_wire(scan.order, rows.key_of(scan.order, found[#found])) or nil
+end
+
 -- get(), read_pages() and count() return the reply, the number of examined rows, and the limit that cut the reply short, if any.
 
 -- Never returns a partial result, because an omitted row means "not found". After REPLY_TOO_LARGE, the gateway asks for fewer ids.
@@ -151,17 +176,14 @@ local function read_pages(scans, limits)
         if i > 1 and (bytes >= limits.bytes or clock.thread() >= deadline) then
             return {pages = pages}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
-        local found, bytes_before = {}, bytes
-        local scanned_to = run_scan(scan, limits.rows, deadline, function(row)
-            table.insert(found, row)
-            bytes = bytes + row:bsize()
-            return #found >= scan.limit or bytes >= limits.bytes
-        end)
+        local is_plain = #scan.filter.fields == 0 and scan.before == nil and scan.limit > 0 and scan.limit <= limits.rows
+        local found, page_bytes, scanned_to = (is_plain and select_page or scan_page)(scan, limits.bytes - bytes, limits.rows, deadline)
+        bytes = bytes + page_bytes
         pages[i] = {
             rows = spaces.to_wire(scan.space, found),
             scanned_to = scanned_to,
             examined = scan.examined,
-            bytes = bytes - bytes_before >= MIN_REPORTED_BYTES and bytes - bytes_before or nil,
+            bytes = page_bytes >= MIN_REPORTED_BYTES and page_bytes or nil,
         }
         examined = examined + scan.examined
         if scanned_to ~= nil and #found < scan.limit then

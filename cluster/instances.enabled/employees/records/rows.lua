@@ -46,6 +46,14 @@ local function start_of(field, range, first, direction, after)
     return {first.value}, range.is_one_value and direction.equal or (first.is_exclusive and direction.exclusive or direction.inclusive)
 end
 
+-- Returns the first rows of a scan as a list. Faster than an iterator.
+function rows.first(scan)
+    local key, iterator = start_of(scan.order, {}, nil, scan.descending and DESCENDING or ASCENDING, scan.after)
+    local found = index_of(scan.space, scan.order):select(key, {iterator = iterator, limit = scan.limit})
+    scan.examined = #found
+    return found
+end
+
 -- Iterates over the `ranges` of a field in index order, starting after the key `after`. `ranges` must be ascending.
 function rows.in_ranges(scan, field, ranges, after)
     local index, number = index_of(scan.space, field), field.number
