@@ -16,7 +16,7 @@ export interface SocketOptions {
 }
 
 /** The kernel accepts connections for a frozen gateway, so connecting needs a timeout. */
-const connectTimeoutMs = 4_000;
+export const connectTimeoutMs = 4_000;
 const pingIntervalMs = 5_000;
 /** Detects dead connections, such as after a change of networks. */
 const pongTimeoutMs = 2_000;

@@ -61,6 +61,21 @@ test.each(['a WebSocket', 'an event stream'])(
   },
 );
 
+test('an event stream ends in a hidden tab, and resumes with what it has missed', async () => {
+  isBlocked = isSocket;
+  const page = await open();
+  // A headless browser hides no tab.
+  const setHidden = (value: boolean) =>
+    page.evaluate(`void Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true })`);
+  await seeText(page, '.link', /^Live/);
+  await setHidden(true);
+  await seeText(page, '.link', /onnecting/);
+  streaming.replicaSet.elect('instance002');
+  await setHidden(false);
+  await seeText(page, '.changes', /instance002 elected/);
+  expect(await page.locator('.link, .headline').allTextContents()).toEqual(['Live', 'Leader: instance002']);
+});
+
 test('the console names what is blocked, and lists rows', async () => {
   isBlocked = isSubscription;
   const page = await open();
@@ -91,4 +106,13 @@ test('GraphiQL subscribes over an event stream if WebSockets are blocked', async
   await seeText(page, '#link', /Subscriptions use event streams/);
   await page.locator('.graphiql-execute-button').click();
   await seeText(page, '.graphiql-response', /"kind": "CURRENT"/);
+});
+
+test('Playground says that WebSockets are blocked, and links to GraphiQL', async () => {
+  isBlocked = isSocket;
+  const page = await open('playground');
+  await page.getByText('Watch the leader', { exact: true }).click();
+  await page.locator('[title^="Execute Query"]').click();
+  await seeText(page, '#link', /WebSockets do not connect/);
+  expect(await page.getByRole('link', { name: 'GraphiQL' }).getAttribute('href')).toBe('./graphiql');
 });

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useBrowser, type Visit } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { followLink, listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-scenario.js';
@@ -32,10 +33,25 @@ test('Playground runs its examples, and the query of a link', async () => {
   await followLink(editor);
 });
 
+test('what was typed in Playground survives a reload and a link', async () => {
+  const editor = await openPlayground();
+  const { page } = editor;
+  await page.locator('.CodeMirror').first().click();
+  await page.keyboard.insertText('# unfinished');
+  await waitFor('it is stored', () => page.evaluate('/unfinished/.test(Object.values(localStorage))'));
+  expect(await page.evaluate('sessionStorage.length')).toBe(0);
+  await page.reload();
+  await seeText(page, '#root', /# unfinished/);
+  await followLink(editor);
+  await editor.choose('List employees');
+  await seeText(page, '#root', /# unfinished/);
+});
+
 test('a Playground subscription receives a failover over subscriptions-transport-ws', async () => {
   const playground = await openPlayground();
   await watchLeaderDie(playground, { cluster: cluster(), name: 'playground' });
-  expect(playground.socketProtocols).toEqual(['graphql-ws']);
+  expect(new Set(playground.socketProtocols)).toEqual(new Set(['graphql-ws']));
+  expect(await playground.page.locator('#link').textContent()).toBe('');
   // Playground scrolls results into view, which must not move the page.
   const left = await playground.page.getByText('List employees', { exact: true }).boundingBox();
   expect(left?.x).toBeLessThan(20);

@@ -1,6 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../src/clock.js';
+import { waitFor } from '../../tools/testkit/wait-for.js';
 import { startGatewayWithIdentities } from '../contract/auth/gateway-with-identities.js';
 import type { GatewayUnderTest } from '../contract/http/gateway-under-test.js';
 import { useBrowser } from '../support/browser.js';
@@ -140,4 +141,42 @@ test('GraphiQL uses the token entered in the console', async () => {
     await seeText(page, '.graphiql-response', result);
   }
   expect(await page.locator('#link').textContent()).toBe('');
+});
+
+const untilStored = (page: Page, text: string) =>
+  waitFor(`${text} is stored`, async () => JSON.stringify(await stored(page)).includes(text));
+
+test.each([
+  ['graphiql', '.graphiql-execute-button'],
+  ['playground', '[title^="Execute Query"]'],
+])('%s keeps tabs and history until the user changes or clears the token', async (path, runButton) => {
+  const page = await openConsole();
+  async function work(sub: string, claims = {}): Promise<void> {
+    await use(page, await issuer.token({ claims: { sub, ...claims } }));
+    await untilLive(page);
+    await page.goto(`${gateway.url}/${path}?query={of_${sub}:__typename}`);
+    await seeText(page, '#root', new RegExp(`of_${sub}`));
+    await page.locator(runButton).click();
+    await untilStored(page, `of_${sub}`);
+    await page.reload();
+    await seeText(page, '#root', new RegExp(`of_${sub}`));
+  }
+  await work('ada', { exp: Math.ceil(Date.now() / 1_000) + 600 });
+  aheadMs = 700_000;
+  onTestFinished(() => void (aheadMs = 0));
+  await page.goto(gateway.url);
+  await work('bob');
+  expect(JSON.stringify(await stored(page))).not.toContain('of_ada');
+
+  await page.goto(gateway.url);
+  await page.getByRole('button', { name: 'Clear token' }).click();
+  await field(page).waitFor();
+  expect(await page.evaluate('({ ...localStorage, ...sessionStorage })')).toEqual({});
+});
+
+test('Playground, where a token is typed as a header, stores nothing beyond the browser tab', async () => {
+  const { page } = await open(`${gateway.url}/playground`, { forgives });
+  await untilStored(page, 'Watch the leader');
+  await page.goto(gateway.url);
+  expect(await page.evaluate('localStorage.length')).toBe(0);
 });

@@ -7,6 +7,7 @@ import { getOperationAST, Kind, OperationTypeNode, parse, type DocumentNode } fr
 import { createClient } from 'graphql-sse';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
+import { chooseEditorStorage } from '../editor-storage.js';
 import { examplesFor, linkedExamples } from '../examples.js';
 import { servedPages } from '../page-headers.js';
 import { authorizationHeader, backoff, createSocketClient } from '../socket-client.js';
@@ -109,8 +110,10 @@ function PageLinks() {
 
 const root = document.querySelector('#root');
 if (root !== null) {
+  const spaces = await fetchSpaces();
+  chooseEditorStorage(spaces);
   const linked = linkedExamples(location.search);
-  const examples = [...linked, ...examplesFor((await fetchSpaces()) ?? [])];
+  const examples = [...linked, ...examplesFor(spaces ?? [])];
   // GraphiQL stores its tabs: a reload must show the edited query, not that of the link again.
   history.replaceState(null, '', location.pathname);
   createRoot(root).render(

@@ -1,3 +1,4 @@
+import { clearEditorStorage } from '../../editor-storage.js';
 import { readStorage, writeStorage } from '../../tab-storage.js';
 import type { Edits } from '../state/record-form.js';
 
@@ -32,11 +33,12 @@ export function writeDraft(name: string, changes: Partial<Draft> | null): void {
   });
 }
 
-/** Drops the drafts and the address of the previous user, unless this verified token has the same subject. */
+/** Drops the drafts, editor tabs and address of the previous user, unless this verified token has the same subject. */
 export function setUser(token: string | null): void {
   const user = token === null ? null : subjectOf(token);
   if (user === store.user) return;
   if (store.user !== null) history.replaceState(null, '', location.pathname);
+  clearEditorStorage();
   save({ user, drafts: {} });
 }
 
