@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-under-test.js';
-import { useBrowser } from '../support/browser.js';
+import { savePicture, useBrowser } from '../support/browser.js';
 import { FakeRecords } from '../support/fake-records.js';
 import { declare } from '../support/spaces.js';
 import { employeeRows, untilLoaded } from './console-page.js';
@@ -70,6 +70,35 @@ test('a reference leads to exactly its row', async () => {
   expect(await page.locator('.records tbody th').allTextContents()).toEqual(['Sales']);
 });
 
+test('the exact title of a reference is enough, without suggestions', async () => {
+  const page = await open('employees&edit=10');
+  await input(page, 'departmentId').fill('Sales');
+  await page.keyboard.press('Enter');
+  await untilClosed(page);
+  expect(rowsOf('employees').get(10)).toEqual([10, 'Person 10', 100, 30]);
+
+  await page.getByLabel('Department', { exact: true }).fill('Sales');
+  await page.keyboard.press('Enter');
+  await see(page, '2 employees');
+});
+
+test.each([1280, 375])('a link opens at its rows, which show their age (%s px)', async (width) => {
+  const { page } = await visit(`${gateway.url}/#space=employees&name-contains=Person`, { width });
+  await untilLoaded(page);
+  await page.locator('.drawing .node.leader').waitFor();
+  await waitFor('the third row is in view', async () => {
+    const box = await page.getByRole('rowheader', { name: 'Person 12' }).boundingBox();
+    return box !== null && box.y > 0 && box.y + box.height < 800;
+  });
+
+  const age = page.getByText(/^read .+ ago$/);
+  await page.clock.setFixedTime(Date.now() + 10_000);
+  await age.waitFor();
+  await savePicture(page, `age-${width}`);
+  await press(page, 'Refresh');
+  await age.waitFor({ state: 'detached' });
+});
+
 test('the address has space, filter, order, page and open row; Back undoes one at a time', async () => {
   const page = await open('departments');
   await page.getByRole('radio', { name: 'Employees' }).check();
@@ -112,9 +141,13 @@ test('a draft survives Back and reload, and still detects a conflict', async () 
   rowsOf('employees').set(1, [1, 'Theirs', 200, 30]);
   await page.reload();
   await press(page, 'Edit Theirs');
+  await see(page, 'This is what you typed earlier. Not saved yet: Name.');
   await press(page, 'Save');
+  await page.locator('dialog .problem').waitFor();
+  await savePicture(page, 'draft-conflict');
   await press(page, 'Show current values');
   await page.locator('dialog .problem').waitFor({ state: 'detached' });
+  await see(page, 'Saving replaces the current values. Name: Theirs.');
   await press(page, 'Save');
   await untilClosed(page);
   expect(rowsOf('employees').get(1)).toEqual([1, 'Mine', 200, 30]);

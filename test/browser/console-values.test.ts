@@ -88,3 +88,14 @@ test('a date without its time gets a message, and nothing is sent', async () => 
   await page.getByRole('button', { name: 'Edit Lamp' }).waitFor();
   expect(await from.inputValue()).toBe('');
 });
+
+test.each([1280, 700, 375])('a time filter has room for its whole value (%s px)', async (width) => {
+  const { page } = await open(`${gateway.url}/#space=parts&madeAt-gte=2020-12-28T22:58:58`, { width });
+  await page.getByRole('button', { name: 'Edit Lamp' }).waitFor();
+  const from = page.getByLabel('Made at (UTC) from');
+  await savePicture(page, `time-filter-${width}`);
+  const given = await from.boundingBox();
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+  await from.evaluate(({ style }) => style.setProperty('width', 'max-content'));
+  expect(given?.width).toBeGreaterThanOrEqual((await from.boundingBox())?.width ?? Infinity);
+});

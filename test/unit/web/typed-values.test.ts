@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseValue, problemOf, suggestionFor } from '../../../web/console/state/values.js';
+import { parseValue, problemOf } from '../../../web/console/state/values.js';
 
 /* What people type into the inputs of the console, on any keyboard. */
 
@@ -118,13 +118,4 @@ describe('a time', () => {
       expect(problemOf({ input: 'time' }, typed)).toMatch(/^Must be a date with a time/);
     },
   );
-});
-
-test('a typed label is the reference to its row, if no other row can have it', () => {
-  expect(suggestionFor('paid ', ['1 · paid', '2 · unpaid'])).toBe('1 · paid');
-  expect(suggestionFor('pai', ['1 · paid'])).toBeNull();
-  expect(suggestionFor('paid', ['1 · paid', '3 · paid'])).toBeNull();
-  // The search returns no more than ten rows.
-  const unpaid = Array.from({ length: 9 }, (_, index) => `${index + 2} · unpaid ${index}`);
-  expect(suggestionFor('paid', ['1 · paid', ...unpaid])).toBeNull();
 });

@@ -84,15 +84,17 @@ export function writeOperation(
   };
 }
 
-export const maxSuggestions = 10;
+type LabelFilter = { readonly contains: string } | { readonly eq: string };
 
-/** Finds rows that a reference can have, by a part of their label. */
+const maxSuggestions = 10;
+
+/** Finds rows that a reference can have, by their label. */
 export function searchOperation({
   many,
   label,
-}: RelationDescription): Operation<{ readonly page: Pick<Page, 'nodes'> }, { readonly text: string }> {
+}: RelationDescription): Operation<{ readonly page: Pick<Page, 'nodes'> }, { readonly label: LabelFilter }> {
   return {
     name: 'Search',
-    text: `query Search($text: String!) { page: ${many}(first: ${maxSuggestions}, filter: { ${label}: { contains: $text } }) { nodes { id ${label} } } }`,
+    text: `query Search($label: StringFilter!) { page: ${many}(first: ${maxSuggestions}, filter: { ${label}: $label }) { nodes { id ${label} } } }`,
   };
 }

@@ -1,5 +1,5 @@
 import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { maxSuggestions, type Row, type Value, valueOf } from '../api/records.js';
+import { type Row, type Value, valueOf } from '../api/records.js';
 import { inputOf } from './inputs.js';
 import { beginningOf } from './messages.js';
 
@@ -30,14 +30,6 @@ export function inputText(row: Row, field: FieldDescription): string {
 
 export const referenceText = (id: string, label: string | null): string =>
   label === null ? id : `${id} · ${beginningOf(label)}`;
-
-/** The only suggestion with exactly this label; null if there can be another row with it. */
-export function suggestionFor(label: string, suggestions: readonly string[]): string | null {
-  const [match = null, ...others] = suggestions.filter(
-    (text) => text.replace(/^\d+ · /, '') === label.trim(),
-  );
-  return others.length === 0 && suggestions.length < maxSuggestions ? match : null;
-}
 
 /** The label of the row that a reference refers to; null if it has none. */
 function relatedLabel(row: Row, { relation }: FieldDescription): string | null {

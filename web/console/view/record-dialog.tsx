@@ -19,6 +19,7 @@ import { Field } from './field.js';
 import { closeDialog } from './navigation.js';
 import { useMutation } from './use-mutation.js';
 import { PendingNotice } from './pending-notice.js';
+import { completeReference } from './value-input.js';
 
 interface Props extends RowDialogProps {
   /** Null to add a row. */
@@ -59,12 +60,23 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
     closeDialog();
   }
 
+  async function readInput(): Promise<object | null> {
+    const completed = { ...edits };
+    for (const field of edited) {
+      const typed = edits[field.name];
+      if (typed !== undefined)
+        completed[field.name] = { ...typed, text: await completeReference(field, typed.text) };
+    }
+    const parsed = parseForm(space, { row, edits: completed });
+    if (Object.keys(parsed.problems).length === 0) return parsed.input;
+    setOwnProblems(parsed.problems);
+    return null;
+  }
+
   async function save(): Promise<void> {
     if (row !== null && edited.length === 0) return close();
-    const parsed = parseForm(space, { row, edits });
-    if (Object.keys(parsed.problems).length > 0) return setOwnProblems(parsed.problems);
     setOwnProblems(null);
-    const written = await submit(parsed.input);
+    const written = await submit(readInput);
     if (written !== null)
       onFinish(`${nameOf(space, written.row)} was ${row === null ? 'added' : 'changed'}`, written);
   }

@@ -1,10 +1,10 @@
-import { wordsOf, type SpaceDescription } from '../../spaces.js';
-import { allRows, type FilterText } from '../state/address.js';
+import { wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
+import { allRows, type FilterText, parseAddress } from '../state/address.js';
 import { filterInputsOf, filterProblemsOf } from '../state/list-request.js';
 import { isNumber } from '../state/values.js';
 import { Button } from './button.js';
 import { navigate } from './navigation.js';
-import { ValueInput } from './value-input.js';
+import { completeReference, ValueInput } from './value-input.js';
 
 interface Props {
   readonly space: SpaceDescription;
@@ -33,7 +33,7 @@ export function RecordFilterForm({ space, filter, onReload }: Props) {
       noValidate
     >
       {filterInputsOf(space).map(({ key, label, field }) => (
-        <label key={key} class={isNumber(field) ? 'narrow' : ''}>
+        <label key={key} class={isNumber(field) ? 'narrow' : ''} onChange={() => void complete(key, field)}>
           <span>{label}</span>
           <ValueInput
             name={key}
@@ -57,4 +57,12 @@ export function RecordFilterForm({ space, filter, onReload }: Props) {
       )}
     </form>
   );
+}
+
+/** Applies a reference that was typed by its label. If the lookup fails, the input stays marked as invalid. */
+async function complete(key: string, field: FieldDescription): Promise<void> {
+  const typed = parseAddress(location.hash).filter[key] ?? '';
+  const text = await completeReference(field, typed).catch(() => typed);
+  const { filter } = parseAddress(location.hash);
+  if (text !== typed && filter[key] === typed) navigate({ filter: { ...filter, [key]: text } }, 'same');
 }

@@ -49,11 +49,13 @@ export function RecordsPanel({ spaces, live }: Props) {
   useLayoutEffect(() => {
     if (isOpen) setStatus('');
   }, [isOpen]);
-  // A link to certain rows opens at these rows.
-  useEffect(() => {
-    const isLink = formatAddress(address) !== formatAddress(inSpace(address, space.many));
-    if (isLink) document.getElementById('records-title')?.scrollIntoView();
-  }, []);
+  // A link to certain rows opens at these rows, once they and the cluster above them have their height.
+  const mustScroll = useRef(formatAddress(address) !== formatAddress(inSpace(address, space.many)));
+  useLayoutEffect(() => {
+    if (!mustScroll.current || records.isLoading || live.link === 'connecting') return;
+    mustScroll.current = false;
+    document.getElementById('records-title')?.closest('section')?.scrollIntoView();
+  });
 
   return (
     <section class="panel data" aria-labelledby="records-title">

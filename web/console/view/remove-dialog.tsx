@@ -18,7 +18,7 @@ export function RemoveDialog({ space, row, live, onFinish }: RowDialogProps & { 
   const texts = space.fields.flatMap((field) => (field.type === 'String' ? formatValue(row, field) : []));
 
   async function remove(): Promise<void> {
-    const written = await submit({ id: row.id });
+    const written = await submit(async () => ({ id: row.id }));
     if (written !== null) onFinish(`${name} was removed`, written);
   }
 

@@ -13,13 +13,19 @@ export function useMutation(operation: ReturnType<typeof writeOperation>, draftN
   const [unmounted] = useState(() => new AbortController());
   useEffect(() => () => unmounted.abort(), []);
 
-  async function submit(values: object): Promise<Written | null> {
-    const input = JSON.stringify(values);
-    const { sent } = readDraft(draftName);
-    const idempotencyKey = sent?.input === input ? sent.idempotencyKey : newIdempotencyKey();
-    writeDraft(draftName, { sent: { input, idempotencyKey } });
+  /** `prepare` gives the input, or null to send nothing. */
+  async function submit(prepare: () => Promise<object | null>): Promise<Written | null> {
     setState('pending');
     try {
+      const values = await prepare();
+      if (values === null || unmounted.signal.aborted) {
+        setState('idle');
+        return null;
+      }
+      const input = JSON.stringify(values);
+      const { sent } = readDraft(draftName);
+      const idempotencyKey = sent?.input === input ? sent.idempotencyKey : newIdempotencyKey();
+      writeDraft(draftName, { sent: { input, idempotencyKey } });
       const written = await mutate(operation, { ...values, idempotencyKey }, unmounted.signal);
       writeDraft(draftName, null);
       return written;

@@ -3,7 +3,7 @@ import type { FieldDescription, RelationDescription } from '../../spaces.js';
 import { query } from '../api/query.js';
 import { searchOperation, valueOf } from '../api/records.js';
 import { inputOf } from '../state/inputs.js';
-import { parseValue, referenceText, suggestionFor } from '../state/values.js';
+import { parseValue, referenceText } from '../state/values.js';
 
 interface Props {
   readonly id?: string;
@@ -57,10 +57,6 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
         autocomplete="off"
         list={relation === null ? undefined : listId}
         onFocus={() => setIsUsed(true)}
-        onBlur={() => {
-          const suggestion = suggestionFor(value, suggestions);
-          if (suggestion !== null) onInput(suggestion);
-        }}
         onInput={input}
       />
       {relation !== null && (
@@ -114,7 +110,7 @@ function useSuggestions(relation: RelationDescription | null, text: string): rea
     if (relation === null || label === null || isChosen) return undefined;
     const controller = new AbortController();
     const timer = window.setTimeout(() => {
-      query(searchOperation(relation), { text }, controller.signal).then(
+      query(searchOperation(relation), { label: { contains: text } }, controller.signal).then(
         ({ page }) =>
           setSuggestions(page.nodes.map((row) => referenceText(row.id, String(valueOf(row, label))))),
         // Without suggestions, an id can be entered.
@@ -127,4 +123,13 @@ function useSuggestions(relation: RelationDescription | null, text: string): rea
     };
   }, [relation, text]);
   return suggestions;
+}
+
+/** Turns the exact label of one row into the reference to it; any other text stays. Rejects as `query` does. */
+export async function completeReference(field: FieldDescription, text: string): Promise<string> {
+  const label = text.trim();
+  if (field.relation?.label == null || label === '' || parseValue(text, field) !== null) return text;
+  const { page } = await query(searchOperation(field.relation), { label: { eq: label } });
+  const [row, ...others] = page.nodes;
+  return row === undefined || others.length > 0 ? text : referenceText(row.id, label);
 }
