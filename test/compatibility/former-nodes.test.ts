@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { useCluster } from '../support/cluster.js';
+import { waitForReplication } from '../support/replication.js';
 import { findTestTarantool } from '../support/tarantool.js';
 import { withConfigOf } from './releases.js';
 
@@ -14,6 +15,8 @@ describe.runIf(engine === 'tarantool3')('a node of version 0.1', () => {
   let followers: readonly string[];
   beforeAll(async () => {
     leader = await cluster().waitForLeader();
+    // As a leader does before a transfer: a node that is behind gets no votes.
+    await waitForReplication(cluster());
     ({ term } = await cluster().status(leader));
     followers = cluster().names.filter((name) => name !== leader);
   });

@@ -419,7 +419,8 @@ describe('with many rows', () => {
     test('a call for several pages returns as many of the first as its time allows', async () => {
       const several = Array.from({ length: 5 }, () => ({ ...asked, space: 'employees' }));
       const pagesIn = async () => Object(await cluster().call(leader, 'records.pages', several)).pages;
-      expect(await pagesIn()).toHaveLength(1);
+      // A call has 2 ms, and reads the clock once for each page without a filter.
+      expect(await pagesIn()).toHaveLength(2);
       await letTimePass(leader, 1e-6);
       expect(await pagesIn()).toHaveLength(5);
       await letTimePass(leader, 1e-3);

@@ -17,7 +17,7 @@ const script = `
   package.path = '${packageRoot}cluster/instances.enabled/employees/?.lua;' .. package.path
   local fiber = require('fiber')
   local linearizable = require('replicaset.linearizable')
-  box.begin = function(options)
+  local function begin(options)
       fiber.testcancel()
       fiber.sleep(options.timeout)
       error('timed out')
@@ -30,6 +30,7 @@ const script = `
       end
   end
   function read_and_cancel()
+      box.begin = begin
       local reader = fiber.new(linearizable.read, function() end, 10)
       reader:set_joinable(true)
       while find_worker() == nil do

@@ -7,7 +7,7 @@ export const spaces = declare({
   departments: {
     fields: [
       { name: 'id', type: 'unsigned' },
-      { name: 'title', type: 'string', unique: true, max: 10 },
+      { name: 'title', type: 'string', unique: true, max: 10, is_nullable: true },
     ],
   },
   people: {

@@ -92,9 +92,9 @@ const maxSuggestions = 10;
 export function searchOperation({
   many,
   label,
-}: RelationDescription): Operation<{ readonly page: Pick<Page, 'nodes'> }, { readonly label: LabelFilter }> {
+}: RelationDescription): Operation<{ readonly page: Pick<Page, 'nodes'> }, LabelFilter> {
   return {
     name: 'Search',
-    text: `query Search($label: StringFilter!) { page: ${many}(first: ${maxSuggestions}, filter: { ${label}: $label }) { nodes { id ${label} } } }`,
+    text: `query Search($contains: String, $eq: String) { page: ${many}(first: ${maxSuggestions}, filter: { ${label}: { contains: $contains, eq: $eq } }) { nodes { id ${label} } } }`,
   };
 }

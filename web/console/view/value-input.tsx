@@ -110,7 +110,7 @@ function useSuggestions(relation: RelationDescription | null, text: string): rea
     if (relation === null || label === null || isChosen) return undefined;
     const controller = new AbortController();
     const timer = window.setTimeout(() => {
-      query(searchOperation(relation), { label: { contains: text } }, controller.signal).then(
+      query(searchOperation(relation), { contains: text }, controller.signal).then(
         ({ page }) =>
           setSuggestions(page.nodes.map((row) => referenceText(row.id, String(valueOf(row, label))))),
         // Without suggestions, an id can be entered.
@@ -129,7 +129,7 @@ function useSuggestions(relation: RelationDescription | null, text: string): rea
 export async function completeReference(field: FieldDescription, text: string): Promise<string> {
   const label = text.trim();
   if (field.relation?.label == null || label === '' || parseValue(text, field) !== null) return text;
-  const { page } = await query(searchOperation(field.relation), { label: { eq: label } });
+  const { page } = await query(searchOperation(field.relation), { eq: label });
   const [row, ...others] = page.nodes;
   return row === undefined || others.length > 0 ? text : referenceText(row.id, label);
 }
