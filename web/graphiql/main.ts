@@ -1,7 +1,7 @@
 import 'graphiql/setup-workers/vite';
 import 'graphiql/style.css';
 import './page.css';
-import { createGraphiQLFetcher, type Fetcher } from '@graphiql/toolkit';
+import { createGraphiQLFetcher, StorageAPI, type Fetcher } from '@graphiql/toolkit';
 import { GraphiQL } from 'graphiql';
 import { getOperationAST, Kind, OperationTypeNode, parse, type DocumentNode } from 'graphql';
 import { createClient } from 'graphql-sse';
@@ -112,8 +112,14 @@ const root = document.querySelector('#root');
 if (root !== null) {
   const spaces = await fetchSpaces();
   chooseEditorStorage(spaces);
+  const storage = new StorageAPI();
   const linked = linkedExamples(location.search);
   const examples = [...linked, ...examplesFor(spaces ?? [])];
+  // GraphiQL opens the stored query. It would store `initialQuery` only later, so an early reload would lose it.
+  for (const { query, variables } of linked) {
+    storage.set('query', query);
+    storage.set('variables', variables ?? '');
+  }
   // GraphiQL stores its tabs: a reload must show the edited query, not that of the link again.
   history.replaceState(null, '', location.pathname);
   createRoot(root).render(
@@ -122,7 +128,6 @@ if (root !== null) {
       {
         fetcher,
         defaultTabs: examples.map(({ query, variables = null }) => ({ query, variables })),
-        ...(linked[0] && { initialQuery: linked[0].query, initialVariables: linked[0].variables ?? '' }),
       },
       createElement(GraphiQL.Logo, null, createElement(PageLinks)),
     ),
