@@ -45,7 +45,9 @@ beforeAll(async () => {
   );
   await configureGateway();
   const nodes = await Promise.all(names.map((name) => host.start(`employee-node@${name}`)));
-  await waitFor('all nodes replicate', async () => (await run('topology')).includes('replication healthy'), {
+  // Two nodes replicate with each other before the third has joined.
+  const healthy = /3 of 3 nodes reachable, replication healthy$/m;
+  await waitFor('all nodes replicate', async () => healthy.test(await run('topology')), {
     timeoutMs: 30_000,
   }).catch((cause: unknown) => {
     throw new Error(nodes.map(({ output }) => output).join('\n'), { cause });
