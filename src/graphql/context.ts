@@ -1,5 +1,6 @@
 import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
+import { ChangeFeed } from '../records/changes/feed.js';
 import type { RecordContext } from '../records/context.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
@@ -22,6 +23,7 @@ import { DeniedFields, type FieldAuthContext } from './field-authorization.js';
 /** The context of resolvers: one per operation. */
 export interface GatewayContext extends RecordContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
+  readonly changes: ChangeFeed;
 }
 
 /** What a transport knows of an operation before it is parsed. */
@@ -49,6 +51,7 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
   const { spaces, replicaSet, clock, requestTimeoutMs, observers = [] } = options;
   const reader = new RecordReader(replicaSet, clock);
   const writer = new RecordWriter(replicaSet, clock);
+  const changes = new ChangeFeed({ replicaSet, clock });
   const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
   const leadership = createLeadershipFeed(replicaSet, clock);
 
@@ -67,6 +70,7 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
       spaces,
       reader,
       writer,
+      changes,
       readModes: new Map(),
       leadership,
       operator: replicaSet,

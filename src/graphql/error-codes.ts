@@ -7,6 +7,8 @@ export const errorCodes = {
   BAD_USER_INPUT: { retryable: false },
   IDEMPOTENCY_KEY_REUSED: { retryable: false },
   IDS_EXHAUSTED: { retryable: false },
+  CURSOR_EXPIRED: { retryable: false },
+  CHANGES_NOT_RECORDED: { retryable: false },
   DEADLINE_EXCEEDED: { retryable: false },
   TRANSFER_REFUSED: { retryable: true },
   CLUSTER_UNAVAILABLE: { retryable: true },

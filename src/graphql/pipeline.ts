@@ -50,7 +50,7 @@ export class Pipeline {
   constructor(options: PipelineOptions) {
     const { spaces, resolvers = ownResolvers } = options;
     const schema = buildGatewaySchema(spaces, resolvers);
-    const required = { ...authorizedFieldsOf(resolvers), ...fieldPermissionsOf(spaces) };
+    const required = { ...fieldPermissionsOf(spaces), ...authorizedFieldsOf(resolvers) };
     const permissions = validateFieldPermissions(required, schema);
     addFieldAuthorization(schema, permissions);
     this.#options = options;
@@ -59,7 +59,7 @@ export class Pipeline {
     this.createContext = createContextFactory(options);
     this.handleErrors = createErrorHandler(schema, options);
     this.prepare = createPrepare(schema, { ...options, permissions, handleErrors: this.handleErrors });
-    this.subscribe = createSubscribe(permissionsWith(spaces), this.#format.bind(this));
+    this.subscribe = createSubscribe(permissionsWith(spaces), this.#format.bind(this), options);
   }
 
   /** Calls back when the identity expires; long-lived connections must then close. Never calls back after the signal. */

@@ -1,14 +1,21 @@
 import {
   createSourceEventStream,
   execute,
+  getOperationAST,
+  visit,
   type DocumentNode,
   type ExecutionResult,
   type GraphQLFormattedError,
   type FormattedExecutionResult,
 } from 'graphql';
 import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
+import { RowChange } from '../records/changes/row-change.js';
+import type { CancelSignal } from '../replicaset/replica-set.js';
+import type { ContextOptions } from './context.js';
 import type { FailedOperation } from './error-handler.js';
+import { collectFields, fragmentsOf } from './execution/collect-fields.js';
 import { DeniedFields } from './field-authorization.js';
+import { limitResponse } from './limits/response-size.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
 /** Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. */
@@ -22,6 +29,12 @@ interface SharedResult {
 /** The results of one event, by document and by the key of `keyOf`. */
 type EventResults = Map<DocumentNode, Map<string, Promise<SharedResult>>>;
 
+/** An event can be kept for late subscribers, but not its results: they have the related rows of their time. */
+const sharedForMs = 1_000;
+
+/** A shared execution goes on when the subscriber that began it leaves. */
+const neverAborted: CancelSignal = { aborted: false, addEventListener() {}, removeEventListener() {} };
+
 /**
  * Executes subscriptions. Identical ones (document, operation, variables and permissions) share the execution and the JSON of
  * each event; the transport adds the id of the operation.
@@ -29,11 +42,15 @@ type EventResults = Map<DocumentNode, Map<string, Promise<SharedResult>>>;
 export function createSubscribe(
   allPermissions: readonly string[],
   format: (result: ExecutionResult, operation: FailedOperation) => FormattedExecutionResult,
+  { clock, requestTimeoutMs }: Pick<ContextOptions, 'clock' | 'requestTimeoutMs'>,
 ): Subscribe {
-  const resultsByEvent = new WeakMap<object, EventResults>();
+  let resultsByEvent = new WeakMap<object, EventResults>();
+  let sharedUntil = 0;
 
   function resultOf(event: unknown, prepared: PreparedOperation, key: string): Promise<SharedResult> {
     if (typeof event !== 'object' || event === null) return executeEvent(event, prepared);
+    if (clock.now() >= sharedUntil)
+      [resultsByEvent, sharedUntil] = [new WeakMap(), clock.now() + sharedForMs];
     const ofEvent: EventResults = resultsByEvent.get(event) ?? new Map();
     resultsByEvent.set(event, ofEvent);
     const ofDocument = ofEvent.get(prepared.document) ?? new Map<string, Promise<SharedResult>>();
@@ -45,11 +62,14 @@ export function createSubscribe(
 
   async function executeEvent(event: unknown, prepared: PreparedOperation): Promise<SharedResult> {
     const { contextValue, document, variableValues: variables } = prepared;
-    const result = await execute({
-      ...prepared,
-      rootValue: event,
-      contextValue: { ...contextValue, deniedFields: new DeniedFields() },
-    });
+    const context = {
+      ...contextValue,
+      deniedFields: new DeniedFields(),
+      deadlineAt: clock.now() + requestTimeoutMs,
+      signal: neverAborted,
+    };
+    const executed = await execute({ ...prepared, rootValue: event, contextValue: context });
+    const result = limitResponse(executed, { plan: null, contextValue: context });
     const formatted = format(result, { tracker: contextValue.tracker, document, variables });
     return { json: JSON.stringify(formatted), errors: formatted.errors };
   }
@@ -58,11 +78,12 @@ export function createSubscribe(
     const source = await createSourceEventStream(prepared);
     if (!(Symbol.asyncIterator in source)) return source;
     const { tracker } = prepared.contextValue;
-    const key = keyOf(prepared, allPermissions);
+    let key: string | undefined;
     const events = source[Symbol.asyncIterator]();
     const next = async (): Promise<IteratorResult<string, undefined>> => {
       const { done, value } = await events.next();
       if (done === true) return end;
+      key ??= keyOf(prepared, value, allPermissions);
       const { json, errors } = await resultOf(value, prepared, key);
       tracker.reportResult(errors);
       return { done: false, value: json };
@@ -72,10 +93,32 @@ export function createSubscribe(
 }
 
 /** Equal for subscriptions of one document that have the same results. */
-function keyOf(
-  { operationName, variableValues, contextValue }: PreparedOperation,
-  permissions: readonly string[],
-): string {
+function keyOf(prepared: PreparedOperation, event: unknown, permissions: readonly string[]): string {
+  const { operationName = null, variableValues = null, contextValue } = prepared;
   const granted = permissions.filter((permission) => contextValue.identity.permissions.has(permission));
-  return JSON.stringify([operationName ?? null, variableValues ?? null, granted]);
+  // Cursor and filter differ between subscribers, but only select the events. Other resolvers can use their arguments.
+  const variables =
+    event instanceof RowChange
+      ? Object.entries(variableValues ?? {}).filter(([name]) => variablesBelowRoot(prepared).has(name))
+      : variableValues;
+  return JSON.stringify([operationName, variables, granted]);
+}
+
+const knownVariables = new WeakMap<object, ReadonlySet<string>>();
+
+/** The names of the variables that a document uses outside the arguments of the root field. */
+function variablesBelowRoot({ document, operationName }: PreparedOperation): ReadonlySet<string> {
+  const operation = getOperationAST(document, operationName);
+  if (operation == null) return new Set();
+  const known = knownVariables.get(operation);
+  if (known !== undefined) return known;
+  const roots = [...collectFields([operation.selectionSet], fragmentsOf(document)).values()].flat();
+  const names = new Set<string>();
+  visit(document, {
+    VariableDefinition: () => false,
+    Argument: (node) => (roots.some((root) => root.arguments?.includes(node)) ? false : undefined),
+    Variable: ({ name }) => void names.add(name.value),
+  });
+  knownVariables.set(operation, names);
+  return names;
 }

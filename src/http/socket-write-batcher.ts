@@ -1,5 +1,7 @@
 import type { Writable } from 'node:stream';
 
+const maxBatchBytes = 64 * 2 ** 10;
+
 /**
  * Sends all that is written to one connection in one event-loop iteration with one system call. With 10,000 subscribers, system
  * calls are most of the work of a change of leadership.
@@ -15,7 +17,8 @@ export class SocketWriteBatcher {
    */
   send(socket: Writable, write: (onSent: () => void) => void): Promise<void> {
     if (!this.#isCorked) this.#cork(socket);
-    if (!this.#isDrained) return new Promise((resolve) => write(resolve));
+    if (!this.#isDrained || socket.writableLength > maxBatchBytes)
+      return new Promise((resolve) => write(resolve));
     write(() => {});
     return Promise.resolve();
   }

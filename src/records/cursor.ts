@@ -20,12 +20,12 @@ export function fingerprintOf(filter: object): string {
 }
 
 export function encodeCursor(key: Key, { order, filterFingerprint }: CursorScope): string {
-  return Buffer.from(JSON.stringify([order.name, filterFingerprint, ...key])).toString('base64url');
+  return encodeList([order.name, filterFingerprint, ...key]);
 }
 
 /** @throws BadInputError for anything that `encodeCursor` did not make for this list. */
 export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' | 'before'): Key {
-  const [order, filterFingerprint, ...parts] = parseJsonList(cursor);
+  const [order, filterFingerprint, ...parts] = decodeList(cursor);
   if (typeof order !== 'string' || typeof filterFingerprint !== 'string') {
     throw new BadInputError(field, 'must be a cursor from an earlier answer');
   }
@@ -38,7 +38,11 @@ export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' 
   return key;
 }
 
-function parseJsonList(cursor: string): readonly unknown[] {
+export const encodeList = (list: readonly unknown[]): string =>
+  Buffer.from(JSON.stringify(list)).toString('base64url');
+
+/** Empty for anything that `encodeList` did not make. */
+export function decodeList(cursor: string): readonly unknown[] {
   try {
     const value: unknown = JSON.parse(Buffer.from(cursor, 'base64url').toString());
     return Array.isArray(value) ? value : [];

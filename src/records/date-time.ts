@@ -45,6 +45,12 @@ function parse(value: unknown, nodes: ValueNode | null = null): Date {
   );
 }
 
+/** Compares two texts of RFC 3339, with their nanoseconds. */
+export function compareTimes(a: unknown, b: unknown): number {
+  const fractionOf = (time: unknown): number => Number(/\.\d+/.exec(String(time))?.[0] ?? 0);
+  return Date.parse(String(a)) - Date.parse(String(b)) || fractionOf(a) - fractionOf(b);
+}
+
 /** The format that the nodes send. */
 const utc = /^([+-]?\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
 

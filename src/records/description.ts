@@ -10,6 +10,9 @@ export interface SpaceDescription {
   readonly many: string;
   readonly type: string;
   readonly types: string;
+  /** `employeeChanged`, and the field of its events that has the new row. */
+  readonly changed: string;
+  readonly changedRow: string;
   /** The first is `id`. */
   readonly fields: readonly FieldDescription[];
   /** The first text field, which the UIs show as the name of a row. Null if there is none. */
@@ -97,12 +100,14 @@ export function describeSpaces(
   return spaces
     .filter(({ names }) => isAllowed(`Query.${names.many}`))
     .map((space) => {
-      const { one, many, type, types } = space.names;
+      const { one, many, type, types, changed, changedRow } = space.names;
       return {
         one,
         many,
         type,
         types,
+        changed,
+        changedRow,
         fields: space.fields.map((field) => describeField(space, field)),
         label: labelOf(space),
         referrers: space.referrers

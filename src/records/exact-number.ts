@@ -29,6 +29,10 @@ function inUnits(value: string | number): bigint {
   return BigInt(whole + fraction.padEnd(maxDigits, '0'));
 }
 
+/** Compares integers and decimals, as numbers or texts, without rounding. */
+export const compareExactly = (a: unknown, b: unknown): number =>
+  typeof a === 'number' && typeof b === 'number' ? a - b : Number(inUnits(String(a)) - inUnits(String(b)));
+
 /** Compares decimals without rounding. */
 export const isDecimalWithin = (value: string | number, { min, max }: Limits): boolean =>
   (min === null || inUnits(value) >= inUnits(min)) && (max === null || inUnits(value) <= inUnits(max));

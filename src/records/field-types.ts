@@ -7,12 +7,12 @@ import {
   type GraphQLScalarType,
 } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
-import { dateTime } from './date-time.js';
-import { isDecimalWithin, isExactNumber } from './exact-number.js';
+import { compareTimes, dateTime } from './date-time.js';
+import { compareExactly, isDecimalWithin, isExactNumber } from './exact-number.js';
 import type { OperatorGroup } from './operators.js';
 import { bigIntScalar, decimalScalar, isAcceptedBy } from './scalars.js';
-import type { Limits, StoredValue } from './stored-value.js';
-import { loneSurrogate, normalText, problemWithSearchText, problemWithText } from './texts.js';
+import type { Comparison, Limits, StoredValue } from './stored-value.js';
+import { formsOfText, loneSurrogate, normalText, problemWithSearchText, problemWithText } from './texts.js';
 
 /* The field types. A new one is an entry in `fieldTypes`, and one in records/types.lua for the nodes. */
 
@@ -20,7 +20,7 @@ type Value = NonNullable<StoredValue>;
 /** Returns why a value is invalid, or null. */
 type Check = (value: Value, limits: Limits) => string | null;
 
-export interface FieldType {
+export interface FieldType extends Comparison {
   readonly scalar: GraphQLScalarType;
   /** The filter operators. Types with the same scalar share one filter input, so they must have the same. */
   readonly operators: readonly OperatorGroup[];
@@ -78,6 +78,8 @@ const checkNatural = (limit: number) =>
 const checkFinite = (value: Value) =>
   Number.isFinite(value) ? null : rangeRule('number', null, Number.MAX_VALUE);
 
+const compareUnordered = (a: unknown, b: unknown): number => (a === b ? 0 : NaN);
+
 function integerType(lowest: bigint, highest: bigint): FieldType {
   const check: Check = (value, { min, max }) => {
     const [from, to] = [min ?? lowest, max ?? highest];
@@ -87,7 +89,12 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
     const text = typeof value === 'number' && Math.abs(value) <= 2 ** 53 ? String(value) : value;
     return typeof text === 'string' && /^-?\d{1,20}$/.test(text) && check(text, noLimits) === null;
   };
-  const shared = { operators: ['equality', 'list', 'range'], accepts, check } as const;
+  const shared = {
+    operators: ['equality', 'list', 'range'],
+    accepts,
+    check,
+    compare: compareExactly,
+  } as const;
   return {
     ...shared,
     scalar: GraphQLInt,
@@ -115,6 +122,7 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
 const float: FieldType = {
   scalar: GraphQLFloat,
   operators: ['equality', 'list', 'range'],
+  compare: (a, b) => Number(a) - Number(b),
   input: 'float',
   accepts: Number.isFinite,
   limits: { of: 'value', defaults: noLimits },
@@ -136,6 +144,8 @@ export const fieldTypes = table({
   string: {
     scalar: GraphQLString,
     operators: ['equality', 'list', 'text'],
+    compare: compareUnordered,
+    forms: (value) => formsOfText(String(value)),
     input: 'text',
     alias: 'text',
     example: 'a text in quotes',
@@ -158,6 +168,7 @@ export const fieldTypes = table({
   boolean: {
     scalar: GraphQLBoolean,
     operators: ['equality'],
+    compare: compareUnordered,
     input: 'boolean',
     alias: 'bool',
     accepts: (value) => typeof value === 'boolean',
@@ -165,6 +176,8 @@ export const fieldTypes = table({
   uuid: {
     scalar: GraphQLUUID,
     operators: ['equality', 'list'],
+    compare: compareUnordered,
+    forms: (value) => [String(value).toLowerCase()],
     input: 'code',
     example: '6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234',
     // The scalar also accepts braces, which the nodes do not.
@@ -174,6 +187,7 @@ export const fieldTypes = table({
   decimal: {
     scalar: decimalScalar,
     operators: ['equality', 'list', 'range'],
+    compare: compareExactly,
     input: 'decimal',
     example: '12.50',
     accepts: (value) => isAcceptedBy(decimalScalar, value),
@@ -190,6 +204,7 @@ export const fieldTypes = table({
   datetime: {
     scalar: dateTime,
     operators: ['equality', 'list', 'range'],
+    compare: compareTimes,
     input: 'time',
     example: '2026-01-31T12:00:00+01:00',
     accepts: (value) => typeof value === 'string' && isAcceptedBy(dateTime, value),
@@ -214,6 +229,7 @@ export const checkId = (value: Value): string | null =>
 const id: FieldType = {
   scalar: GraphQLID,
   operators: ['equality', 'list'],
+  compare: compareExactly,
   input: 'id',
   example: '1',
   accepts: fieldTypes.unsigned.accepts,

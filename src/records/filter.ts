@@ -3,6 +3,7 @@ import { fieldTypeOf } from './field-types.js';
 import type { Input } from './inputs.js';
 import { camelCase } from './names.js';
 import { maxListLength, operators, type Operator } from './operators.js';
+import { Row } from './row.js';
 import type { Space, SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
 import { parseOperand } from './values.js';
@@ -37,6 +38,21 @@ export function parseFilter(space: Space, given: object | null | undefined): Row
 /** True if the filter has an empty `in`: no node needs to be asked. */
 export function matchesNothing(filter: RowFilter): boolean {
   return Object.values(filter).some(({ in: list }) => Array.isArray(list) && list.length === 0);
+}
+
+/** Makes a function that tells whether a row matches, as records/filter.lua does. */
+export function matcherOf({ fields }: Space, filter: RowFilter): (row: Row) => boolean {
+  const conditions = fields.flatMap((field) =>
+    operators.flatMap(({ name, group, test }) => {
+      const operand = filter[field.name]?.[name];
+      return operand === undefined ? [] : { field, group, holds: test(operand, fieldTypeOf(field)) };
+    }),
+  );
+  return (row) =>
+    conditions.every(({ field, group, holds }) => {
+      const value = Row.readOrDefault(row, field);
+      return (value !== null || group === 'null') && holds(value);
+    });
 }
 
 /** Adds the condition that a field equals a value. All other conditions stay. */

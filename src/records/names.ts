@@ -68,7 +68,15 @@ export interface SpaceNames {
   readonly types: string;
   /** `EMPLOYEE`: the beginning of its error codes. */
   readonly code: string;
+  /** `employeeChanged` */
+  readonly changed: string;
+  /** `employee`: the field of a change that has the new row. */
+  readonly changedRow: string;
 }
+
+/** A name that a later version generates gives way to existing ones, so that a valid declaration stays valid. */
+const avoiding = (name: string, taken: readonly string[]): string =>
+  taken.includes(name) ? `${name}_` : name;
 
 export const namesOf = ({ name, singular }: { name: string; singular: string }): SpaceNames => ({
   one: camelCase(singular),
@@ -76,6 +84,8 @@ export const namesOf = ({ name, singular }: { name: string; singular: string }):
   type: pascalCase(singular),
   types: pascalCase(name),
   code: singular.toUpperCase(),
+  changed: avoiding(`${camelCase(singular)}Changed`, ['leadershipChanged']),
+  changedRow: avoiding(camelCase(singular), ['at', 'cursor', 'id', 'kind', 'previous']),
 });
 
 /** The names of the types and queries of a space. */

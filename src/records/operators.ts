@@ -1,3 +1,6 @@
+import type { Comparison } from './stored-value.js';
+import { formsOfPart } from './texts.js';
+
 /* The filter operators. A new one is an entry here, and one in records/filter.lua for the nodes. */
 
 /** A field type names the groups that it supports. Nullable fields also have `null`. */
@@ -10,25 +13,88 @@ export interface Operator {
   /** One value of the field, a list of them, or a boolean. */
   readonly operand: 'flag' | 'list' | 'value';
   readonly description: string;
+  /** Makes the test of a value, which is null only for the group `null`. Lists are filtered by the nodes, changes by this. */
+  readonly test: (operand: unknown, type: Comparison) => (value: unknown) => boolean;
 }
+
+const isOneOf: Operator['test'] = (operand, { compare, forms = (value) => [value] }) => {
+  const wanted = [operand].flat().flatMap(forms);
+  return (value) => wanted.some((each) => compare(value, each) === 0);
+};
+
+const byOrder =
+  (holds: (difference: number) => boolean): Operator['test'] =>
+  (operand, { compare }) =>
+  (value) =>
+    holds(compare(value, operand));
+
+const byPart =
+  (has: (text: string, part: string) => boolean): Operator['test'] =>
+  (operand) => {
+    const parts = formsOfPart(String(operand));
+    return (value) => parts.some((part) => has(String(value), part));
+  };
 
 /** Each value can cost a node one index lookup. */
 export const maxListLength = 100;
 
 /** Append new ones: the fingerprints in cursors depend on the order. */
 export const operators: readonly Operator[] = [
-  { name: 'eq', group: 'equality', operand: 'value', description: 'Equal to this value.' },
+  { name: 'eq', group: 'equality', operand: 'value', description: 'Equal to this value.', test: isOneOf },
   {
     name: 'in',
     group: 'list',
     operand: 'list',
     description: `Equal to one of up to ${maxListLength} values.`,
+    test: isOneOf,
   },
-  { name: 'gt', group: 'range', operand: 'value', description: 'Greater than this value.' },
-  { name: 'gte', group: 'range', operand: 'value', description: 'Greater than or equal to this value.' },
-  { name: 'lt', group: 'range', operand: 'value', description: 'Less than this value.' },
-  { name: 'lte', group: 'range', operand: 'value', description: 'Less than or equal to this value.' },
-  { name: 'starts_with', group: 'text', operand: 'value', description: 'Starts with this text.' },
-  { name: 'contains', group: 'text', operand: 'value', description: 'Contains this text. Uses no index.' },
-  { name: 'is_null', group: 'null', operand: 'flag', description: 'True: has no value. False: has a value.' },
+  {
+    name: 'gt',
+    group: 'range',
+    operand: 'value',
+    description: 'Greater than this value.',
+    test: byOrder((difference) => difference > 0),
+  },
+  {
+    name: 'gte',
+    group: 'range',
+    operand: 'value',
+    description: 'Greater than or equal to this value.',
+    test: byOrder((difference) => difference >= 0),
+  },
+  {
+    name: 'lt',
+    group: 'range',
+    operand: 'value',
+    description: 'Less than this value.',
+    test: byOrder((difference) => difference < 0),
+  },
+  {
+    name: 'lte',
+    group: 'range',
+    operand: 'value',
+    description: 'Less than or equal to this value.',
+    test: byOrder((difference) => difference <= 0),
+  },
+  {
+    name: 'starts_with',
+    group: 'text',
+    operand: 'value',
+    description: 'Starts with this text.',
+    test: byPart((text, part) => text.startsWith(part)),
+  },
+  {
+    name: 'contains',
+    group: 'text',
+    operand: 'value',
+    description: 'Contains this text. Uses no index.',
+    test: byPart((text, part) => text.includes(part)),
+  },
+  {
+    name: 'is_null',
+    group: 'null',
+    operand: 'flag',
+    description: 'True: has no value. False: has a value.',
+    test: (isNull) => (value) => (value === null) === isNull,
+  },
 ];

@@ -1,5 +1,6 @@
 import { BadInputError } from '../errors.js';
 import type { Operation } from './batcher.js';
+import { encodeChangesCursor, type Position } from './changes/position.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from './cursor.js';
 import { parseFilter, withEqual, type RowFilter } from './filter.js';
 import type { ReadMode } from './read-mode.js';
@@ -105,7 +106,7 @@ export async function readPage(
     from === 'start'
       ? scanOf(request, 'forwards', after, before, size + 1)
       : scanOf(request, 'backwards', before, after, size + 1);
-  const { rows, answeredBy } = await reader.scan(space, scan, mode, operation);
+  const { rows, answeredBy, position } = await reader.scan(space, scan, mode, operation);
   const nodes = rows.length > size ? rows.slice(0, size) : rows;
   return new Page({
     request,
@@ -115,6 +116,7 @@ export async function readPage(
     nodes: from === 'start' ? nodes : nodes.toReversed(),
     hasMore: rows.length > size,
     answeredBy,
+    position,
   });
 }
 
@@ -148,6 +150,7 @@ interface PageParts {
   /** True if more rows follow in the direction of the scan. */
   readonly hasMore: boolean;
   readonly answeredBy: string | null;
+  readonly position: Position | null;
 }
 
 /** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
@@ -177,6 +180,11 @@ export class Page {
       hasNextPage: isFromStart ? known : () => this.#hasRowsBeyond('forwards', tail),
       hasPreviousPage: isFromStart ? () => this.#hasRowsBeyond('backwards', head) : known,
     };
+  }
+
+  get changesCursor(): string | null {
+    const { request, position } = this.#parts;
+    return position && encodeChangesCursor(request.space, position);
   }
 
   totalCount(): Promise<number> {

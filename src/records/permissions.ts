@@ -18,6 +18,7 @@ export function requiredPermissionsOf(spaces: readonly Space[]): RequiredPermiss
   for (const { name, names, fields, referrers } of spaces) {
     const { one, many, type, types } = names;
     for (const query of [one, many]) required[`Query.${query}`] = [readOf(name)];
+    required[`Subscription.${names.changed}`] = [readOf(name)];
     for (const mutation of [`add${type}`, `add${types}`, `update${type}`]) {
       required[`Mutation.${mutation}`] = [writeOf(name)];
     }

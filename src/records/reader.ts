@@ -5,6 +5,7 @@ import type { ReplicaSet, ReplicaSetObserver } from '../replicaset/replica-set.j
 import { replyTooLarge } from '../tarantool/connection.js';
 import type { Reply } from '../tarantool/reply.js';
 import { Batcher, type Operation, type ReadCall, type PendingRead } from './batcher.js';
+import { parsePosition, type Position } from './changes/position.js';
 import { BytesExceededError, ScanTooLongError, ScanUnfinishedError } from './errors.js';
 import { matchesNothing, type RowFilter } from './filter.js';
 import type { ReadMode } from './read-mode.js';
@@ -28,6 +29,8 @@ export interface ScanResult {
   readonly rows: readonly Row[];
   /** The node that returned the last rows. Null if no node was asked. */
   readonly answeredBy: string | null;
+  /** The end of the change log when the first rows were read. Null if it is not known. */
+  readonly position: Position | null;
 }
 
 type OkReply = Extract<Reply, { status: 'ok' }>;
@@ -79,7 +82,7 @@ export class RecordReader {
   }
 
   scan(space: Space, scan: Scan, mode: ReadMode, operation: Operation): Promise<ScanResult> {
-    if (matchesNothing(scan.filter)) return Promise.resolve({ rows: [], answeredBy: null });
+    if (matchesNothing(scan.filter)) return Promise.resolve({ rows: [], answeredBy: null, position: null });
     return this.#scans.read(JSON.stringify(scan), new PartialScan(space, scan), mode, operation);
   }
 
@@ -137,23 +140,24 @@ export class RecordReader {
       const sent = open.slice(0, maxPagesPerCall);
       let answeredBy: string | null = null;
       const requests = sent.map(({ item }) => item.request);
-      let pages: unknown;
+      let reply: OkReply;
       try {
-        ({ pages } = await this.#read('records.pages', requests, call, (node) => (answeredBy = node)));
+        reply = await this.#read('records.pages', requests, call, (node) => (answeredBy = node));
       } catch (error) {
         // Only nodes before version 0.4 send a reply that is too large.
         if (!(error instanceof BytesExceededError) || open.length === 1) throw error;
         return this.#scanEach(open, call);
       }
+      const { pages, positions } = reply;
       if (!Array.isArray(pages) || pages.length === 0) throw new TypeError('A reply without pages');
       // A node replies to the first requests only, if its time is up.
       const answered = sent.slice(0, pages.length).map((one, index) => ({ one, page: Object(pages[index]) }));
       const unfinished = answered.flatMap(({ one, page }) => {
         const { item, operation, resolve, reject } = one;
-        const isComplete = item.add(page);
+        const isComplete = item.add(page, Object(positions));
         const error = this.#countBytes(operation, Number(page.bytes ?? 0));
         if (error !== null) reject(error);
-        else if (isComplete) resolve({ rows: item.rows, answeredBy });
+        else if (isComplete) resolve({ rows: item.rows, answeredBy, position: item.position ?? null });
         return isComplete || error !== null ? [] : one;
       });
       // Unfinished scans go to the end of the queue, so that a long one does not delay the others.
@@ -223,6 +227,8 @@ export class RecordReader {
 /** A scan and the rows that it has found so far. */
 class PartialScan {
   rows: readonly Row[] = [];
+  /** Undefined before the first page. */
+  position: Position | null | undefined;
   /** The next request for a page. */
   request: Omit<Scan, 'after'> & { readonly after: unknown };
   readonly #space: Space;
@@ -235,7 +241,8 @@ class PartialScan {
   }
 
   /** Returns whether the scan is complete. */
-  add({ rows, scanned_to: scannedTo = null }: Fields): boolean {
+  add({ rows, scanned_to: scannedTo = null }: Fields, positions: Fields): boolean {
+    if (this.position === undefined) this.position = parsePosition(positions[this.#space.name]);
     const found = parseRows(this.#space, rows);
     this.rows = this.rows.length === 0 ? found : [...this.rows, ...found];
     if (scannedTo === null || this.rows.length >= this.#limit) return true;

@@ -26,7 +26,7 @@ export class Row {
   /** A function that reads a field without a look-up of its name. */
   static readerOf(field: SpaceField): (row: Row) => unknown {
     const { index, type, default: defaultValue } = field;
-    if (fieldTypes[type].read !== undefined) return (row) => Row.read(row, field) ?? defaultValue;
+    if (fieldTypes[type].read !== undefined) return (row) => Row.readOrDefault(row, field);
     return (row) => row.#values[index] ?? defaultValue;
   }
 
@@ -34,6 +34,11 @@ export class Row {
   static read(row: Row, { index, type }: SpaceField): unknown {
     const value = row.#values[index] ?? null;
     return value === null ? null : (fieldTypes[type].read?.(value) ?? value);
+  }
+
+  /** The value that clients see: a row that is older than a field has its default. */
+  static readOrDefault(row: Row, field: SpaceField): unknown {
+    return Row.read(row, field) ?? field.default;
   }
 }
 
@@ -54,7 +59,7 @@ function createRowClass({ names, description, fields: [, ...fields] }: Space): t
   for (const field of fields) {
     Object.defineProperty(SpaceRow.prototype, field.graphqlName, {
       get(this: Row) {
-        return Row.read(this, field) ?? field.default;
+        return Row.readOrDefault(this, field);
       },
     });
   }

@@ -1,4 +1,5 @@
 import { extendSchema, GraphQLSchema, isObjectType, parse } from 'graphql';
+import { addChanges } from './changes/schema.js';
 import { fieldTypeOf } from './field-types.js';
 import { resolversOf } from './resolvers.js';
 import { rowClassOf, type Row } from './row.js';
@@ -36,5 +37,5 @@ export function addSpaces(schema: GraphQLSchema, spaces: readonly Space[]): Grap
       field.resolve = resolve;
     }
   }
-  return extended;
+  return addChanges(extended, spaces);
 }

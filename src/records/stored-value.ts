@@ -11,3 +11,11 @@ export interface Limits {
   /** True if texts can have line breaks and tabs. */
   readonly isMultiline?: boolean;
 }
+
+/** How the nodes compare the values of a type. No value is null. */
+export interface Comparison {
+  /** Negative if `a` is smaller, 0 if they are equal, NaN if they differ and have no order. */
+  readonly compare: (a: unknown, b: unknown) => number;
+  /** The stored values that count as equal to a value of a filter. */
+  readonly forms?: (value: unknown) => readonly unknown[];
+}

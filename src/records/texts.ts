@@ -13,16 +13,29 @@ const isInvisible = /^[\s\p{Default_Ignorable_Code_Point}\u2800]*$/u;
 // Includes the zero-width space, which is often pasted from web pages.
 const isSpace = /[\s\u200b]/;
 
+const toNfc = (text: string): string => text.replace(lineBreaks, '\n').normalize('NFC');
+
 /** The text as it is stored. Empty without a visible character. */
 export function normalText(text: string): string {
   if (isPlain.test(text)) return text;
-  const settled = text.replace(lineBreaks, '\n').normalize('NFC');
+  const settled = toNfc(text);
   if (isInvisible.test(settled)) return '';
   let [start, end] = [0, settled.length];
   while (isSpace.test(settled.charAt(start))) start += 1;
   while (isSpace.test(settled.charAt(end - 1))) end -= 1;
   return settled.slice(start, end);
 }
+
+/** The forms in which other programs and version 0.3 can have stored a text. */
+export function formsOfText(text: string): readonly string[] {
+  const normal = normalText(text);
+  return [...new Set([text, normal, normal.normalize('NFD'), `${normal} `, ` ${normal}`])];
+}
+
+/** The same for a part of a text, whose spaces count. */
+export const formsOfPart = (part: string): readonly string[] => [
+  ...new Set([part, toNfc(part), toNfc(part).normalize('NFD')]),
+];
 
 const control = /\p{Cc}/u;
 const allowedInLines = /[\n\t]/g;

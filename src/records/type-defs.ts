@@ -115,6 +115,8 @@ type ${type}Connection {
   totalCount: Int!
   "The node that returned this page. Null if the filter cannot match any row: no node was asked."
   answeredBy: String
+  "Pass it as \`after\` of \`${space.names.changed}\` to get every change since this page was read. Null if no node was asked, or changes are not recorded."
+  changesCursor: String
 }
 
 type ${type}Edge {

@@ -26,6 +26,8 @@ export interface ReadOptions extends WriteOptions {
   readonly target: ReadTarget;
   /** Called with the node that replied, just before the read resolves. */
   readonly onAnsweredBy?: (node: string) => void;
+  /** The read belongs to no operation and can wait on the node, so metrics and traces do not get its duration. */
+  readonly isBackground?: boolean;
 }
 
 /**

@@ -23,6 +23,7 @@ export interface Request {
   readonly deadlineAt: number;
   readonly signal: CancelSignal | null;
   readonly onAnsweredBy: (node: string) => void;
+  readonly isBackground: boolean;
   attempts: number;
   admission: QueuedRequest['admission'];
   lastFailure: NodeError | null;
@@ -36,7 +37,7 @@ export interface Request {
 
 export function createRequest(
   { kind, fn, args, startedAt }: Pick<Request, 'kind' | 'fn' | 'args' | 'startedAt'>,
-  { target, deadlineAt, signal = null, onAnsweredBy = ignore }: ReadOptions,
+  { target, deadlineAt, signal = null, onAnsweredBy = ignore, isBackground = false }: ReadOptions,
 ): Request {
   return {
     kind,
@@ -47,6 +48,7 @@ export function createRequest(
     deadlineAt,
     signal,
     onAnsweredBy,
+    isBackground,
     attempts: 0,
     admission: 'new',
     lastFailure: null,

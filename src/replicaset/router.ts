@@ -237,15 +237,16 @@ export class Router implements ReplicaSet {
 
   #publishCall(
     node: string,
-    { fn, attempts: attempt }: Request,
+    { fn, attempts: attempt, isBackground }: Request,
     { sentAt, failure }: { readonly sentAt: number; readonly failure: NodeError | null },
   ): void {
-    if (this.#callListeners.size === 0) return;
+    if (this.#callListeners.size === 0 || isBackground) return;
     const call = { node, fn, attempt, failure, durationMs: this.#deps.clock.now() - sentAt };
     for (const listener of this.#callListeners) listener(call);
   }
 
-  #publishWait({ target }: Request, since: number, result: WaitResult['kind']): void {
+  #publishWait({ target, isBackground }: Request, since: number, result: WaitResult['kind']): void {
+    if (isBackground) return;
     const wait = { target: target.kind, result, durationMs: this.#deps.clock.now() - since };
     for (const listener of this.#waitListeners) listener(wait);
   }

@@ -6,6 +6,7 @@ local consistency = require('records.consistency')
 local fiber = require('fiber')
 local filter = require('records.filter')
 local garbage = require('records.garbage')
+local recorder = require('changes.recorder')
 local rows = require('records.rows')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
@@ -168,17 +169,18 @@ local function get(request)
     return {rows = spaces.to_wire(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
 end
 
--- Reads one page per scan. Omits the remaining pages when a limit is reached.
+-- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.
 local function read_pages(scans, limits)
     local deadline = clock.thread() + limits.seconds
-    local pages, examined, bytes, exceeded = {}, 0, 0, nil
+    local pages, positions, examined, bytes, exceeded = {}, {}, 0, 0, nil
     for i, scan in ipairs(scans) do
         if i > 1 and (bytes >= limits.bytes or clock.thread() >= deadline) then
-            return {pages = pages}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
+            return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
         local is_plain = #scan.filter.fields == 0 and scan.before == nil and scan.limit > 0 and scan.limit <= limits.rows
         local found, page_bytes, scanned_to = (is_plain and select_page or scan_page)(scan, limits.bytes - bytes, limits.rows, deadline)
         bytes = bytes + page_bytes
+        positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
         pages[i] = {
             rows = spaces.to_wire(scan.space, found),
             scanned_to = scanned_to,
@@ -190,7 +192,7 @@ local function read_pages(scans, limits)
             exceeded = bytes >= limits.bytes and 'bytes' or 'rows'
         end
     end
-    return {pages = pages}, examined, exceeded
+    return {pages = pages, positions = positions}, examined, exceeded
 end
 
 -- Counts matching rows until a limit is reached. Without a filter, no scan is needed.

@@ -177,17 +177,22 @@ function spaces.change(space, row, changes)
     return row:update(missing):update(changes)
 end
 
--- Converts rows for a reply. Values of types that the gateway's MessagePack decoder lacks become text.
+-- Converts the values of a row for a reply, in place. Values of types that the gateway's MessagePack decoder lacks become text.
+function spaces.convert_to_wire(space, values)
+    for number, text in pairs(space.texts) do
+        values[number] = values[number] ~= nil and text(values[number]) or values[number]
+    end
+    return values
+end
+
+-- Converts tuples for a reply.
 function spaces.to_wire(space, rows)
     if next(space.texts) == nil then
         return rows
     end
     local converted = {}
     for i, row in ipairs(rows) do
-        converted[i] = row:totable()
-        for number, text in pairs(space.texts) do
-            converted[i][number] = row[number] ~= nil and text(row[number]) or row[number]
-        end
+        converted[i] = spaces.convert_to_wire(space, row:totable())
     end
     return converted
 end

@@ -39,6 +39,10 @@ function native.info()
     }
 end
 
+function native.term()
+    return box.info.election.term
+end
+
 function native.may_write()
     return not box.info.ro
 end
@@ -58,6 +62,10 @@ end
 -- The spaces are synchronous: this returns when a quorum has the transaction.
 function native.commit()
     box.commit()
+end
+
+function native.on_commit(callback)
+    box.on_commit(callback)
 end
 
 -- MVCC shows confirmed rows only.
@@ -132,6 +140,10 @@ function leadership.info()
     return info
 end
 
+function leadership.term()
+    return engine.term()
+end
+
 -- Checked before each write.
 function leadership.may_write()
     return not is_suspended and engine.may_write()
@@ -156,6 +168,12 @@ end
 -- outcome is not known after `timeout` seconds.
 function leadership.commit(timeout)
     return engine.commit(timeout)
+end
+
+-- For the open transaction of any client: the reads below return its rows only when a majority holds them. Calls back when
+-- they can be read. An error in the callback ends the process.
+function leadership.on_commit(callback)
+    engine.on_commit(callback)
 end
 
 -- Returns true when a majority holds all rows that are visible here. On false, a result that was read here must not be

@@ -7,8 +7,12 @@ local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
 local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
+local older_leaders = require('changes.older_leaders')
 local outcomes = require('records.outcomes')
 local query = require('records.query')
+local read_changes = require('changes.read')
+local recorder = require('changes.recorder')
+local retention = require('changes.retention')
 local schema = require('records.schema')
 local spaces = require('records.spaces')
 local status = require('replicaset.status')
@@ -18,10 +22,15 @@ local version_0_1 = require('replicaset.version_0_1')
 local version_0_2 = require('records.version_0_2')
 local write = require('records.write')
 
+-- The change log has no function of its own, because an existing config.yaml would not grant it.
+local function get(request, options)
+    return (type(request) == 'table' and request.changes ~= nil and read_changes or query.get)(request, options)
+end
+
 -- config.yaml grants them by name.
 local API = {
     ['replicaset.status'] = status,
-    ['records.get'] = query.get,
+    ['records.get'] = get,
     ['records.pages'] = query.pages,
     ['records.count'] = query.count,
     ['records.write'] = write.write,
@@ -57,7 +66,7 @@ local function assert_confirmed_reads()
     end
 end
 
-local SETTINGS = {idempotency_max_records = true, idempotency_ttl = true, spaces = true}
+local SETTINGS = {changes = true, idempotency_max_records = true, idempotency_ttl = true, spaces = true}
 
 local role = {}
 local running = {}
@@ -69,9 +78,12 @@ function role.validate(config)
     for _, problem in ipairs(outcomes.validate(config)) do
         table.insert(problems, problem)
     end
+    for _, problem in ipairs(retention.validate(config.changes)) do
+        table.insert(problems, problem)
+    end
     for name in pairs(config) do
         if not SETTINGS[name] then
-            table.insert(problems, ('%s: is unknown; use idempotency_max_records, idempotency_ttl, spaces'):format(name))
+            table.insert(problems, ('%s: is unknown; use changes, idempotency_max_records, idempotency_ttl, spaces'):format(name))
         end
     end
     if #problems > 0 then
@@ -87,6 +99,9 @@ function role.apply_as(name, config)
     assert_confirmed_reads()
     outcomes.configure(config)
     spaces.configure((declaration.parse(config.spaces)))
+    older_leaders.start()
+    retention.configure(config.changes)
+    recorder.configure(config.changes ~= false and spaces.declared or {})
     grants.configure(API, version_0_2.renamed)
     if running.stop ~= nil then
         return
@@ -107,6 +122,8 @@ function role.apply_as(name, config)
     end)
     running.sweeper = fiber.new(outcomes.sweep_forever)
     running.sweeper:name('outcome_sweeper', {truncate = true})
+    running.change_sweeper = fiber.new(retention.sweep_forever)
+    running.change_sweeper:name('change_sweeper', {truncate = true})
     running.stop_watching = leadership.start()
 end
 
@@ -119,6 +136,8 @@ function role.stop()
     running.stop()
     running.stop_watching()
     pcall(running.sweeper.cancel, running.sweeper)
+    pcall(running.change_sweeper.cancel, running.change_sweeper)
+    recorder.configure({})
     running = {}
 end
 

@@ -18,6 +18,8 @@ local has_waiters = fiber.cond()
 -- Numbers of writes to the log. Rows enter it in the order in which the writes have begun.
 local begun, written, failed = 0, 0, 0
 local has_ended = fiber.cond()
+-- The number of reads that have looked at `begun`.
+local reads = 0
 
 -- Runs a function that writes to the log. Counted because a leader that was frozen can resume with rows that are not in
 -- its log yet.
@@ -34,6 +36,25 @@ function commitment.write_through(fn, ...)
         error(result, 0)
     end
     return result
+end
+
+-- Counts a transaction that another client may commit without write_through(). If no read has seen it, it is forgotten at
+-- its end: it may have ended without the log, and so before earlier ones.
+function commitment.count_open_transaction()
+    local reads_before = reads
+    local function finish(has_failed)
+        if reads == reads_before then
+            begun = begun - 1
+        elseif has_failed then
+            failed = failed + 1
+        else
+            written = written + 1
+        end
+        has_ended:broadcast()
+    end
+    begun = begun + 1
+    box.on_commit(function() finish(false) end)
+    box.on_rollback(function() finish(true) end)
 end
 
 -- Returns when no write is in progress; the node is read-only, so none will begin. Only the disk limits this wait.
@@ -107,6 +128,7 @@ end
 -- Waits until a majority holds every row that is visible here now. A row is visible before it is in the log, so writes
 -- in progress are waited for first. Returns false if that is not known by the deadline, or one of them was rolled back.
 function commitment.wait_until_reads_commit(deadline)
+    reads = reads + 1
     local last, failures = begun, failed
     while written + failed < last and failed == failures and clock.monotonic() < deadline do
         has_ended:wait(math.max(0, deadline - clock.monotonic()))

@@ -156,6 +156,10 @@ function engine.election_timeout()
     return state.configuration.election_timeout
 end
 
+function engine.term()
+    return state.term
+end
+
 function engine.info()
     local is_writable = engine.may_write()
     local is_new = state.role == 'leader' and not state.writable
@@ -182,6 +186,12 @@ function engine.commit(timeout)
     if not commitment.wait_for_majority(state.now() + timeout) then
         error('The write is in the log of this leader, but no majority has confirmed it', 0)
     end
+end
+
+-- The rows are visible at once, and reads wait for the majority.
+function engine.on_commit(callback)
+    commitment.count_open_transaction()
+    callback()
 end
 
 -- Returns true when a majority holds every row that is visible here. Followers cannot know that, and return true.

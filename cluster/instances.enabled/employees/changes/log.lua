@@ -1,0 +1,122 @@
+-- The change log: one replicated space, written in the transactions that it describes. So every leader has the entries of
+-- exactly the confirmed writes. docs/decisions/0029 has the reasons.
+--
+-- An entry is {space, number, at, kind, ...}. The numbers of a space ascend in commit order; a rollback leaves a gap. `at`
+-- is the wall clock in microseconds. {number, at} is a position, which no other cluster and no other history has.
+--
+--   'change', previous, row   either row can be null
+--   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows
+--   'reset'                   earlier entries do not lead to the rows that the space has now
+--   'stop'                    the same, and later writes are not recorded
+local fiber = require('fiber')
+local leadership = require('replicaset.leadership')
+local msgpack = require('msgpack')
+local space_schema = require('records.space_schema')
+
+local log = {
+    -- No declared space can have this name.
+    NAME = 'records.changes',
+    -- Signaled after each GROWTH_BYTES.
+    has_grown = fiber.cond(),
+}
+
+-- About 100 changes of small rows.
+local GROWTH_BYTES = 2 ^ 13
+local grown_bytes = 0
+
+-- {space -> its last number}, valid in one term. Not read from the log each time: a transaction with the isolation
+-- `read-confirmed` does not see the entries before its own.
+local numbers, numbers_term = {}, nil
+
+function log.create()
+    local space = space_schema.create(log.NAME)
+    space_schema.extend_format(space, {
+        {name = 'space', type = 'string'},
+        {name = 'number', type = 'unsigned'},
+        {name = 'at', type = 'unsigned'},
+        {name = 'kind', type = 'string'},
+    })
+    space:create_index('position', {parts = {'space', 'number'}, if_not_exists = true})
+end
+
+-- Nil until a leader has created the log.
+function log.index()
+    local space = box.space[log.NAME]
+    return space and space.index[0]
+end
+
+-- The newest entry of a space, or nil.
+function log.last(name)
+    local index = log.index()
+    return index and index:max(name)
+end
+
+-- Iterates over the names of the spaces that have entries.
+function log.names()
+    return function(index, name)
+        local entry = index:select(name, {iterator = 'GT', limit = 1})[1]
+        return entry and entry.space
+    end, log.index(), ''
+end
+
+-- Adds an entry in the open transaction, which must commit without a yield.
+function log.append(name, kind, ...)
+    local term = leadership.term()
+    if term ~= numbers_term then
+        numbers, numbers_term = {}, term
+    end
+    numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = 0}).number)
+    grown_bytes = grown_bytes + box.space[log.NAME]:insert({name, numbers[name], fiber.time64(), kind, ...}):bsize()
+    if grown_bytes >= GROWTH_BYTES then
+        grown_bytes = 0
+        log.has_grown:signal()
+    end
+end
+
+-- `previous` and `row` are tuples or nil.
+function log.append_change(name, previous, row)
+    local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
+    if (previous and previous:bsize() or 0) + (row and row:bsize() or 0) <= size then
+        return log.append(name, 'change', previous or box.NULL, row or box.NULL)
+    end
+    local rows = msgpack.encode({previous or box.NULL, row or box.NULL})
+    for first = 1, #rows, size do
+        log.append(name, 'part', rows:sub(first, first + size - 1))
+    end
+    log.append(name, 'change')
+end
+
+-- The first entry from a number on that is a position; the newest if there is none.
+function log.find(name, from)
+    for _, entry in log.index():pairs({name, from}, {iterator = 'GE'}) do
+        if entry.space ~= name then
+            break
+        elseif entry.kind ~= 'part' then
+            return entry
+        end
+    end
+    return log.last(name)
+end
+
+-- Returns the entries after a number, with their parts joined, and their bytes. The last one can exceed `limits.bytes`.
+function log.read(name, after, limits)
+    local entries, parts, bytes = {}, {}, 0
+    for _, entry in log.index():pairs({name, after}, {iterator = 'GT'}) do
+        if entry[1] ~= name or #entries >= limits.entries or (bytes >= limits.bytes and #parts == 0) then
+            break
+        end
+        bytes = bytes + entry:bsize()
+        if entry[4] == 'part' then
+            table.insert(parts, entry[5])
+        elseif #parts > 0 then
+            local rows = msgpack.decode(table.concat(parts))
+            table.insert(entries, {name, entry.number, entry.at, entry.kind, rows[1], rows[2]})
+            parts = {}
+        else
+            table.insert(entries, entry)
+        end
+    end
+    return entries, bytes
+end
+
+return log

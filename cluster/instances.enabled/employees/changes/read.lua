@@ -1,0 +1,63 @@
+-- Reads the change log of a space, on the leader: {space, changes = {from, wait}}. The reply has `start`, the first position
+-- from the number `from` on, or else the newest; and the `entries` after it. The gateway compares `start` with its cursor.
+-- If `from` is the newest number, the call first waits for a commit, for up to `wait` seconds.
+local consistency = require('records.consistency')
+local garbage = require('records.garbage')
+local leadership = require('replicaset.leadership')
+local log = require('changes.log')
+local older_leaders = require('changes.older_leaders')
+local recorder = require('changes.recorder')
+local spaces = require('records.spaces')
+local validation = require('records.validation')
+
+-- As for a page of rows (records/query.lua).
+local LIMITS = {entries = 500, bytes = 2 ^ 20}
+-- Seconds.
+local MAX_WAIT = 5
+
+local REQUEST = validation.set({'space', 'changes'})
+local CHANGES = validation.set({'from', 'wait'})
+
+local function parse(request)
+    validation.check_keys(request, REQUEST, 'a read')
+    validation.check_keys(request.changes, CHANGES, 'a read of changes')
+    return spaces.find(request.space) or validation.refuse('the space %s', request.space)
+end
+
+local function to_wire(space, entries)
+    for i, entry in ipairs(next(space.texts) ~= nil and entries or {}) do
+        entries[i] = box.tuple.is(entry) and entry:totable() or entry
+        for number = 5, 6 do
+            if entries[i][number] ~= nil then
+                spaces.convert_to_wire(space, entries[i][number])
+            end
+        end
+    end
+    return entries
+end
+
+local function read_entries(request)
+    local space, refusal = validation.parse(parse, request)
+    if space == nil then
+        return refusal
+    elseif not recorder.is_recorded(space.name) then
+        return {status = 'rejected', code = 'NOT_RECORDED'}
+    elseif recorder.position(space.name) == nil or older_leaders.have_written() then
+        return {status = 'not_applied', code = 'TRY_AGAIN', message = 'This leader has not prepared the change log yet'}
+    end
+    local from = request.changes.from
+    local start = from ~= nil and log.find(space.name, from) or log.last(space.name)
+    local entries, bytes = log.read(space.name, start.number, LIMITS)
+    garbage.collect_after(#entries)
+    return {status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), bytes = bytes}
+end
+
+local function read(request)
+    local newest, changes = recorder.position(request.space), request.changes
+    if newest ~= nil and newest[1] == changes.from and changes.wait ~= nil and leadership.may_write() then
+        recorder.wait(request.space, math.min(changes.wait, MAX_WAIT))
+    end
+    return consistency.read(function() return read_entries(request) end, {consistency = 'leader'})
+end
+
+return read

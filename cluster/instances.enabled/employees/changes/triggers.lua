@@ -1,0 +1,79 @@
+-- Observes the writes of all clients to a space, inside their transactions: one interface for both engines.
+--
+-- triggers.set(name, on_change) calls on_change(previous, row) for each changed row, except for replicated ones. No other
+-- transaction commits between the call and the commit. It replaces the last function of the space; nil removes it.
+local has_events, trigger = pcall(require, 'trigger')
+
+local TRIGGER_NAME = 'records.changes'
+local ADMIN = 1
+
+-- A client that may write a space needs no privilege for what the trigger writes.
+local function notify(on_change, previous, row)
+    if previous == nil and row == nil then
+        return
+    elseif box.session.euid() == ADMIN then
+        on_change(previous, row)
+    else
+        box.session.su(ADMIN, on_change, previous, row)
+    end
+end
+
+local function is_replicated()
+    return box.session.type() == 'applier'
+end
+
+-- {name -> on_change}
+local observers = {}
+
+local function before_commit(statements)
+    if is_replicated() then
+        return
+    end
+    for _, previous, row, space_id in statements() do
+        local space = box.space[space_id]
+        if space ~= nil and observers[space.name] ~= nil then
+            notify(observers[space.name], previous, row)
+        end
+    end
+end
+
+-- Tarantool 3: transactions can overlap, so their order is known only at the commit.
+local function set_before_commit(name, on_change)
+    observers[name] = on_change
+    -- Not the events of single spaces: with those, every follower of 3.3.5 crashes on a transaction over two such spaces
+    -- that has a statement which a before_replace trigger has skipped.
+    trigger.set('box.before_commit', TRIGGER_NAME, before_commit)
+    -- With such a trigger, `replace` counts as a read. Without, two overlapping ones would both commit with the same `previous`.
+    local on_replace = ('box.space.%s.on_replace'):format(name)
+    if on_change == nil then
+        trigger.del(on_replace, TRIGGER_NAME)
+    else
+        trigger.set(on_replace, TRIGGER_NAME, function() end)
+    end
+    if next(observers) == nil then
+        trigger.del('box.before_commit', TRIGGER_NAME)
+    end
+end
+
+-- {name -> trigger}
+local attached = {}
+
+-- Tarantool 2.6: a transaction cannot yield. Triggers belong to a space, so they must be set again when it is created.
+local function set_on_replace(name, on_change)
+    local space = box.space[name]
+    if space == nil then
+        return
+    end
+    for _, known in ipairs(space:on_replace()) do
+        if known == attached[name] then
+            space:on_replace(nil, known)
+        end
+    end
+    attached[name] = on_change and space:on_replace(function(previous, row)
+        if not is_replicated() then
+            notify(on_change, previous, row)
+        end
+    end)
+end
+
+return {set = has_events and set_before_commit or set_on_replace}

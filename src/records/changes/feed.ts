@@ -1,0 +1,123 @@
+import { setMaxListeners } from 'node:events';
+import { createGenerator, end, type ClosableGenerator } from '../../closable-generator.js';
+import type { Space } from '../space.js';
+import { ChangeLog } from './change-log.js';
+import { CursorExpiredError, type Position } from './position.js';
+import { readSegment, type LogSource, type SegmentRequest } from './read-segment.js';
+import type { Entry } from './segment.js';
+import { Turns } from './turns.js';
+
+/** A space while it has subscribers. */
+interface Followed {
+  /** Null until the leader has replied. */
+  log: ChangeLog | null;
+  /** Why the log cannot be followed. */
+  failure: { readonly error: unknown } | null;
+  readonly subscribers: Set<Subscriber>;
+  readonly stopped: AbortController;
+}
+
+/** Nothing is queued for a subscriber: it takes the entries after its position when its client is ready for them. */
+interface Subscriber {
+  /** Null for the end of the log, until that is known. */
+  position: Position | null;
+  wake: () => void;
+}
+
+/** The changes of the declared spaces: each once, in commit order, through any change of the leader. */
+export class ChangeFeed {
+  readonly #source: LogSource;
+  readonly #followed = new Map<Space, Followed>();
+  readonly #turns = new Turns();
+
+  constructor(source: LogSource) {
+    this.#source = source;
+  }
+
+  /**
+   * Yields the events for the entries after a position, or from now on. `eventOf` returns null to skip an entry. Throws
+   * CursorExpiredError rather than miss an entry, and the errors of `readSegment`.
+   */
+  subscribe<T>(
+    space: Space,
+    after: Position | null,
+    eventOf: (entry: Entry) => T | null,
+  ): ClosableGenerator<T> {
+    const followed = this.#followed.get(space) ?? this.#start(space);
+    const subscriber: Subscriber = { position: after ?? followed.log?.end ?? null, wake: () => {} };
+    followed.subscribers.add(subscriber);
+    const close = (): void => {
+      followed.subscribers.delete(subscriber);
+      subscriber.wake();
+      if (followed.subscribers.size === 0) this.#stop(space, followed);
+    };
+    const events = this.#eventsOf(subscriber, followed, eventOf);
+    const fail = (error: unknown) => {
+      if (!followed.subscribers.has(subscriber)) return end;
+      close();
+      throw error;
+    };
+    return createGenerator(() => events.next().catch(fail), close);
+  }
+
+  async *#eventsOf<T>(
+    subscriber: Subscriber,
+    followed: Followed,
+    eventOf: (entry: Entry) => T | null,
+  ): ClosableGenerator<T> {
+    while (followed.subscribers.has(subscriber)) {
+      const { log, failure } = followed;
+      if (failure !== null) throw failure.error;
+      // Before the read, so that no change is missed in between.
+      const woken = new Promise<void>((resolve) => (subscriber.wake = resolve));
+      const entries = log === null ? [] : await log.entriesAfter((subscriber.position ??= log.end));
+      await (entries.length === 0 ? woken : this.#turns.take(entries.length));
+      for (const entry of entries) {
+        if (!followed.subscribers.has(subscriber)) return;
+        if (entry.previous === null && entry.row === null) throw new CursorExpiredError();
+        subscriber.position = entry;
+        const event = eventOf(entry);
+        if (event !== null) yield event;
+      }
+    }
+  }
+
+  #start(space: Space): Followed {
+    const followed: Followed = {
+      log: null,
+      failure: null,
+      subscribers: new Set(),
+      stopped: new AbortController(),
+    };
+    this.#followed.set(space, followed);
+    void this.#follow(space, followed);
+    return followed;
+  }
+
+  async #follow(space: Space, followed: Followed): Promise<void> {
+    const { signal } = followed.stopped;
+    // Each read that waits for a leader listens to it.
+    setMaxListeners(0, signal);
+    const read = (request: SegmentRequest) => readSegment(space, request, { ...this.#source, signal });
+    const wakeAll = () => followed.subscribers.forEach(({ wake }) => wake());
+    try {
+      followed.log = new ChangeLog(await read({}), read);
+      wakeAll();
+      await followed.log.follow(wakeAll);
+    } catch (error) {
+      followed.failure = { error };
+      this.#forget(space, followed);
+      wakeAll();
+    }
+  }
+
+  #stop(space: Space, followed: Followed): void {
+    this.#forget(space, followed);
+    followed.stopped.abort();
+  }
+
+  /** The next subscriber starts anew. */
+  #forget(space: Space, followed: Followed): void {
+    if (this.#followed.get(space) === followed) this.#followed.delete(space);
+  }
+}

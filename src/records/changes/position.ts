@@ -1,0 +1,45 @@
+import { GraphQLError } from 'graphql';
+import { BadInputError } from '../../errors.js';
+import { decodeList, encodeList } from '../cursor.js';
+import type { Space } from '../space.js';
+
+/** An entry of the change log of a space. After a restored backup, a number can come again, but not with the same time. */
+export interface Position {
+  /** Ascends in commit order, with gaps. */
+  readonly number: number;
+  /** The wall clock of the leader, in microseconds. */
+  readonly at: number;
+}
+
+export const isSamePosition = (a: Position, b: Position): boolean => a.number === b.number && a.at === b.at;
+
+/** Null for anything but `[number, at]`. */
+export function parsePosition(value: unknown): Position | null {
+  if (!Array.isArray(value) || value.length !== 2) return null;
+  const [number, at] = value;
+  return Number.isSafeInteger(number) && number >= 0 && Number.isSafeInteger(at) ? { number, at } : null;
+}
+
+/** A cursor is the name of the space, and a position for each replica set. It is valid with any filter. */
+export const encodeChangesCursor = ({ name }: Space, { number, at }: Position): string =>
+  encodeList([name, [number, at]]);
+
+/** @throws BadInputError, or CursorExpiredError for a cursor of several replica sets */
+export function decodeChangesCursor({ name, names }: Space, cursor: string): Position {
+  const [space, first, ...others] = decodeList(cursor);
+  const position = parsePosition(first);
+  if (space !== name || position === null) {
+    const reason = `must be the changesCursor of a list of ${names.many}, or the cursor of one of their changes`;
+    throw new BadInputError('after', reason);
+  }
+  if (others.length > 0) throw new CursorExpiredError();
+  return position;
+}
+
+export class CursorExpiredError extends GraphQLError {
+  constructor() {
+    super('The changes after this cursor are not available: load the list again, and use its changesCursor', {
+      extensions: { code: 'CURSOR_EXPIRED' },
+    });
+  }
+}

@@ -1,0 +1,97 @@
+import { assertObjectType, extendSchema, parse, type GraphQLSchema } from 'graphql';
+import { matcherOf, parseFilter } from '../filter.js';
+import type { Space } from '../space.js';
+import type { ChangeFeed } from './feed.js';
+import { decodeChangesCursor } from './position.js';
+import { changeOf, type RowChange } from './row-change.js';
+
+/** The part of an operation's context that subscriptions to changes use. */
+export interface ChangesContext {
+  readonly changes: ChangeFeed;
+  readonly identity: { readonly permissions: ReadonlySet<string> };
+}
+
+interface ChangesArgs {
+  readonly after?: string | null;
+  readonly filter?: object | null;
+}
+
+/** Adds a subscription for each space. Types and subscriptions that the schema has already keep their names. */
+export function addChanges(schema: GraphQLSchema, declared: readonly Space[]): GraphQLSchema {
+  const unused = (name: string): string => (schema.getType(name) === undefined ? name : unused(`${name}_`));
+  const typeOf = ({ names }: Space): string => unused(`${names.type}Change`);
+  const kind = unused('ChangeKind');
+  const spaces = declared.filter(
+    ({ names }) => fieldsOf(schema, 'Subscription')[names.changed] === undefined,
+  );
+  const types = [
+    defineKind(kind),
+    ...spaces.map((space) => defineChange(space, { name: typeOf(space), kind })),
+  ];
+  const extended = extendSchema(schema, parse(types.join('\n'), { noLocation: true }), {
+    assumeValidSDL: true,
+  });
+  for (const space of spaces) {
+    const { changed, changedRow } = space.names;
+    Object.assign(fieldsOf(extended, 'Subscription')[changed] ?? {}, {
+      subscribe: (_source: unknown, args: ChangesArgs, context: ChangesContext) =>
+        subscribe(space, args, context),
+      resolve: (change: RowChange) => change,
+    });
+    Object.assign(fieldsOf(extended, typeOf(space))[changedRow] ?? {}, {
+      resolve: ({ row }: RowChange) => row,
+    });
+  }
+  return extended;
+}
+
+const fieldsOf = (schema: GraphQLSchema, type: string) => assertObjectType(schema.getType(type)).getFields();
+
+function subscribe(space: Space, { after, filter }: ChangesArgs, { changes, identity }: ChangesContext) {
+  const visible = {
+    space,
+    fields: space.fields.filter(
+      ({ permission }) => permission === null || identity.permissions.has(permission),
+    ),
+    matches: matcherOf(space, parseFilter(space, filter)),
+  };
+  const position = after == null ? null : decodeChangesCursor(space, after);
+  return changes.subscribe(space, position, (entry) => changeOf(entry, visible));
+}
+
+const defineKind = (name: string): string => `
+enum ${name} {
+  "The row is new, or has entered the filter."
+  ADDED
+  "A field that the client may read has another value."
+  UPDATED
+  "The row was removed, or has left the filter."
+  REMOVED
+}`;
+
+const defineChange = ({ names }: Space, { name, kind }: { name: string; kind: string }): string => `
+"A committed change of one ${names.one}. Relations of its rows are read when it is sent."
+type ${name} {
+  "Pass it as \`after\` to continue behind this change, on any gateway."
+  cursor: String!
+  kind: ${kind}!
+  "When it was written, by the clock of the leader."
+  at: DateTime!
+  id: ID!
+  "The ${names.one} after the change. Null for REMOVED."
+  ${names.changedRow}: ${names.type}
+  "The ${names.one} before the change. Null for ADDED."
+  previous: ${names.type}
+}
+
+extend type Subscription {
+  """
+  Sends every change of ${names.many} once, in commit order, also through a change of the leader. Ends with
+  CURSOR_EXPIRED if it cannot: load the list again.
+  """
+  ${names.changed}(
+    "The \`changesCursor\` of a list, or the \`cursor\` of a change. The default is about now."
+    after: String
+    filter: ${names.type}Filter
+  ): ${name}!
+}`;
