@@ -45,9 +45,10 @@ function parse(value: unknown, nodes: ValueNode | null = null): Date {
   );
 }
 
+const fractionOf = (time: unknown): number => Number(/\.\d+/.exec(String(time))?.[0] ?? 0);
+
 /** Compares two texts of RFC 3339, with their nanoseconds. */
 export function compareTimes(a: unknown, b: unknown): number {
-  const fractionOf = (time: unknown): number => Number(/\.\d+/.exec(String(time))?.[0] ?? 0);
   return Date.parse(String(a)) - Date.parse(String(b)) || fractionOf(a) - fractionOf(b);
 }
 
