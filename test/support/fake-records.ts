@@ -1,5 +1,6 @@
 import type { Space, SpaceField } from '../../src/records/space.js';
 import type { Reply } from '../../src/tarantool/reply.js';
+import { FakeChangeLog } from './fake-change-log.js';
 
 /*
  * What the Lua functions `records.*` of cluster/ promise, over rows in memory: the same arguments, the same replies. Written for plainness,
@@ -81,6 +82,7 @@ const valueOf = (row: readonly Value[], field: SpaceField): Value => row[field.i
 class FakeSpace {
   readonly space: Space;
   readonly rows = new Map<number, Row>();
+  readonly log = new FakeChangeLog();
   /** The last one that was generated. */
   lastId = 0;
 
@@ -168,7 +170,10 @@ export class FakeRecords {
       pages.push({ rows, scanned_to: scannedTo });
       if (examined >= this.examinedPerCall) break;
     }
-    return { status: 'ok', pages };
+    const positions = Object.fromEntries(
+      requests.map(({ space }) => [space, this.space(space).log.position]),
+    );
+    return { status: 'ok', pages, positions };
   }
 
   #count({ space, filter, after }: Scan): Reply {
@@ -213,13 +218,17 @@ export class FakeRecords {
         ? known.reply
         : { status: 'rejected', code: 'IDEMPOTENCY_KEY_REUSED' };
     }
-    const before = [...this.#spaces.values()].map(({ rows }) => ({ rows, copy: [...rows] }));
+    const before = [...this.#spaces.values()].map(({ rows, log }) => ({ rows, log, copy: new Map(rows) }));
     const reply: Reply = { ...this.#apply(request), applied_at: Math.floor(wallClockMs) };
     if (reply.status === 'rejected') {
       for (const { rows, copy } of before) {
         rows.clear();
         for (const [id, row] of copy) rows.set(id, row);
       }
+    }
+    for (const { rows, log, copy } of before) {
+      for (const [id, row] of copy) if (!rows.has(id)) log.append(row, null);
+      for (const [id, row] of rows) if (copy.get(id) !== row) log.append(copy.get(id) ?? null, row);
     }
     this.#requests.set(request.request_id, { fingerprint, reply });
     return reply;

@@ -176,6 +176,8 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
   async #call(call: RecordedCall): Promise<Reply> {
     this.calls.push(call);
     await this.beforeCall(call);
+    const { space, changes } = Object(call.argument);
+    if (changes !== undefined) return this.records.space(space).log.read(changes);
     return this.records.call(call.fn, call.argument, this.#clock.date().getTime());
   }
 

@@ -19,6 +19,8 @@ test.each(likeVersion0_3)('the singular of %s is the one of version 0.3.0', (nam
 
 test('the names of a space come from its name and its singular', () => {
   expect(namesOf({ name: 'office_rooms', singular: 'office_room' })).toEqual({
+    changed: 'officeRoomChanged',
+    changedRow: 'officeRoom',
     one: 'officeRoom',
     many: 'officeRooms',
     type: 'OfficeRoom',
@@ -45,6 +47,11 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
       .find(({ name }) => name === 'Query')
       ?.getFields() ?? {};
   const names = [...types.map(({ name }) => name), ...Object.keys(queries).map((name) => `Query.${name}`)];
-  const expected = [...builtInNames, ...spaces.flatMap(({ names: own }) => graphqlNamesOf(own))];
+  const givingWay = ['ChangeKind', 'ThingChange', 'DeclarationProblem', 'TopologySnapshot'];
+  const expected = [
+    ...builtInNames,
+    ...givingWay,
+    ...spaces.flatMap(({ names: own }) => graphqlNamesOf(own)),
+  ];
   expect(names.toSorted()).toEqual(expected.toSorted());
 });

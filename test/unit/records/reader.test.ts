@@ -149,7 +149,11 @@ describe('a list', () => {
   });
 
   test('is not read if nothing can match', async () => {
-    expect(await scan({ filter: { size: { in: [] } } })).toEqual({ rows: [], answeredBy: null });
+    expect(await scan({ filter: { size: { in: [] } } })).toEqual({
+      rows: [],
+      answeredBy: null,
+      position: null,
+    });
     expect(await reader.count(things, { size: { in: [] } }, leaderMode, operation)).toBe(0);
     expect(replicaSet.calls).toEqual([]);
   });
