@@ -18,6 +18,7 @@ import type { LocalNodeControl } from './http/local-nodes.js';
 import { errorCodes } from './graphql/error-codes.js';
 import { recordErrorCodesOf } from './records/errors.js';
 import { logOperations } from './observability/operation-log.js';
+import { loadOperations } from './operations/load.js';
 import { createHttpServer } from './http/server.js';
 import type { createMetrics, Metrics } from './observability/metrics.js';
 import { DisposeStack } from './dispose-stack.js';
@@ -56,6 +57,7 @@ export async function createGateway(
   const tracesUrl = tracesUrlOf(settings);
   const isLocal = accessModeOf(settings) === 'loopback-only';
   const clock = systemClock;
+  const operations = await loadOperations(cluster);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
   const replicaSet = openReplicaSet({ ...settings, ...login, nodes: cluster.nodes, clock, log: logger });
   const metrics =
@@ -71,6 +73,7 @@ export async function createGateway(
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
   const server = createHttpServer({
     spaces: cluster.spaces,
+    operations,
     replicaSet,
     clock,
     logger,

@@ -1,6 +1,7 @@
 import { systemClock } from '../clock.js';
 import { checkAccessMode } from '../config/access-mode.js';
 import { readConfiguration } from '../config/configuration.js';
+import { loadOperations } from '../operations/load.js';
 import { openTerminal } from '../terminal.js';
 import { clusterChecks } from './checks/cluster-checks.js';
 import { gatherClusterFacts } from './checks/cluster-facts.js';
@@ -16,6 +17,7 @@ export async function check(options: readonly string[], environmentFile?: string
   const facts = await readOrReport(async () => {
     const configuration = await readConfiguration(await readEnvironment(environmentFile));
     checkAccessMode(configuration);
+    await loadOperations(configuration.cluster);
     return gatherSettingsFacts(configuration);
   });
   if (facts === null) return 2;

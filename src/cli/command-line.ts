@@ -46,8 +46,10 @@ export const commands = {
     run: async () => {
       const { buildGatewaySchema, printGatewaySchema } = await import('../graphql/build-schema.js');
       const { readConfiguration } = await import('../config/configuration.js');
+      const { loadOperations } = await import('../operations/load.js');
       const { cluster } = await readConfiguration(process.env);
-      process.stdout.write(printGatewaySchema(buildGatewaySchema(cluster.spaces)));
+      const schema = buildGatewaySchema(cluster.spaces, undefined, await loadOperations(cluster));
+      process.stdout.write(printGatewaySchema(schema));
       return 0;
     },
   },

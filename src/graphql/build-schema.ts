@@ -7,6 +7,8 @@ import {
   type PubSub,
 } from 'type-graphql';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
+import type { OwnOperation } from '../operations/declaration.js';
+import { addOperations } from '../operations/schema.js';
 import { addSpaces, rowTypesOf } from '../records/schema.js';
 import type { Space } from '../records/space.js';
 import type { FieldAuthContext } from './field-authorization.js';
@@ -38,13 +40,14 @@ const options: Omit<BuildSchemaOptions, 'resolvers'> = {
 export function buildGatewaySchema(
   spaces: readonly Space[],
   others: readonly ClassType[] = ownResolvers,
+  operations: readonly OwnOperation[] = [],
 ): GraphQLSchema {
   const schema = buildSchemaSync({
     ...options,
     resolvers: [LeadershipResolver, ...others],
     orphanedTypes: rowTypesOf(spaces),
   });
-  return addSpaces(schema, spaces);
+  return addOperations(addSpaces(schema, spaces), operations);
 }
 
 /** The text of schema.graphql, independent of the order of declarations. */

@@ -1,6 +1,6 @@
 import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
-import type { RecordContext } from '../records/context.js';
+import type { OwnOperationContext } from '../operations/resolver.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
 import type { Space } from '../records/space.js';
@@ -20,7 +20,8 @@ import type { TransportInfo } from './transport.js';
 import { DeniedFields, type FieldAuthContext } from './field-authorization.js';
 
 /** The context of resolvers: one per operation. */
-export interface GatewayContext extends RecordContext, LeadershipContext, FieldAuthContext, TransportInfo {
+export interface GatewayContext
+  extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
 }
 
@@ -59,6 +60,7 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
     return {
       tracker,
       identity,
+      clock,
       deniedFields: new DeniedFields(),
       transport,
       byGet,

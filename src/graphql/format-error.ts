@@ -1,6 +1,7 @@
 import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 import { ForbiddenError, AuthenticationUnavailableError, UnauthenticatedError } from '../auth/errors.js';
 import { BadInputError } from '../errors.js';
+import { OperationError } from '../operations/api.js';
 import {
   IdempotencyKeyReusedError,
   IdsExhaustedError,
@@ -111,6 +112,7 @@ function publicDomainError(error: unknown): PublicError | null {
     const { field, reason, message } = error;
     return { code: 'BAD_USER_INPUT', message, details: { field, reason } };
   }
+  if (error instanceof OperationError) return error;
   if (error instanceof UnauthenticatedError) return { code: 'UNAUTHENTICATED', message: error.message };
   if (error instanceof AuthenticationUnavailableError)
     return { code: 'AUTHENTICATION_UNAVAILABLE', message: error.message };

@@ -9,6 +9,8 @@ import type { Logger } from 'pino';
 import type { ClassType } from 'type-graphql';
 import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js';
 import { fieldPermissionsOf, permissionsWith } from '../auth/field-permissions.js';
+import type { OwnOperation } from '../operations/declaration.js';
+import { operationPermissionsOf } from '../operations/schema.js';
 import {
   createContextFactory,
   type ContextOptions,
@@ -31,6 +33,8 @@ export interface PipelineOptions extends ContextOptions, PrepareOptions {
   readonly authenticator: Authenticator;
   /** Beside those of the gateway. Default: those of resolvers.ts. */
   readonly resolvers?: readonly ClassType[] | undefined;
+  /** Those of the project. */
+  readonly operations?: readonly OwnOperation[] | undefined;
 }
 
 type OperationResult = { readonly [Key in keyof ExecutionResult]: ExecutionResult[Key] | undefined };
@@ -48,9 +52,13 @@ export class Pipeline {
   readonly #options: PipelineOptions;
 
   constructor(options: PipelineOptions) {
-    const { spaces, resolvers = ownResolvers } = options;
-    const schema = buildGatewaySchema(spaces, resolvers);
-    const required = { ...authorizedFieldsOf(resolvers), ...fieldPermissionsOf(spaces) };
+    const { spaces, resolvers = ownResolvers, operations = [] } = options;
+    const schema = buildGatewaySchema(spaces, resolvers, operations);
+    const required = {
+      ...authorizedFieldsOf(resolvers),
+      ...operationPermissionsOf(operations),
+      ...fieldPermissionsOf(spaces),
+    };
     const permissions = validateFieldPermissions(required, schema);
     addFieldAuthorization(schema, permissions);
     this.#options = options;

@@ -27,6 +27,7 @@ export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutM
   readonly plugins?: readonly ApolloServerPlugin<GatewayContext>[];
   /** Default: those of graphql/resolvers.ts. */
   readonly resolvers?: PipelineOptions['resolvers'];
+  readonly operations?: PipelineOptions['operations'];
   /** Only under `npm start`. */
   readonly localNodes?: LocalNodeControl | null;
 }

@@ -7,7 +7,7 @@ import { writeCallOf } from './resolvers.js';
 import type { Row } from './row.js';
 import { findSpace } from './space.js';
 import { toStored } from './values.js';
-import { maxUpdates, type RecordWriter } from './writer.js';
+import { maxUpdates, type ComputedCall } from './writer.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -17,7 +17,7 @@ type Fields = Readonly<Record<string, unknown>>;
  */
 export class CustomMutation {
   readonly #context: RecordContext;
-  readonly #call: Parameters<RecordWriter['updateAll']>[2];
+  readonly #call: ComputedCall;
 
   /** `args` are all arguments of the mutation. Reusing a key with different arguments fails with IDEMPOTENCY_KEY_REUSED. */
   constructor(args: Fields, context: RecordContext, info: GraphQLResolveInfo) {

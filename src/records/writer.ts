@@ -13,7 +13,7 @@ import {
   RecordError,
   recordErrorMessages,
 } from './errors.js';
-import { pascalCase } from './names.js';
+import { camelCase, pascalCase } from './names.js';
 import { parseRows } from './reader.js';
 import type { Row } from './row.js';
 import type { Space } from './space.js';
@@ -46,6 +46,19 @@ export interface RowUpdate {
   readonly expected: FieldValues;
 }
 
+/** One write of a transaction. */
+export type RowWrite = { readonly space: Space } & (
+  | { readonly operation: 'add'; readonly row: NewRow }
+  | { readonly operation: 'update'; readonly update: RowUpdate }
+  | { readonly operation: 'remove'; readonly id: number }
+);
+
+/** The call of a mutation that computes its writes. Its name and its arguments identify a retry. */
+export interface ComputedCall extends WriteCall {
+  readonly mutation: string;
+  readonly args: object;
+}
+
 /** The result of a write, and its bookmark. */
 export interface Written<T> {
   readonly result: T;
@@ -53,7 +66,8 @@ export interface Written<T> {
 }
 
 interface WriteRequest {
-  readonly space: Space;
+  /** Null for a batch that can have several. */
+  readonly space: Space | null;
   readonly operation: string;
   readonly arguments: object;
   /** Identifies a retry instead of `arguments`, if these were computed and can differ between attempts. */
@@ -103,22 +117,50 @@ export class RecordWriter {
   updateAll(
     space: Space,
     updates: readonly RowUpdate[],
-    { mutation, args, ...call }: WriteCall & { readonly mutation: string; readonly args: object },
+    call: ComputedCall,
   ): Promise<Written<readonly Row[]>> {
     const writes = updates
       .slice(0, maxUpdates + 1)
-      .map((update) => ({ space: space.name, operation: 'update', arguments: update }));
-    return this.#write(
-      {
-        space,
-        operation: 'batch',
-        arguments: { writes },
-        fingerprintSource: JSON.stringify([mutation, args]),
-      },
-      call,
-      (rows) => parseRows(space, Array.isArray(rows) ? rows.flat(1) : rows),
-      () => mutation,
+      .map((update) => messageOf({ space, operation: 'update', update }));
+    return this.#writeComputed({ space, writes }, call, (rows) => parseRows(space, rows.flat(1)));
+  }
+
+  /**
+   * Applies writes to `spaces`, in their order, all or none, and resolves to the written rows of each space. Null instead of
+   * writes stores that the mutation has failed, and resolves to null. A retry gets the first result, as with `updateAll`.
+   */
+  transact(
+    spaces: readonly Space[],
+    writes: readonly RowWrite[] | null,
+    call: ComputedCall,
+  ): Promise<Written<readonly (readonly Row[])[] | null>> {
+    const names = spaces.map(({ name }) => name);
+    // A stored reply names no spaces, and a retry can have other writes. But a reply is nested like its request. So each write
+    // is a batch with one place for each space, and the other places are empty. A batch without places marks a failure.
+    const placed = writes?.map((write) =>
+      batchOf(names.map((name) => (name === write.space.name ? messageOf(write) : batchOf([])))),
     );
+    return this.#writeComputed(
+      { space: null, writes: placed ?? [batchOf([])] },
+      { ...call, args: [call.args, names] },
+      (replies) =>
+        replies[0]?.length === 0
+          ? null
+          : spaces.map((space, index) => replies.flatMap((places) => parseRows(space, places[index]))),
+    );
+  }
+
+  #writeComputed<T>(
+    { space, writes }: { readonly space: Space | null; readonly writes: readonly object[] },
+    { mutation, args, ...call }: ComputedCall,
+    parse: (replies: readonly unknown[][]) => T,
+  ): Promise<Written<T>> {
+    const request = { space, ...batchOf(writes), fingerprintSource: JSON.stringify([mutation, args]) };
+    const parseAll = (replies: unknown): T => {
+      if (Array.isArray(replies) && replies.every(Array.isArray)) return parse(replies);
+      throw new TypeError('A reply to a batch without a list for each write');
+    };
+    return this.#write(request, call, parseAll, () => mutation);
   }
 
   async #write<T>(
@@ -128,7 +170,7 @@ export class RecordWriter {
     pathAt: (index: number) => string = () => 'input',
   ): Promise<Written<T>> {
     const message = {
-      space: request.space.name,
+      space: request.space?.name ?? null,
       operation: request.operation,
       arguments: request.arguments,
       identity: request.fingerprintSource ?? null,
@@ -146,7 +188,7 @@ export class RecordWriter {
     }
     if (reply.status === 'rejected') {
       const path = pathAt(Number(reply['place']));
-      throw errorOf(reply, { space: request.space, idempotencyKey, path });
+      throw errorOf(reply, { idempotencyKey, path });
     }
     const { rows, applied_at: appliedAt } = reply;
     if (typeof appliedAt !== 'number') throw new TypeError('A written reply without its place in the order');
@@ -154,10 +196,19 @@ export class RecordWriter {
   }
 }
 
+const batchOf = (writes: readonly object[]) => ({ operation: 'batch', arguments: { writes } });
+
+function messageOf(write: RowWrite): object {
+  const head = { space: write.space.name, operation: write.operation };
+  if (write.operation === 'add')
+    return { ...head, arguments: { rows: [withoutTrailingNulls(write.row.values)] } };
+  return { ...head, arguments: write.operation === 'update' ? write.update : { id: write.id } };
+}
+
 /** `path` names the rejected input. */
 function errorOf(
   { code, id, field, max }: Extract<Reply, { status: 'rejected' }>,
-  { space, idempotencyKey, path }: { space: Space; idempotencyKey: string; path: string },
+  { idempotencyKey, path }: { idempotencyKey: string; path: string },
 ): Error {
   if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(idempotencyKey);
   if (code === 'IDS_EXHAUSTED') return new IdsExhaustedError();
@@ -170,7 +221,7 @@ function errorOf(
   if (end === undefined) return new Error(`records.write rejected a write: ${code}`);
   // For a reference to a missing row, the code names the other space.
   const type = pascalCase(code.slice(0, -end.length).toLowerCase());
-  const given = space.fields.find(({ name }) => name === field)?.graphqlName;
+  const given = typeof field === 'string' ? camelCase(field) : undefined;
   const text = end === '_EXISTS' && given !== undefined ? `has the same ${given}` : message;
   return new RecordError(`${type} ${Number(id)} ${text}`, {
     code,

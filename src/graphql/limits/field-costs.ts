@@ -9,7 +9,8 @@ import {
 import { snapshotHistoryLength } from '../../leadership/leadership.type.js';
 import type { Space } from '../../records/space.js';
 
-interface FieldCost {
+/** The fields of a project's own operations have it as `extensions.cost`. */
+export interface FieldCost {
   /** In addition to its values: for calls to the cluster, scanned rows, a transaction. */
   readonly work?: number;
   /** Size of the field, if it is a list. */

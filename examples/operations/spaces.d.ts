@@ -1,0 +1,35 @@
+// Generated from config.yaml by `employee-gateway start`. Do not edit.
+import type {} from 'employee-gateway';
+
+/** A member of the staff. */
+export interface Employee {
+  readonly id: number;
+  readonly name: string;
+  readonly position: string;
+  /** In whole units of currency. */
+  readonly salary: number;
+}
+
+interface _Spaces {
+  employees: {
+    row: Employee;
+    newRow: {
+      id?: number;
+      name: string;
+      position: string;
+      salary: number;
+    };
+    filter: {
+      id?: { eq?: number; in?: readonly number[] };
+      name?: { eq?: string; in?: readonly string[]; startsWith?: string; contains?: string };
+      position?: { eq?: string; in?: readonly string[]; startsWith?: string; contains?: string };
+      salary?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number };
+    };
+    order: 'id' | 'name' | 'position' | 'salary';
+    permission: 'employees:read' | 'employees:write' | 'salaries:read';
+  };
+}
+
+declare module 'employee-gateway' {
+  interface Spaces extends _Spaces {}
+}

@@ -1,0 +1,143 @@
+/* What `import … from 'employee-gateway'` gives: docs/own-operations.md. It imports nothing, so its types need no other package. */
+
+/** The declared spaces by name. The generated file operations/spaces.d.ts adds them. */
+export interface Spaces {}
+
+type SpaceName = keyof Spaces;
+type Part<Name extends SpaceName, Key extends string> = Spaces[Name] extends Record<Key, infer T> ? T : never;
+
+/** A row of a declared space, such as `Row<'employees'>`. */
+export type Row<Name extends SpaceName> = Part<Name, 'row'>;
+
+/** The GraphQL type of an argument or a result whose values are `T`. */
+export interface Type<T> {
+  readonly kind: string;
+  /** Never set: it carries `T` for the compiler. */
+  readonly values?: readonly T[];
+}
+
+type Types = Readonly<Record<string, Type<unknown>>>;
+type Values<Of extends Types> = { readonly [Key in keyof Of]: Of[Key] extends Type<infer T> ? T : never };
+
+const type = <T>(kind: string, parts: object): Type<T> => ({ kind, ...parts });
+
+/** The types of arguments and results. Only `t.nullable` allows null. */
+export const t = {
+  id: type<number>('scalar', { name: 'ID' }),
+  string: type<string>('scalar', { name: 'String' }),
+  int: type<number>('scalar', { name: 'Int' }),
+  float: type<number>('scalar', { name: 'Float' }),
+  boolean: type<boolean>('scalar', { name: 'Boolean' }),
+  bigInt: type<string>('scalar', { name: 'BigInt' }),
+  decimal: type<string>('scalar', { name: 'Decimal' }),
+  uuid: type<string>('scalar', { name: 'UUID' }),
+  dateTime: type<string>('scalar', { name: 'DateTime' }),
+  /** An argument that the client omits is null. */
+  nullable: <T>(of: Type<T>): Type<T | null> => type('nullable', { of }),
+  /** Up to `max` items; the default is 200. The cost of a result counts that many. */
+  list: <T>(of: Type<T>, options?: { readonly max: number }): Type<readonly T[]> =>
+    type('list', { of, ...options }),
+  enum: <const Name extends string>(name: string, names: readonly Name[]): Type<Name> =>
+    type('enum', { name, names }),
+  /** For results: a row, with its relations and the permissions of its fields. */
+  row: <Name extends SpaceName>(space: Name): Type<Row<Name>> => type('row', { space }),
+  /** For results. */
+  object: <Of extends Types>(name: string, fields: Of): Type<Values<Of>> => type('object', { name, fields }),
+  /** For arguments. */
+  input: <Of extends Types>(name: string, fields: Of): Type<Values<Of>> => type('input', { name, fields }),
+} as const;
+
+interface Reads<Name extends SpaceName> {
+  /** Null if no row has this id. */
+  get(id: number): Promise<Row<Name> | null>;
+  /** The matching rows. Without `first`, rejects if more than 200 match. `after` is the last row of the previous page. */
+  find(options?: {
+    readonly filter?: Part<Name, 'filter'>;
+    readonly orderBy?: Part<Name, 'order'>;
+    readonly descending?: boolean;
+    readonly first?: number;
+    readonly after?: Row<Name> | undefined;
+  }): Promise<Row<Name>[]>;
+  count(filter?: Part<Name, 'filter'>): Promise<number>;
+}
+
+type Changes<Name extends SpaceName> = Partial<Omit<Row<Name>, 'id'>>;
+
+/** Writes are applied in their order, in one transaction, after the function has returned. Its reads do not see them. */
+interface Writes<Name extends SpaceName> {
+  add(row: Part<Name, 'newRow'>): void;
+  /** The mutation changes nothing unless the row still has the `expected` values. */
+  update(id: number, changes: Changes<Name>, options?: { readonly expected: Changes<Name> }): void;
+  remove(id: number): void;
+  /** A random id, for a new row that other rows of the same transaction refer to. */
+  newId(): number;
+}
+
+/** All spaces, on the leader and with all fields. Those in `Written` can be changed. */
+export type Database<Written extends SpaceName = never> = {
+  readonly [Name in SpaceName]: Name extends Written ? Reads<Name> & Writes<Name> : Reads<Name>;
+};
+
+type Permission = Part<SpaceName, 'permission'> | 'cluster:read' | 'cluster:manage';
+
+/** The client of an operation. */
+export interface Caller {
+  /** The subject of the token; without authentication, the network of the client. */
+  readonly subject: string;
+  has(permission: Permission): boolean;
+}
+
+interface Declaration<Args extends Types, Result> {
+  readonly description?: string;
+  readonly args?: Args;
+  readonly returns: Type<Result>;
+  /** All are required. The default is to read every space and field, and to write the spaces in `writes`. */
+  readonly permission?: Permission | readonly Permission[];
+  /** The limit for the reads of one call: `get` costs 1, `find` 10, `count` 100. The default is 200. */
+  readonly cost?: number;
+}
+
+/** Export it from a file in operations/: the name of the export is its name in GraphQL. */
+export interface Operation {
+  readonly root: 'Query' | 'Mutation';
+}
+
+function operation(root: Operation['root'], parts: object): Operation {
+  // The stack has the line of the declaration, for messages.
+  return Object.assign({ root }, parts, { origin: new Error() });
+}
+
+export function query<Result, Args extends Types = {}>(
+  declaration: Declaration<Args, Result>,
+  run: (args: Values<Args>, db: Database, caller: Caller) => NoInfer<Result> | Promise<NoInfer<Result>>,
+): Operation {
+  return operation('Query', { declaration, run });
+}
+
+/**
+ * `run` reads and writes. `result` gets the written rows of each space, as the leader has stored them. A retry with the same
+ * idempotency key changes nothing, whatever `run` does then, and `result` gets the rows of the first attempt.
+ */
+export function mutation<Result, Written extends SpaceName, Args extends Types = {}>(
+  declaration: Declaration<Args, Result> & { readonly writes: readonly Written[] },
+  run: (args: Values<Args>, db: Database<Written>, caller: Caller) => void | Promise<void>,
+  result: (
+    written: { readonly [Name in Written]: Row<Name>[] },
+    call: { readonly args: Values<Args>; readonly bookmark: string },
+  ) => NoInfer<Result> | undefined,
+): Operation {
+  return operation('Mutation', { declaration, run, result });
+}
+
+/** An error for the client, with `code` and `details` in its `extensions`. Other errors of a function are logged and masked. */
+export class OperationError extends Error {
+  override readonly name = 'OperationError';
+  readonly code: string;
+  readonly details: Readonly<Record<string, string | number | boolean | null>>;
+
+  constructor(code: string, message: string, details: OperationError['details'] = {}) {
+    super(message);
+    this.code = code;
+    this.details = details;
+  }
+}

@@ -1,0 +1,120 @@
+import { z } from 'zod';
+import { permissionsWith } from '../auth/field-permissions.js';
+import { privatePermissionsOf } from '../records/permissions.js';
+import { findSpace, type Space } from '../records/space.js';
+
+/** A checked `Type` of api.ts. */
+export type Shape =
+  | { readonly kind: 'scalar'; readonly name: string }
+  | { readonly kind: 'enum'; readonly name: string; readonly names: readonly string[] }
+  | { readonly kind: 'nullable'; readonly of: Shape }
+  | { readonly kind: 'list'; readonly of: Shape; readonly max: number }
+  | { readonly kind: 'row'; readonly space: Space }
+  | { readonly kind: 'object' | 'input'; readonly name: string; readonly fields: Shapes };
+
+export type Shapes = Readonly<Record<string, Shape>>;
+
+type ProjectFunction = (...args: unknown[]) => unknown;
+
+/** A checked query or mutation of the project. */
+export interface OwnOperation {
+  readonly root: 'Query' | 'Mutation';
+  readonly name: string;
+  /** Such as `operations/salaries.ts:3`. */
+  readonly place: string;
+  readonly description?: string | undefined;
+  readonly args: Shapes;
+  readonly returns: Shape;
+  readonly permissions: readonly string[];
+  readonly cost: number;
+  readonly writes: readonly Space[];
+  readonly run: ProjectFunction;
+  readonly result?: ProjectFunction | undefined;
+}
+
+/** The size of the largest page. */
+export const maxRows = 200;
+// Twenty pages, or a count and ten pages.
+const defaultCost = 200;
+
+const nameRule = 'must be a GraphQL name: letters, digits and _';
+const graphqlName = z.string(nameRule).regex(/^(?!__|(true|false|null)$)[A-Za-z_]\w*$/, nameRule);
+const aFunction = z.custom<ProjectFunction>((value) => typeof value === 'function', 'must be a function');
+const oneOf = (names: readonly string[]) =>
+  z.enum(names, { error: ({ input }) => `must be one of ${names.join(', ')}, not ${String(input)}` });
+const spaceIn = (spaces: readonly Space[]) =>
+  oneOf(spaces.map(({ name }) => name)).transform((name) => findSpace(name, spaces));
+
+/** The types of results (`object`) or of arguments (`input`). */
+function shapeOf(kind: 'object' | 'input', spaces: readonly Space[]): z.ZodType<Shape> {
+  const of = z.lazy(() => shape);
+  const fields = z.record(graphqlName, of).refine((all) => Object.keys(all).length > 0, 'must not be empty');
+  const names = z
+    .array(graphqlName)
+    .min(1)
+    .transform((all) => [...new Set(all)]);
+  const shape: z.ZodType<Shape> = z.discriminatedUnion(
+    'kind',
+    [
+      z.object({ kind: z.literal('scalar'), name: graphqlName }),
+      z.object({ kind: z.literal('enum'), name: graphqlName, names }),
+      z.object({ kind: z.literal('nullable'), of }),
+      z.object({ kind: z.literal('list'), of, max: z.int().positive().default(maxRows) }),
+      z.object({ kind: z.literal(kind), name: graphqlName, fields }),
+      ...(kind === 'object' ? [z.object({ kind: z.literal('row'), space: spaceIn(spaces) })] : []),
+    ],
+    `must be a type for ${kind === 'object' ? 'results' : 'arguments'}, such as t.string or t.${kind}(…)`,
+  );
+  return shape;
+}
+
+function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
+  const isMutation = root === 'Mutation';
+  const permissions = z.array(oneOf(permissionsWith(spaces)));
+  const declaration = z.strictObject({
+    description: z.string().optional(),
+    args: z
+      .record(graphqlName, shapeOf('input', spaces))
+      .refine(
+        (args) => !(isMutation && 'idempotencyKey' in args),
+        'every mutation has idempotencyKey already',
+      )
+      .default({}),
+    returns: shapeOf('object', spaces),
+    permission: z.preprocess((given) => [given].flat(), permissions).optional(),
+    cost: z.int().nonnegative().default(defaultCost),
+    writes: isMutation
+      ? z.array(spaceIn(spaces), 'must list the spaces that the mutation changes')
+      : z.never('only a mutation can write').optional(),
+  });
+  return z.object({
+    name: graphqlName,
+    declaration,
+    run: aFunction,
+    result: isMutation ? aFunction : aFunction.optional(),
+  });
+}
+
+/** Checks what `query` or `mutation` has returned: no compiler has checked its types. Returns the problems if there are any. */
+export function parseOperation(
+  given: Pick<OwnOperation, 'root' | 'name' | 'place'>,
+  spaces: readonly Space[],
+): OwnOperation | string[] {
+  const { root, name, place } = given;
+  const { data, error } = schemaOf(root, spaces).safeParse(given);
+  if (error !== undefined) {
+    return error.issues.map(({ path, message }) => {
+      const written = path.filter((key) => !['declaration', 'of', 'kind'].includes(String(key)));
+      return `${place}: ${[name, ...written].join('.')}: ${message}`;
+    });
+  }
+  const { declaration, ...functions } = data;
+  const { permission, writes = [], ...others } = declaration;
+  return { ...functions, ...others, root, place, writes, permissions: permission ?? reachOf(writes, spaces) };
+}
+
+/** The permissions for everything that a function can do. A client that has them gains nothing through it. */
+const reachOf = (writes: readonly Space[], spaces: readonly Space[]): readonly string[] => [
+  ...writes.map(({ name }) => `${name}:write`),
+  ...spaces.flatMap(({ name, fields }) => [`${name}:read`, ...privatePermissionsOf(fields)]),
+];

@@ -1,0 +1,128 @@
+import { GraphQLError, type GraphQLFieldResolver } from 'graphql';
+import type { Identity } from '../auth/identity.js';
+import type { Clock } from '../clock.js';
+import type { RecordContext } from '../records/context.js';
+import { IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/errors.js';
+import type { Input } from '../records/inputs.js';
+import { writeCallOf } from '../records/resolvers.js';
+import type { RowWrite, WriteCall } from '../records/writer.js';
+import {
+  CancelledError,
+  ClusterUnavailableError,
+  NodeOutdatedError,
+  OverloadedError,
+  StoppingError,
+} from '../replicaset/errors.js';
+import type { Caller } from './api.js';
+import { openDatabase } from './database.js';
+import type { OwnOperation } from './declaration.js';
+import { parseArguments, parseResult, toPlainRow } from './values.js';
+
+export interface OwnOperationContext extends RecordContext {
+  readonly identity: Identity;
+  readonly clock: Clock;
+}
+
+/** A function has not returned before the deadline. Its writes are dropped. */
+class UnfinishedError extends GraphQLError {
+  constructor(name: string) {
+    super(`${name} did not finish before the deadline`, { extensions: { code: 'DEADLINE_EXCEEDED' } });
+  }
+}
+
+// A read that waits for a leader fails at the deadline, and its error tells the client more.
+const graceMs = 100;
+
+/** Failures that say nothing about the data. They leave the key unused, so that a retry can succeed. */
+const interruptions = [
+  CancelledError,
+  ClusterUnavailableError,
+  NodeOutdatedError,
+  OverloadedError,
+  ScanUnfinishedError,
+  StoppingError,
+  UnfinishedError,
+];
+
+export function resolverOf(
+  operation: OwnOperation,
+): GraphQLFieldResolver<unknown, OwnOperationContext, Input> {
+  const { root, name, place, returns } = operation;
+  const path = `${place}: the result of ${name}`;
+  return async (_source, given, context, info) => {
+    const call = root === 'Mutation' ? writeCallOf(given, context, info) : null;
+    const args = parseArguments(operation.args, given);
+    if (call === null) return parseResult(returns, (await run(operation, args, context)).value, path);
+    return parseResult(
+      { kind: 'nullable', of: returns },
+      await mutate(operation, { ...call, args }, context),
+      path,
+    );
+  };
+}
+
+async function run(
+  operation: OwnOperation,
+  args: Input,
+  context: OwnOperationContext,
+): Promise<{ value: unknown; writes: readonly RowWrite[] }> {
+  const { subject, permissions } = context.identity;
+  const caller: Caller = { subject, has: (permission) => permissions.has(permission) };
+  const { db, writes } = openDatabase(operation, context);
+  // A copy, because the arguments identify a retry.
+  const value = await beforeDeadline(
+    () => operation.run(structuredClone(args), db, caller),
+    operation,
+    context,
+  );
+  return { value, writes };
+}
+
+/**
+ * A retry reads what the first attempt has written, so its function can write other rows, none, or throw. Only the leader
+ * knows whether a call is a retry: it is asked in all these cases, and the result is made from its reply alone.
+ */
+async function mutate(
+  operation: OwnOperation,
+  call: WriteCall & { readonly args: Input },
+  context: OwnOperationContext,
+): Promise<unknown> {
+  const { name: mutation, writes: spaces } = operation;
+  const attempt = await run(operation, call.args, context).catch((error: unknown) => {
+    if (interruptions.some((kind) => error instanceof kind)) throw error;
+    return { writes: null, error };
+  });
+  const { result: rows, bookmark } = await context.writer.transact(spaces, attempt.writes, {
+    ...call,
+    mutation,
+  });
+  if (rows === null)
+    throw attempt.writes === null ? attempt.error : new IdempotencyKeyReusedError(call.idempotencyKey);
+  const written = Object.fromEntries(
+    spaces.map((space, index) => [space.name, rows[index]?.map((row) => toPlainRow(space, row))]),
+  );
+  return beforeDeadline(() => operation.result?.(written, { args: call.args, bookmark }), operation, context);
+}
+
+/** Calls a function of the project. Rejects with its error, or with UnfinishedError. */
+async function beforeDeadline(
+  call: () => unknown,
+  { name, place }: OwnOperation,
+  { deadlineAt, clock }: OwnOperationContext,
+): Promise<unknown> {
+  let timer: NodeJS.Timeout | undefined;
+  const deadline = new Promise((_, reject) => {
+    timer = setTimeout(
+      () => reject(new UnfinishedError(name)),
+      Math.max(0, deadlineAt - clock.now()) + graceMs,
+    ).unref();
+  });
+  try {
+    return await Promise.race([call(), deadline]);
+  } catch (error) {
+    // Only an Error has a stack with the file and the line.
+    throw error instanceof Error ? error : new Error(`${place}: ${name} threw ${String(error)}`);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,105 @@
+import { existsSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf, OperatorError } from '../errors.js';
+import { fieldTypeOf } from '../records/field-types.js';
+import { operatorsOf } from '../records/filter.js';
+import { permissionsOfSpaces } from '../records/permissions.js';
+import type { Space, SpaceField } from '../records/space.js';
+import { operationsFolderOf, type Project } from './load.js';
+
+/** Without a tsconfig.json, an editor does not find spaces.d.ts. */
+const compilerOptions = {
+  target: 'ES2023',
+  module: 'preserve',
+  strict: true,
+  allowJs: true,
+  allowImportingTsExtensions: true,
+  skipLibCheck: true,
+  noEmit: true,
+};
+
+/**
+ * Writes operations/spaces.d.ts for editors if it has changed, and a tsconfig.json beside it if the project has none. Does nothing
+ * without that folder. Rejects with OperatorError.
+ */
+export async function writeSpaceTypes(project: Project): Promise<void> {
+  const folder = operationsFolderOf(project);
+  if (!existsSync(folder)) return;
+  const [path, text] = [join(folder, 'spaces.d.ts'), printSpaceTypes(project.spaces)];
+  try {
+    if (text !== (await readFile(path, 'utf8').catch(() => null))) await writeFile(path, text);
+    if (['.', '..'].some((place) => existsSync(join(folder, place, 'tsconfig.json')))) return;
+    await writeFile(join(folder, 'tsconfig.json'), `${JSON.stringify({ compilerOptions }, null, 2)}\n`);
+  } catch (cause) {
+    throw new OperatorError('Cannot write the types of the spaces', [messageOf(cause)], { cause });
+  }
+}
+
+export const printSpaceTypes = (spaces: readonly Space[]): string =>
+  [
+    '// Generated from config.yaml by `employee-gateway start`. Do not edit.',
+    "import type {} from 'employee-gateway';",
+    ...spaces.flatMap((space) => ['', ...rowOf(space)]),
+    '',
+    // Inside the module, its own names would hide those of rows. No row type begins with _.
+    ...block('interface _Spaces', spaces.flatMap(partsOf)),
+    '',
+    ...block("declare module 'employee-gateway'", ['interface Spaces extends _Spaces {}']),
+    '',
+  ].join('\n');
+
+const block = (head: string, lines: readonly string[], end = ''): string[] => [
+  `${head} {`,
+  ...lines.map((line) => `  ${line}`),
+  `}${end}`,
+];
+const comment = (text: string | null): string[] =>
+  text === null ? [] : [`/** ${text.replaceAll('*/', '*\\/')} */`];
+const union = (names: readonly string[]): string => names.map((name) => `'${name}'`).join(' | ');
+
+const primitives: Readonly<Record<string, string>> = {
+  ID: 'number',
+  Int: 'number',
+  Float: 'number',
+  Boolean: 'boolean',
+};
+const primitiveOf = (field: SpaceField): string => primitives[fieldTypeOf(field).scalar.name] ?? 'string';
+const typeOf = (field: SpaceField): string => primitiveOf(field) + (field.isNullable ? ' | null' : '');
+
+const rowOf = ({ names, description, fields }: Space): string[] => [
+  ...comment(description),
+  ...block(
+    `export interface ${names.type}`,
+    fields.flatMap((field) => [
+      ...comment(field.description),
+      `readonly ${field.graphqlName}: ${typeOf(field)};`,
+    ]),
+  ),
+];
+
+function partsOf(space: Space): string[] {
+  const { name, names, fields } = space;
+  const parts = [
+    `row: ${names.type};`,
+    ...block('newRow:', fields.map(newValueOf), ';'),
+    ...block('filter:', fields.map(conditionsOf), ';'),
+    `order: ${union(fields.filter(({ isIndexed }) => isIndexed).map(({ graphqlName }) => graphqlName))};`,
+    `permission: ${union(permissionsOfSpaces([space]))};`,
+  ];
+  return block(`${name}:`, parts, ';');
+}
+
+function newValueOf(field: SpaceField): string {
+  const isOptional = field.index === 0 || field.isNullable || field.default !== null;
+  return `${field.graphqlName}${isOptional ? '?' : ''}: ${typeOf(field)};`;
+}
+
+function conditionsOf(field: SpaceField): string {
+  const value = primitiveOf(field);
+  const operands = { value, list: `readonly ${value}[]`, flag: 'boolean' };
+  const conditions = operatorsOf(field).map(
+    ({ graphqlName, operand }) => `${graphqlName}?: ${operands[operand]}`,
+  );
+  return `${field.graphqlName}?: { ${conditions.join('; ')} };`;
+}

@@ -1,0 +1,69 @@
+import { fieldPermissionsOf } from '../auth/field-permissions.js';
+import { builtInNames, graphqlNamesOf } from '../records/names.js';
+import type { Space } from '../records/space.js';
+import type { OwnOperation, Shape, Shapes } from './declaration.js';
+
+/** All types in the arguments and the result, at every depth. */
+export const shapesOf = ({ args, returns }: OwnOperation): Shape[] =>
+  [...Object.values(args), returns].flatMap(withInner);
+
+function withInner(shape: Shape): Shape[] {
+  if ('of' in shape) return withInner(shape.of);
+  return [shape, ...('fields' in shape ? Object.values(shape.fields).flatMap(withInner) : [])];
+}
+
+function printType(shape: Shape): string {
+  if (shape.kind === 'nullable') return printType(shape.of).replace(/!$/, '');
+  if (shape.kind === 'list') return `[${printType(shape.of)}]!`;
+  return `${shape.kind === 'row' ? shape.space.names.type : shape.name}!`;
+}
+
+const printFields = (fields: Shapes): string[] =>
+  Object.entries(fields).map(([name, shape]) => `${name}: ${printType(shape)}`);
+
+function printDefinition(shape: Shape): string {
+  if (shape.kind === 'enum') return `enum ${shape.name} { ${shape.names.join()} }`;
+  if (!('fields' in shape)) return '';
+  return `${shape.kind === 'input' ? 'input' : 'type'} ${shape.name} { ${printFields(shape.fields).join()} }`;
+}
+
+const keyArgument =
+  '"A retry with the same key changes nothing, and gets the first result." idempotencyKey: String';
+
+function printOperation({ root, name, description, args, returns }: OwnOperation): string {
+  const all = [...printFields(args), ...(root === 'Mutation' ? [keyArgument] : [])];
+  // A failed mutation must not remove the results of the others from the response.
+  const type = printType(root === 'Mutation' ? { kind: 'nullable', of: returns } : returns);
+  const field = `${name}${all.length === 0 ? '' : `(${all.join()})`}: ${type}`;
+  return `extend type ${root} { ${description === undefined ? '' : JSON.stringify(description)} ${field} }`;
+}
+
+/** The operations and their types in the schema language. */
+export const typeDefsOf = (operations: readonly OwnOperation[]): string =>
+  [...new Set(operations.flatMap(shapesOf).map(printDefinition)), ...operations.map(printOperation)].join(
+    '\n',
+  );
+
+/** A problem for each name of an operation or a type that has two meanings. */
+export function findNameConflicts(operations: readonly OwnOperation[], spaces: readonly Space[]): string[] {
+  const taken = [
+    ...builtInNames,
+    ...Object.keys(fieldPermissionsOf(spaces)),
+    ...spaces.flatMap(({ names }) => graphqlNamesOf(names)),
+  ];
+  const owners = new Map(taken.map((name) => [name, { place: 'the gateway', meaning: '' }]));
+  const problems: string[] = [];
+  const claim = (name: string, meaning: string, place: string): void => {
+    const owner = owners.get(name) ?? { place, meaning };
+    owners.set(name, owner);
+    if (owner.meaning !== meaning) problems.push(`${place}: ${name} is already defined by ${owner.place}`);
+  };
+  for (const operation of operations) {
+    const { root, name, place } = operation;
+    claim(`${root}.${name}`, place, place);
+    for (const shape of shapesOf(operation)) {
+      if ('fields' in shape || shape.kind === 'enum') claim(shape.name, JSON.stringify(shape), place);
+    }
+  }
+  return problems;
+}

@@ -1,0 +1,75 @@
+import { BadInputError } from '../errors.js';
+import { fieldScalars, fieldTypeOf } from '../records/field-types.js';
+import type { Input } from '../records/inputs.js';
+import { Row, rowClassOf } from '../records/row.js';
+import { bigIntScalar } from '../records/scalars.js';
+import type { Space } from '../records/space.js';
+import { parseId, toStored } from '../records/values.js';
+import type { Shape, Shapes } from './declaration.js';
+
+/* Converts between the values of the gateway and the plain ones of a project's functions. */
+
+export function toPlainRow({ fields }: Space, row: Row): Input {
+  const entries = fields.map((field) => {
+    const value = toStored(Row.read(row, field) ?? field.default);
+    // The nodes send small values of a wide integer as numbers.
+    const isWide = value !== null && fieldTypeOf(field).scalar === bigIntScalar;
+    return [field.graphqlName, isWide ? String(value) : value];
+  });
+  return Object.fromEntries(entries);
+}
+
+export const fromPlainRow = (space: Space, plain: Input): Row =>
+  new (rowClassOf(space))(space.fields.map(({ graphqlName }) => plain[graphqlName]));
+
+const mapFields = (fields: Shapes, convert: (shape: Shape, name: string) => unknown): Input =>
+  Object.fromEntries(Object.entries(fields).map(([name, shape]) => [name, convert(shape, name)]));
+
+/** The arguments in the order of their declaration, with null for omitted ones. @throws BadInputError */
+export const parseArguments = (fields: Shapes, given: Input, prefix = ''): Input =>
+  mapFields(fields, (shape, name) => parseArgument(shape, given[name], prefix + name));
+
+function parseArgument(shape: Shape, value: unknown, path: string): unknown {
+  if (value == null) return null;
+  if (shape.kind === 'nullable') return parseArgument(shape.of, value, path);
+  if (shape.kind === 'input') return parseArguments(shape.fields, Object(value), `${path}.`);
+  if (shape.kind === 'list' && Array.isArray(value)) {
+    if (value.length > shape.max)
+      throw new BadInputError(path, `must hold ${shape.max} values at most, not ${value.length}`);
+    return value.map((item, index) => parseArgument(shape.of, item, `${path}[${index}]`));
+  }
+  const scalar = toStored(value);
+  return shape.kind === 'scalar' && shape.name === 'ID' ? parseId(String(scalar), path) : scalar;
+}
+
+/** @throws TypeError that begins with `path`, if the result does not have its declared type. It is logged, so it has no value. */
+export function parseResult(shape: Shape, value: unknown, path: string): unknown {
+  if (shape.kind === 'nullable') return value == null ? null : parseResult(shape.of, value, path);
+  if (value == null) throw new TypeError(`${path} is missing`);
+  const object: Input = Object(value);
+  if ('fields' in shape)
+    return mapFields(shape.fields, (field, name) => parseResult(field, object[name], `${path}.${name}`));
+  if (shape.kind === 'list') {
+    if (!Array.isArray(value) || value.length > shape.max)
+      throw new TypeError(`${path} must be a list of up to ${shape.max} items`);
+    return value.map((item, index) => parseResult(shape.of, item, `${path}[${index}]`));
+  }
+  if (shape.kind === 'row') {
+    if (shape.space.fields.every(({ graphqlName }) => graphqlName in object))
+      return fromPlainRow(shape.space, object);
+    throw new TypeError(`${path} must be a row of ${shape.space.name}`);
+  }
+  if (shape.kind === 'enum' ? shape.names.some((name) => name === value) : isScalar(value, shape.name))
+    return value;
+  throw new TypeError(`${path} must be of type ${shape.name}`);
+}
+
+const scalars = new Map([...fieldScalars].map((scalar) => [scalar.name, scalar]));
+
+function isScalar(value: unknown, name: string): boolean {
+  try {
+    return scalars.get(name)?.serialize(value) !== undefined;
+  } catch {
+    return false;
+  }
+}
