@@ -1,5 +1,4 @@
 // Generated from config.yaml by `employee-gateway start`. Do not edit.
-import type {} from 'employee-gateway';
 
 /** A member of the staff. */
 export interface Employee {

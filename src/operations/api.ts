@@ -78,7 +78,7 @@ export type Database<Written extends SpaceName = never> = {
   readonly [Name in SpaceName]: Name extends Written ? Reads<Name> & Writes<Name> : Reads<Name>;
 };
 
-type Permission = (Part<SpaceName, 'permission'> & string) | 'cluster:read' | 'cluster:manage';
+type Permission = Extract<Part<SpaceName, 'permission'>, string> | 'cluster:read' | 'cluster:manage';
 
 /** The client of an operation. */
 export interface Caller {

@@ -2,17 +2,16 @@ import { randomInt } from 'node:crypto';
 import { GraphQLError } from 'graphql';
 import { BadInputError } from '../errors.js';
 import type { RecordContext } from '../records/context.js';
-import { fieldTypeOf } from '../records/field-types.js';
-import { operatorsOf, parseFilter } from '../records/filter.js';
+import { parseFilter } from '../records/filter.js';
 import { parseExpected, parseNewRow, valuesIn, type Input } from '../records/inputs.js';
 import { parsePageRequest, readPage } from '../records/page.js';
 import { parseReadMode } from '../records/read-mode.js';
 import { keyOf } from '../records/row.js';
-import { isAcceptedBy } from '../records/scalars.js';
 import { orderNameOf, type Space } from '../records/space.js';
-import { parseId, parseValue, toStored } from '../records/values.js';
+import { parseId, parseValue } from '../records/values.js';
 import { maxUpdates, type RowWrite } from '../records/writer.js';
 import { maxRows, type OwnOperation } from './declaration.js';
+import { assertKeys, checkFilter, checkRow } from './inputs.js';
 import { fromPlainRow, toPlainRow } from './values.js';
 
 interface FindOptions {
@@ -25,40 +24,58 @@ interface FindOptions {
 
 const leader = parseReadMode(null);
 
-/** The `Database` of api.ts for one call of a function, and the writes that the function has made so far. */
-export function openDatabase(
-  operation: OwnOperation,
-  context: RecordContext,
-): { db: object; writes: readonly RowWrite[] } {
-  const { name, cost } = operation;
-  const writes: RowWrite[] = [];
-  let spent = 0;
-  const spend = (amount: number): void => {
-    spent += amount;
-    if (spent > cost) throw limitExceeded(`The reads of ${name} cost more than ${cost}`, 'readCost', cost);
-  };
-  const queue = (write: RowWrite): void => {
-    if (!operation.writes.some((space) => space.name === write.space.name))
+/** The reads and writes of one call of a function. */
+export class UnitOfWork {
+  /** The `Database` of api.ts. */
+  readonly db: object;
+  readonly #operation: OwnOperation;
+  readonly #writes: RowWrite[] = [];
+  #spent = 0;
+  #readsInFlight = 0;
+
+  constructor(operation: OwnOperation, context: RecordContext) {
+    const methodsOf = (space: Space) => ({
+      ...readsOf(space, context, this.#read.bind(this)),
+      ...writesOf(space, this.#queue.bind(this)),
+    });
+    this.#operation = operation;
+    this.db = Object.fromEntries(context.spaces.map((space) => [space.name, methodsOf(space)]));
+  }
+
+  /** The writes. @throws TypeError if more can follow, as after `forEach(async …)`: only a part would be applied */
+  finish(): readonly RowWrite[] {
+    const { place, name } = this.#operation;
+    if (this.#readsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its reads`);
+    return this.#writes;
+  }
+
+  #read<T>(amount: number, start: () => Promise<T>): Promise<T> {
+    const { name, cost } = this.#operation;
+    this.#spent += amount;
+    if (this.#spent > cost)
+      throw limitExceeded(`The reads of ${name} cost more than ${cost}`, 'readCost', cost);
+    const result = start();
+    const end = () => (this.#readsInFlight -= 1);
+    this.#readsInFlight += 1;
+    result.then(end, end);
+    return result;
+  }
+
+  #queue(write: RowWrite): void {
+    const { name, writes: spaces } = this.#operation;
+    if (!spaces.some((space) => space.name === write.space.name))
       throw new TypeError(`${name} must be a mutation that has ${write.space.name} in writes`);
-    if (writes.length === maxUpdates)
+    if (this.#writes.length === maxUpdates)
       throw new BadInputError(name, `would change more than ${maxUpdates} rows`);
-    writes.push(write);
-  };
-  const spaces = context.spaces.map((space) => [
-    space.name,
-    { ...readsOf(space, context, spend), ...writesOf(space, queue) },
-  ]);
-  return { db: Object.fromEntries(spaces), writes };
+    this.#writes.push(write);
+  }
 }
 
-function readsOf(space: Space, context: RecordContext, spend: (amount: number) => void) {
-  const read = <T>(cost: number, start: () => Promise<T>): Promise<T> => {
-    spend(cost);
-    const result = start();
-    // A read that the function never awaits must not end the process.
-    result.catch(() => {});
-    return result;
-  };
+function readsOf(
+  space: Space,
+  context: RecordContext,
+  read: <T>(cost: number, start: () => Promise<T>) => Promise<T>,
+) {
   return {
     get: (id: number) =>
       read(1, async () => {
@@ -105,7 +122,7 @@ function writesOf(space: Space, queue: (write: RowWrite) => void) {
       queue({ space, operation: 'update', update: { id: idOf(space, id), changes, expected } });
     },
     remove: (id: number) => queue({ space, operation: 'remove', id: idOf(space, id) }),
-    // One of 2^52 ids, far above those that the nodes generate.
+    // From 2^52 on: the nodes never generate these ids (records/ids.lua).
     newId: () => randomInt(2 ** 26, 2 ** 27) * 2 ** 26 + randomInt(2 ** 26),
   };
 }
@@ -114,36 +131,3 @@ const idOf = ({ names }: Space, id: number): number => parseId(String(id), `${na
 
 const limitExceeded = (message: string, limit: string, max: number): Error =>
   new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
-
-/* GraphQL validates the inputs of clients, but not those of a function. An ignored typo in a filter would match every row. */
-
-function assertKeys(given: unknown, known: readonly string[], noun: string): void {
-  if (typeof given !== 'object' || given === null)
-    throw new TypeError(`Expected an object with any of ${known.join(', ')}`);
-  const unknown = Object.keys(given).find((key) => !known.includes(key));
-  if (unknown !== undefined) throw new TypeError(`${unknown} is no ${noun}: use ${known.join(', ')}`);
-}
-
-const namesOf = (all: readonly { readonly graphqlName: string }[]): string[] =>
-  all.map(({ graphqlName }) => graphqlName);
-
-function checkRow({ name, names, fields }: Space, row: Input): Input {
-  assertKeys(row, namesOf(fields), `field of ${name}`);
-  for (const field of fields) {
-    const [value, { scalar }] = [row[field.graphqlName], fieldTypeOf(field)];
-    if (value != null && !isAcceptedBy(scalar, toStored(value)))
-      throw new BadInputError(`${names.one}.${field.graphqlName}`, `must be of type ${scalar.name}`);
-  }
-  return row;
-}
-
-function checkFilter({ name, fields }: Space, filter: Input): Input {
-  assertKeys(filter, namesOf(fields), `field of ${name}`);
-  for (const field of fields.filter(({ graphqlName }) => graphqlName in filter)) {
-    const conditions = filter[field.graphqlName];
-    assertKeys(conditions, namesOf(operatorsOf(field)), `operator of ${field.graphqlName}`);
-    if (Object.values(Object(conditions)).some((operand) => operand == null))
-      throw new TypeError(`A condition on ${field.graphqlName} has no value`);
-  }
-  return filter;
-}

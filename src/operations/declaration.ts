@@ -20,6 +20,8 @@ type ProjectFunction = (...args: unknown[]) => unknown;
 export interface OwnOperation {
   readonly root: 'Query' | 'Mutation';
   readonly name: string;
+  /** Created by the call of `query` or `mutation`, which it identifies. */
+  readonly origin: Error;
   /** Such as `operations/salaries.ts:3`. */
   readonly place: string;
   readonly description?: string | undefined;
@@ -97,10 +99,10 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
 
 /** Checks what `query` or `mutation` has returned: no compiler has checked its types. Returns the problems if there are any. */
 export function parseOperation(
-  given: Pick<OwnOperation, 'root' | 'name' | 'place'>,
+  given: Pick<OwnOperation, 'root' | 'name' | 'origin' | 'place'>,
   spaces: readonly Space[],
 ): OwnOperation | string[] {
-  const { root, name, place } = given;
+  const { root, name, origin, place } = given;
   const { data, error } = schemaOf(root, spaces).safeParse(given);
   if (error !== undefined) {
     return error.issues.map(({ path, message }) => {
@@ -110,7 +112,15 @@ export function parseOperation(
   }
   const { declaration, ...functions } = data;
   const { permission, writes = [], ...others } = declaration;
-  return { ...functions, ...others, root, place, writes, permissions: permission ?? reachOf(writes, spaces) };
+  return {
+    ...functions,
+    ...others,
+    root,
+    origin,
+    place,
+    writes,
+    permissions: permission ?? reachOf(writes, spaces),
+  };
 }
 
 /** The permissions for everything that a function can do. A client that has them gains nothing through it. */

@@ -28,7 +28,9 @@ export async function loadOperations(project: Project): Promise<readonly OwnOper
   const results = files.flatMap((file) => loadFile(file, modules, project.spaces));
   const valid = results.filter((each) => typeof each !== 'string');
   // A file can export an operation of another file again.
-  const operations = [...new Map(valid.map((each) => [`${each.place} ${each.name}`, each])).values()];
+  const operations = valid.filter(
+    (one) => one === valid.find(({ name, origin }) => name === one.name && origin === one.origin),
+  );
   const problems = new Set([
     ...results.filter((each) => typeof each === 'string'),
     ...findNameConflicts(operations, project.spaces),

@@ -1,7 +1,8 @@
+import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, relative, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { transform } from 'sucrase';
 import { asError } from '../errors.js';
@@ -94,10 +95,27 @@ export class ProjectModules {
 
 function requirePackage(specifier: string, from: string): unknown {
   try {
-    return createRequire(from)(specifier);
+    return createRequire(from)(resolvePackage(specifier, from));
   } catch (cause) {
     // The frames of Node fill the stack of the cause, which then lacks the line of the import.
     throw new Error(asError(cause).message, { cause });
+  }
+}
+
+function resolvePackage(specifier: string, from: string): string {
+  try {
+    return createRequire(from).resolve(specifier);
+  } catch (error) {
+    if (Object(error).code !== 'ERR_PACKAGE_PATH_NOT_EXPORTED') throw error;
+    // The package can have exports for `import` only. Node resolves these only for the folder of the calling module.
+    const args = [
+      '--input-type=module',
+      '-e',
+      `console.log(import.meta.resolve(${JSON.stringify(specifier)}))`,
+    ];
+    const { status, stdout } = spawnSync(process.execPath, args, { cwd: dirname(from), timeout: 10_000 });
+    if (status !== 0) throw error;
+    return fileURLToPath(String(stdout).trim());
   }
 }
 

@@ -14,7 +14,7 @@ import {
   StoppingError,
 } from '../replicaset/errors.js';
 import type { Caller } from './api.js';
-import { openDatabase } from './database.js';
+import { UnitOfWork } from './database.js';
 import type { OwnOperation } from './declaration.js';
 import { parseArguments, parseResult, toPlainRow } from './values.js';
 
@@ -68,14 +68,14 @@ async function run(
 ): Promise<{ value: unknown; writes: readonly RowWrite[] }> {
   const { subject, permissions } = context.identity;
   const caller: Caller = { subject, has: (permission) => permissions.has(permission) };
-  const { db, writes } = openDatabase(operation, context);
+  const work = new UnitOfWork(operation, context);
   // A copy, because the arguments identify a retry.
   const value = await beforeDeadline(
-    () => operation.run(structuredClone(args), db, caller),
+    () => operation.run(structuredClone(args), work.db, caller),
     operation,
     context,
   );
-  return { value, writes };
+  return { value, writes: work.finish() };
 }
 
 /**

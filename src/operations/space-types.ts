@@ -39,7 +39,6 @@ export async function writeSpaceTypes(project: Project): Promise<void> {
 export const printSpaceTypes = (spaces: readonly Space[]): string =>
   [
     '// Generated from config.yaml by `employee-gateway start`. Do not edit.',
-    "import type {} from 'employee-gateway';",
     ...spaces.flatMap((space) => ['', ...rowOf(space)]),
     '',
     // Inside the module, its own names would hide those of rows. No row type begins with _.

@@ -58,9 +58,9 @@ export function findNameConflicts(operations: readonly OwnOperation[], spaces: r
     owners.set(name, owner);
     if (owner.meaning !== meaning) problems.push(`${place}: ${name} is already defined by ${owner.place}`);
   };
-  for (const operation of operations) {
+  for (const [index, operation] of operations.entries()) {
     const { root, name, place } = operation;
-    claim(`${root}.${name}`, place, place);
+    claim(`${root}.${name}`, String(index), place);
     for (const shape of shapesOf(operation)) {
       if ('fields' in shape || shape.kind === 'enum') claim(shape.name, JSON.stringify(shape), place);
     }

@@ -43,7 +43,7 @@ describe.each(releases)('version %s', (version) => {
     expect(changes.filter(isPromised)).toEqual([]);
   });
 
-  test('its commands, settings, error codes, metrics, routes and JSON keys exist', async () => {
+  test('its commands, exports, settings, error codes, metrics, routes and JSON keys exist', async () => {
     const current = new Set(await stage.readSurface());
     const released = readReleased(version, 'surface.txt').trim().split('\n');
     expect(released.filter((line) => !current.has(line)).filter(isPromised)).toEqual([]);

@@ -6,6 +6,7 @@ import { commands } from '../../src/cli/command-line.js';
 import { topology } from '../../src/cli/topology.js';
 import { deprecatedSettings } from '../../src/deprecated-names.js';
 import { packageRoot } from '../../src/package-root.js';
+import { exportedNames } from '../support/exported-names.js';
 
 /** The routes of the gateway. Only ever add to this list. */
 const routes = [
@@ -35,6 +36,7 @@ export async function readSurface(gateway: {
     ),
     ...tableIn('docs/errors.md').map(([code]) => `error code ${code}`),
     ...settingLines(),
+    ...exportedNames.map((name) => `export ${name}`),
     ...(await keyLines('check', gateway.environment, () => check(['--json']))),
     ...(await keyLines('topology', gateway.environment, () => topology(never, ['--json']))),
     ...(await metricLines(gateway.metricsUrl)),

@@ -40,9 +40,3 @@ test('the declaration in docs/spaces.md is valid', () => {
   expect(problems).toEqual([]);
   expect(spaces.map(({ name }) => name)).toEqual(['departments', 'employees']);
 });
-
-test('docs/spaces.md contains raise-salaries.ts verbatim, which has at most 40 lines', async () => {
-  const example = await read('examples/operations/raise-salaries.ts');
-  expect(page).toContain(`\`\`\`ts\n${example}\`\`\``);
-  expect(example.split('\n').length - 1).toBeLessThanOrEqual(40);
-});

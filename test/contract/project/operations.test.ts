@@ -1,0 +1,173 @@
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { systemClock } from '../../../src/clock.js';
+import { DisposeStack } from '../../../src/dispose-stack.js';
+import { createHttpServer } from '../../../src/http/server.js';
+import { loadOperations } from '../../../src/operations/load.js';
+import { useCluster } from '../../support/cluster.js';
+import { openTestReplicaSet } from '../../support/replica-set.js';
+
+const cluster = useCluster({
+  names: ['instance001'],
+  adjust: (config) => {
+    const { spaces } = Object(config['roles_cfg'])['roles.records'];
+    const id = { name: 'id', type: 'unsigned' };
+    spaces.teams = { fields: [id, { name: 'title', type: 'string' }] };
+    spaces.numbers = {
+      fields: [{ ...id }, { name: 'value', type: 'unsigned' }],
+      rows: Array.from({ length: 201 }, (_, index) => [index + 1, 0]),
+    };
+    spaces.employees.fields.push({
+      name: 'team_id',
+      type: 'unsigned',
+      is_nullable: true,
+      references: 'teams',
+    });
+  },
+});
+const releases = new DisposeStack();
+const log: string[] = [];
+let url: string;
+
+/** The header `Authorization` names the permission that a client lacks. */
+async function serve(requestTimeoutMs: number): Promise<string> {
+  const { spaces } = cluster().definition;
+  const replicaSet = openTestReplicaSet(cluster(), { maxWaitingRequests: 100 });
+  replicaSet.start();
+  releases.push(() => replicaSet.stop());
+  const server = createHttpServer({
+    spaces,
+    operations: await loadOperations({ path: join(import.meta.dirname, 'config.yaml'), spaces }),
+    replicaSet,
+    clock: systemClock,
+    logger: pino({ level: 'error' }, { write: (line) => log.push(line) }),
+    settings: { host: '127.0.0.1', port: 0, requestTimeoutMs },
+    authenticator: {
+      identify: ({ authorization }) => ({
+        subject: 'clerk',
+        permissions: { has: (name) => name !== authorization },
+        expiresAt: null,
+      }),
+    },
+  });
+  releases.push(() => server.stop());
+  return (await server.start()).url;
+}
+
+beforeAll(async () => {
+  url = await serve(10_000);
+});
+afterAll(() => releases.releaseAll());
+
+/** Resolves to the value of the first field, or to the extensions of the first error. */
+async function ask(query: string, { lacks = '', at = url } = {}): Promise<unknown> {
+  const response = await fetch(`${at}/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', authorization: lacks },
+    body: JSON.stringify({ query }),
+  });
+  const { data, errors } = Object(await response.json());
+  return errors?.[0].extensions ?? Object.values(data)[0];
+}
+
+const found = (title: string, staff = '{ name: "Ada" }') =>
+  ask(`mutation { found(title: "${title}", staff: [${staff}], idempotencyKey: "${title}") {
+    size team { id employees { nodes { name } } } } }`);
+const dissolve = (title: string, key: string) =>
+  ask(`mutation { dissolve(title: "${title}", idempotencyKey: "${key}") { name } }`);
+const teams = (title: string) => ask(`{ teams(filter: { title: { eq: "${title}" } }) { totalCount } }`);
+
+test('the example raises salaries once', async () => {
+  const raise =
+    'mutation { raiseSalaries(position: "Developer", percent: 50, idempotencyKey: "raise") { salary } }';
+  expect([await ask(raise), await ask(raise)]).toEqual([[{ salary: 6000 }], [{ salary: 6000 }]]);
+  expect(await ask('{ topEarners { salary } }')).toEqual([{ salary: 6000 }, { salary: 5000 }]);
+});
+
+test('a parent and its child are added once, also by concurrent attempts', async () => {
+  const [first, second] = await Promise.all([found('Red'), found('Red')]);
+  expect(first).toMatchObject({ size: 1, team: { employees: { nodes: [{ name: 'Ada' }] } } });
+  expect(second).toEqual(first);
+  expect(await found('Red', '{ name: "Bob" }')).toMatchObject({ code: 'IDEMPOTENCY_KEY_REUSED' });
+  expect(await teams('Red')).toEqual({ totalCount: 1 });
+});
+
+test('a rejected write undoes those of other spaces', async () => {
+  expect(await found('Blue', '{ id: 1, name: "Ada" }')).toMatchObject({ code: 'EMPLOYEE_EXISTS', id: '1' });
+  expect(await teams('Blue')).toEqual({ totalCount: 0 });
+});
+
+test('a retry gets the first result, although its function throws, or writes other spaces', async () => {
+  await found('Green');
+  expect(await dissolve('Green', 'once')).toEqual([{ name: 'Ada' }]);
+  expect(await dissolve('Green', 'once')).toEqual([{ name: 'Ada' }]);
+  await ask('mutation { addTeam(input: { title: "Green" }) { bookmark } }');
+  expect(await dissolve('Green', 'once')).toEqual([{ name: 'Ada' }]);
+  expect(await teams('Green')).toEqual({ totalCount: 1 });
+});
+
+test('a mutation that has thrown is never applied with its key', async () => {
+  const error = { code: 'NO_TEAM', title: 'Pink' };
+  expect([await dissolve('Pink', 'early'), await dissolve('Pink', 'early')]).toEqual([error, error]);
+  await found('Pink');
+  expect(await dissolve('Pink', 'early')).toMatchObject({ code: 'IDEMPOTENCY_KEY_REUSED' });
+  expect(await teams('Pink')).toEqual({ totalCount: 1 });
+});
+
+test('arguments and results keep their values', async () => {
+  const args = 'at: "2026-01-31T12:00:00+01:00", large: 9007199254740993, price: "1.50", level: LOW';
+  expect(await ask(`{ echo(${args}) { at large price level } }`)).toEqual({
+    at: '2026-01-31T11:00:00.000Z',
+    large: '9007199254740993',
+    price: '1.50',
+    level: 'LOW',
+  });
+  expect(await ask('{ next(id: 1) { id } }', { lacks: 'employees:read' })).toEqual([{ id: '2' }]);
+  expect(await found('Large', '{ name: "Ada" }'.repeat(3))).toMatchObject({
+    code: 'BAD_USER_INPUT',
+    field: 'staff',
+  });
+});
+
+test.each([
+  ['{ topEarners { id } }', 'salaries:read'],
+  ['{ next(id: 1) { salary } }', 'salaries:read'],
+  ['{ next(id: 1) { team { id } } }', 'teams:read'],
+  ['{ wrongResult }', 'salaries:read'],
+  ['mutation { fail(how: "throws") }', 'teams:write'],
+])('%s needs %s', async (query, lacks) => {
+  expect(await ask(query, { lacks })).toMatchObject({ code: 'FORBIDDEN', permission: lacks });
+});
+
+test('the cost of a list counts its largest size', async () => {
+  const query = '{ next(id: 1) { team { employees(first: 200) { nodes { id } } } } }';
+  expect(await ask(query)).toMatchObject({ code: 'LIMIT_EXCEEDED', limit: 'cost' });
+});
+
+test.each([
+  ...['throws', 'typo', 'noOperand', 'undeclared', 'unawaited'].map(
+    (how) => `mutation { fail(how: "${how}") }`,
+  ),
+  '{ wrongResult }',
+])('%s is masked, and logged with its line', async (query) => {
+  expect(await ask(query)).toMatchObject({ code: 'INTERNAL_SERVER_ERROR' });
+  expect(log.pop()).toMatch(/operations\/teams\.js:\d+/);
+  expect(await teams('Failed')).toEqual({ totalCount: 0 });
+});
+
+test.each([
+  ['invalid', { code: 'BAD_USER_INPUT', field: 'team.title' }],
+  ['manyWrites', { code: 'BAD_USER_INPUT', field: 'fail' }],
+  ['manyReads', { code: 'LIMIT_EXCEEDED', limit: 'readCost' }],
+  ['manyRows', { code: 'LIMIT_EXCEEDED', limit: 'foundRows' }],
+])('%s fails with %o', async (how, error) => {
+  expect(await ask(`mutation { fail(how: "${how}") }`)).toMatchObject(error);
+});
+
+test('a function that never returns fails at the deadline', async () => {
+  expect(await ask('mutation { fail(how: "hangs") }', { at: await serve(50) })).toEqual({
+    code: 'DEADLINE_EXCEEDED',
+  });
+  expect(await teams('Failed')).toEqual({ totalCount: 0 });
+});

@@ -1,0 +1,64 @@
+import { mutation, OperationError, query, t } from 'employee-gateway';
+
+export * from '../../../../examples/operations/salaries.js';
+
+export const found = mutation(
+  {
+    args: {
+      title: t.string,
+      staff: t.list(t.input('Hire', { name: t.string, id: t.nullable(t.id) }), { max: 2 }),
+    },
+    returns: t.object('Founded', { team: t.row('teams'), size: t.int }),
+    writes: ['employees', 'teams'],
+  },
+  ({ title, staff }, db) => {
+    const teamId = db.teams.newId();
+    db.teams.add({ id: teamId, title });
+    for (const hire of staff.splice(0)) db.employees.add({ ...hire, position: title, salary: 100, teamId });
+  },
+  ({ teams, employees }) => ({ team: teams[0], size: employees.length }),
+);
+
+export const dissolve = mutation(
+  { args: { title: t.string }, returns: t.list(t.row('employees')), writes: ['teams', 'employees'] },
+  async ({ title }, db) => {
+    const [team] = await db.teams.find({ filter: { title: { eq: title } } });
+    if (team === undefined) throw new OperationError('NO_TEAM', 'No such team', { title });
+    for (const { id } of await db.employees.find({ filter: { teamId: { eq: team.id } } }))
+      db.employees.remove(id);
+    db.teams.remove(team.id);
+  },
+  ({ employees }) => employees,
+);
+
+export const next = query(
+  { args: { id: t.id }, returns: t.list(t.row('employees')), permission: [] },
+  async ({ id }, db) => db.employees.find({ after: await db.employees.get(id), first: 1 }),
+);
+
+const values = { at: t.dateTime, large: t.bigInt, price: t.decimal, level: t.enum('Level', ['LOW']) };
+export const echo = query({ args: values, returns: t.object('Echo', values) }, (args) => args);
+
+export const wrongResult = query({ returns: t.list(t.int) }, () => ['one']);
+
+const mistakes = {
+  throws: (db) => db.nothing.get(1),
+  typo: (db) => db.employees.find({ filter: { nmae: { eq: 'Ada' } } }),
+  noOperand: (db) => db.employees.find({ filter: { name: { eq: undefined } } }),
+  undeclared: (db) => db.employees.remove(1),
+  unawaited: (db) => void db.employees.get(1),
+  invalid: (db) => db.teams.add({ title: 7 }),
+  manyWrites: (db) => Array.from({ length: 100 }, () => db.teams.remove(1)),
+  manyReads: (db) => Promise.all([db.teams.count(), db.teams.count(), db.teams.get(1)]),
+  manyRows: (db) => db.numbers.find(),
+  hangs: () => new Promise(() => {}),
+};
+
+export const fail = mutation(
+  { args: { how: t.string }, returns: t.boolean, writes: ['teams'] },
+  ({ how }, db) => {
+    db.teams.add({ title: 'Failed' });
+    return mistakes[how](db);
+  },
+  () => true,
+);

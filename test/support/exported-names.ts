@@ -1,0 +1,12 @@
+import { readFileSync } from 'node:fs';
+import * as api from '../../src/operations/api.js';
+import { packageRoot } from '../../src/package-root.js';
+
+const source = readFileSync(`${packageRoot}src/operations/api.ts`, 'utf8');
+
+/** The values and types that a project can import. */
+export const exportedNames = [
+  ...Object.keys(api),
+  ...Object.keys(api.t).map((name) => `t.${name}`),
+  ...(source.match(/(?<=^export (type|interface) )\w+/gm) ?? []),
+].toSorted();

@@ -1,0 +1,23 @@
+import { readFileSync } from 'node:fs';
+import { expect, expectTypeOf, test } from 'vitest';
+import type { Database, Row } from '../../../src/operations/api.js';
+import { printSpaceTypes } from '../../../src/operations/space-types.js';
+import { packageRoot } from '../../../src/package-root.js';
+import { exportedNames } from '../../support/exported-names.js';
+import { spaces } from '../../support/spaces.js';
+
+const read = (path: string): string => readFileSync(packageRoot + path, 'utf8');
+const page = read('docs/own-operations.md');
+
+test('docs/own-operations.md lists exactly the exports, and contains the example', () => {
+  const [table = ''] = /^\| Export [^]*?\n\n/m.exec(page) ?? [];
+  const names = table.match(/^\| `[^|]+/gm)?.flatMap((cell) => cell.match(/[\w.]+/g) ?? []);
+  expect(names?.toSorted()).toEqual(exportedNames);
+  expect(page).toContain(read('examples/operations/salaries.ts'));
+});
+
+test('the generated types give the compiler the fields of the spaces', async () => {
+  await expect(printSpaceTypes(spaces)).toMatchFileSnapshot(`${packageRoot}examples/operations/spaces.d.ts`);
+  expectTypeOf<Row<'employees'>['salary']>().toEqualTypeOf<number>();
+  expectTypeOf<keyof Database['employees']>().toEqualTypeOf<'get' | 'find' | 'count'>();
+});
