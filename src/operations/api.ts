@@ -107,9 +107,10 @@ function operation(root: Operation['root'], parts: object): Operation {
   return Object.assign({ root }, parts, { origin: new Error() });
 }
 
-export function query<Result, Args extends Types = {}>(
+/** `run` reads, and returns the result. `Returned` keeps the value of an enum from widening to `string`. */
+export function query<Result, const Returned extends Result, Args extends Types = {}>(
   declaration: Declaration<Args, Result>,
-  run: (args: Values<Args>, db: Database, caller: Caller) => NoInfer<Result> | Promise<NoInfer<Result>>,
+  run: (args: Values<Args>, db: Database, caller: Caller) => Returned | Promise<Returned>,
 ): Operation {
   return operation('Query', { declaration, run });
 }
@@ -118,13 +119,18 @@ export function query<Result, Args extends Types = {}>(
  * `run` reads and writes. `result` gets the written rows of each space, as the leader has stored them. A retry with the same
  * idempotency key changes nothing, whatever `run` does then, and `result` gets the rows of the first attempt.
  */
-export function mutation<Result, Written extends SpaceName, Args extends Types = {}>(
+export function mutation<
+  Result,
+  const Returned extends Result,
+  Written extends SpaceName,
+  Args extends Types = {},
+>(
   declaration: Declaration<Args, Result> & { readonly writes: readonly Written[] },
   run: (args: Values<Args>, db: Database<Written>, caller: Caller) => void | Promise<void>,
   result: (
     written: { readonly [Name in Written]: Row<Name>[] },
     call: { readonly args: Values<Args>; readonly bookmark: string },
-  ) => NoInfer<Result> | undefined,
+  ) => Returned | Promise<Returned> | undefined,
 ): Operation {
   return operation('Mutation', { declaration, run, result });
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, expectTypeOf, test } from 'vitest';
-import type { Database, Row } from '../../../src/operations/api.js';
+import { query, t, type Database, type Row } from '../../../src/operations/api.js';
 import { printSpaceTypes } from '../../../src/operations/space-types.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { exportedNames } from '../../support/exported-names.js';
@@ -14,6 +14,14 @@ test('docs/own-operations.md lists exactly the exports, and contains the example
   const names = table.match(/^\| `[^|]+/gm)?.flatMap((cell) => cell.match(/[\w.]+/g) ?? []);
   expect(names?.toSorted()).toEqual(exportedNames);
   expect(page).toContain(read('examples/operations/salaries.ts'));
+});
+
+test('the compiler infers arguments, and accepts the value of an enum as a result', () => {
+  const returns = t.object('Rating', { level: t.enum('Level', ['LOW', 'HIGH']) });
+  query({ args: { id: t.nullable(t.id) }, returns }, async ({ id }) => {
+    expectTypeOf(id).toEqualTypeOf<number | null>();
+    return { level: 'LOW' };
+  });
 });
 
 test('the generated types give the compiler the fields of the spaces', async () => {
