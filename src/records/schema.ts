@@ -1,5 +1,4 @@
 import { extendSchema, GraphQLSchema, isObjectType, parse } from 'graphql';
-import { addChanges } from './changes/schema.js';
 import { fieldTypeOf } from './field-types.js';
 import { resolversOf } from './resolvers.js';
 import { rowClassOf, type Row } from './row.js';
@@ -37,5 +36,5 @@ export function addSpaces(schema: GraphQLSchema, spaces: readonly Space[]): Grap
       field.resolve = resolve;
     }
   }
-  return addChanges(extended, spaces);
+  return extended;
 }

@@ -6,10 +6,10 @@ import {
   isUnionType,
   type GraphQLSchema,
 } from 'graphql';
-import { snapshotHistoryLength } from '../../leadership/leadership.type.js';
 import type { Space } from '../../records/space.js';
 
-interface FieldCost {
+/** The fields of a project's own operations have it as `extensions.cost`. */
+export interface FieldCost {
   /** In addition to its values: for calls to the cluster, scanned rows, a transaction. */
   readonly work?: number;
   /** Size of the field, if it is a list. */
@@ -54,7 +54,6 @@ const table: Readonly<Record<string, FieldCost>> = {
   'PageInfo.hasNextPage': { work: call },
   'PageInfo.hasPreviousPage': { work: call },
   'Query.leadershipHistory': { items: { by: ['last'], max: 1_000, otherwise: 20 } },
-  'TopologySnapshot.history': { items: fixed(snapshotHistoryLength) },
   // The largest reasonable replica set has seven nodes.
   'Topology.nodes': { items: fixed(7) },
   'ClusterNode.replication': { items: fixed(6) },

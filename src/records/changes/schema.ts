@@ -1,5 +1,6 @@
 import { assertObjectType, extendSchema, parse, type GraphQLSchema } from 'graphql';
 import { matcherOf, parseFilter } from '../filter.js';
+import { avoiding } from '../names.js';
 import type { Space } from '../space.js';
 import type { ChangeFeed } from './feed.js';
 import { decodeChangesCursor } from './position.js';
@@ -18,9 +19,9 @@ interface ChangesArgs {
 
 /** Adds a subscription for each space. Types and subscriptions that the schema has already keep their names. */
 export function addChanges(schema: GraphQLSchema, declared: readonly Space[]): GraphQLSchema {
-  const unused = (name: string): string => (schema.getType(name) === undefined ? name : unused(`${name}_`));
-  const typeOf = ({ names }: Space): string => unused(`${names.type}Change`);
-  const kind = unused('ChangeKind');
+  const taken = Object.keys(schema.getTypeMap());
+  const typeOf = ({ names }: Space): string => avoiding(`${names.type}Change`, taken);
+  const kind = avoiding('ChangeKind', taken);
   const spaces = declared.filter(
     ({ names }) => fieldsOf(schema, 'Subscription')[names.changed] === undefined,
   );

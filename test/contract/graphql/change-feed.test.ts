@@ -109,16 +109,24 @@ test('a cursor keeps every position, and no other text is a cursor', () => {
   fc.assert(property, { seed: 1 });
 });
 
-test('the names of changes give way to those of declared spaces and of the cluster', () => {
+test('new names give way to those of declared spaces and of the cluster', () => {
   const fields = [
     { name: 'id', type: 'unsigned' },
     { name: 'title', type: 'string' },
   ];
-  const names = ['kinds', 'kind_changes', 'change_kinds', 'leaderships'];
+  const names = [
+    'kinds',
+    'kind_changes',
+    'change_kinds',
+    'leaderships',
+    'topology_snapshots',
+    'declaration_problems',
+  ];
   const schema = buildGatewaySchema(declare(Object.fromEntries(names.map((name) => [name, { fields }]))));
   const typeOf = (type: string, field: string) =>
     String(assertObjectType(schema.getType(type)).getFields()[field]?.type);
   expect(validateSchema(schema)).toEqual([]);
+  expect(typeOf('Subscription', 'topologySnapshots')).toBe('TopologySnapshot_!');
   expect(typeOf('Query', 'kindChange')).toBe('KindChange');
   expect(typeOf('KindChange_', 'kind')).toBe('ChangeKind_!');
   expect(typeOf('KindChange_', 'kind_')).toBe('Kind');

@@ -1,0 +1,133 @@
+import { randomInt } from 'node:crypto';
+import { GraphQLError } from 'graphql';
+import { BadInputError } from '../errors.js';
+import type { RecordContext } from '../records/context.js';
+import { parseFilter } from '../records/filter.js';
+import { parseExpected, parseNewRow, valuesIn, type Input } from '../records/inputs.js';
+import { parsePageRequest, readPage } from '../records/page.js';
+import { parseReadMode } from '../records/read-mode.js';
+import { keyOf } from '../records/row.js';
+import { orderNameOf, type Space } from '../records/space.js';
+import { parseId, parseValue } from '../records/values.js';
+import { maxUpdates, type RowWrite } from '../records/writer.js';
+import { maxRows, type OwnOperation } from './declaration.js';
+import { assertKeys, checkFilter, checkRow } from './inputs.js';
+import { fromPlainRow, toPlainRow } from './values.js';
+
+interface FindOptions {
+  readonly filter?: Input;
+  readonly orderBy?: string;
+  readonly descending?: boolean;
+  readonly first?: number;
+  readonly after?: Input;
+}
+
+const leader = parseReadMode(null);
+
+/** The reads and writes of one call of a function. */
+export class UnitOfWork {
+  /** The `Database` of api.ts. */
+  readonly db: object;
+  readonly #operation: OwnOperation;
+  readonly #writes: RowWrite[] = [];
+  #spent = 0;
+  #readsInFlight = 0;
+
+  constructor(operation: OwnOperation, context: RecordContext) {
+    const methodsOf = (space: Space) => ({
+      ...readsOf(space, context, this.#read.bind(this)),
+      ...writesOf(space, this.#queue.bind(this)),
+    });
+    this.#operation = operation;
+    this.db = Object.fromEntries(context.spaces.map((space) => [space.name, methodsOf(space)]));
+  }
+
+  /** The writes. @throws TypeError if more can follow, as after `forEach(async …)`: only a part would be applied */
+  finish(): readonly RowWrite[] {
+    const { place, name } = this.#operation;
+    if (this.#readsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its reads`);
+    return this.#writes;
+  }
+
+  #read<T>(amount: number, start: () => Promise<T>): Promise<T> {
+    const { name, cost } = this.#operation;
+    this.#spent += amount;
+    if (this.#spent > cost)
+      throw limitExceeded(`The reads of ${name} cost more than ${cost}`, 'readCost', cost);
+    const result = start();
+    const end = () => (this.#readsInFlight -= 1);
+    this.#readsInFlight += 1;
+    result.then(end, end);
+    return result;
+  }
+
+  #queue(write: RowWrite): void {
+    const { name, writes: spaces } = this.#operation;
+    if (!spaces.some((space) => space.name === write.space.name))
+      throw new TypeError(`${name} must be a mutation that has ${write.space.name} in writes`);
+    if (this.#writes.length === maxUpdates)
+      throw new BadInputError(name, `would change more than ${maxUpdates} rows`);
+    this.#writes.push(write);
+  }
+}
+
+function readsOf(
+  space: Space,
+  context: RecordContext,
+  read: <T>(cost: number, start: () => Promise<T>) => Promise<T>,
+) {
+  return {
+    get: (id: number) =>
+      read(1, async () => {
+        const row = await context.reader.find(space, idOf(space, id), leader, context);
+        return row && toPlainRow(space, row);
+      }),
+    find: (options: FindOptions = {}) => read(10, () => find(space, options, context)),
+    count: (filter: Input = {}) =>
+      read(100, () =>
+        context.reader.count(space, parseFilter(space, checkFilter(space, filter)), leader, context),
+      ),
+  };
+}
+
+async function find(space: Space, options: FindOptions, context: RecordContext): Promise<Input[]> {
+  assertKeys(options, ['filter', 'orderBy', 'descending', 'first', 'after'], 'option of find');
+  const { filter = {}, orderBy = 'id', descending, first, after } = options;
+  const order = space.fields.find(({ graphqlName, isIndexed }) => isIndexed && graphqlName === orderBy);
+  if (order === undefined) throw new TypeError(`${space.name} has no index on ${orderBy}`);
+  const request = parsePageRequest(space, {
+    filter: checkFilter(space, filter),
+    first: first ?? maxRows,
+    orderBy: { field: orderNameOf(order), direction: descending ? 'DESC' : 'ASC' },
+  });
+  const key = after == null ? null : keyOf(fromPlainRow(space, after), order);
+  const page = await readPage({ ...request, after: key }, context.reader, leader, context);
+  // A part of the rows would look like all of them.
+  if (first == null && (await page.pageInfo.hasNextPage()))
+    throw limitExceeded(`More than ${maxRows} ${space.names.many} match`, 'foundRows', maxRows);
+  return page.nodes.map((row) => toPlainRow(space, row));
+}
+
+function writesOf(space: Space, queue: (write: RowWrite) => void) {
+  const { one } = space.names;
+  return {
+    add: (row: Input) =>
+      queue({ space, operation: 'add', row: parseNewRow(space, checkRow(space, row), one) }),
+    update: (id: number, given: Input, options: { expected?: Input } = {}) => {
+      assertKeys(options, ['expected'], 'option of update');
+      const changes = valuesIn(space, checkRow(space, given), (value, field) =>
+        parseValue(value, field, `${one}.${field.graphqlName}`),
+      );
+      const expected = parseExpected(space, checkRow(space, options.expected ?? {}));
+      queue({ space, operation: 'update', update: { id: idOf(space, id), changes, expected } });
+    },
+    remove: (id: number) => queue({ space, operation: 'remove', id: idOf(space, id) }),
+    // From 2^52 on: the nodes never generate these ids (records/ids.lua).
+    newId: () => randomInt(2 ** 26, 2 ** 27) * 2 ** 26 + randomInt(2 ** 26),
+  };
+}
+
+const idOf = ({ names }: Space, id: number): number => parseId(String(id), `${names.one}.id`);
+
+const limitExceeded = (message: string, limit: string, max: number): Error =>
+  new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
