@@ -14,7 +14,7 @@ import type { Space } from '../../records/space.js';
 import type { ValidOperation } from '../documents.js';
 import { collectFields, fragmentsOf, selectionsInside, type Fragments } from '../execution/collect-fields.js';
 import { metaFields } from '../execution/plan.js';
-import { fieldCostsOf, type FieldCost, type FieldCosts, type Items } from './field-costs.js';
+import { fieldCostsOf, type FieldCosts, type Items } from './field-costs.js';
 
 type Variables = Readonly<Record<string, unknown>>;
 
@@ -104,12 +104,7 @@ class Estimator {
   ): Amount {
     const [field] = merged;
     if (field === undefined) return 0;
-    const declared = type.getFields()[field.name.value]?.extensions['cost'];
-    const {
-      work = 0,
-      items,
-      itemsOf = {},
-    }: FieldCost = this.#costs.get(`${type.name}.${field.name.value}`) ?? declared ?? {};
+    const { work = 0, items, itemsOf = {} } = this.#costs.get(`${type.name}.${field.name.value}`) ?? {};
     const size = sizes.get(field.name.value) ?? (items === undefined ? 1 : this.#sizeOf(items, field));
     const valueType = valueTypeOf(type, field.name.value);
     if (!isObjectType(valueType)) return add(work, size);

@@ -9,7 +9,7 @@ import {
 import type { Space } from '../../records/space.js';
 
 /** The fields of a project's own operations have it as `extensions.cost`. */
-export interface FieldCost {
+interface FieldCost {
   /** In addition to its values: for calls to the cluster, scanned rows, a transaction. */
   readonly work?: number;
   /** Size of the field, if it is a list. */
@@ -64,8 +64,22 @@ const table: Readonly<Record<string, FieldCost>> = {
 /** By coordinate, such as `Query.employees`. Other fields cost only their values. */
 export function fieldCostsOf(schema: GraphQLSchema, spaces: readonly Space[]): FieldCosts {
   const ofSpaces = spaces.flatMap((space) => Object.entries(spaceCosts(space)));
-  return new Map([...Object.entries(table), ...ofSpaces, ...Object.entries(introspectionCosts(schema))]);
+  return new Map([
+    ...Object.entries(table),
+    ...ofSpaces,
+    ...costsInExtensions(schema),
+    ...Object.entries(introspectionCosts(schema)),
+  ]);
 }
+
+const costsInExtensions = (schema: GraphQLSchema): (readonly [string, FieldCost])[] =>
+  Object.values(schema.getTypeMap())
+    .filter(isObjectType)
+    .flatMap((type) =>
+      Object.values(type.getFields()).flatMap(({ name, extensions: { cost } }) =>
+        cost == null ? [] : [[`${type.name}.${name}`, cost] as const],
+      ),
+    );
 
 /** Lists of introspection have their average size in this schema: the total is exact if all types are read. */
 function introspectionCosts(schema: GraphQLSchema): Readonly<Record<string, FieldCost>> {
