@@ -1,11 +1,18 @@
+const timeoutMs = 10_000;
+/** Less than it takes to go from an editor to the browser. */
+const pollIntervalMs = 500;
+
 let headers: Promise<Headers | null> | null = null;
 
-/** The response headers of this page, requested once; null if the gateway is unreachable. */
-export function pageHeaders(): Promise<Headers | null> {
-  headers ??= fetch(location.href, { method: 'HEAD', cache: 'no-store' }).then(
+const fetchHeaders = (): Promise<Headers | null> =>
+  fetch(location.href, { method: 'HEAD', cache: 'no-store', signal: AbortSignal.timeout(timeoutMs) }).then(
     (response) => response.headers,
     () => null,
   );
+
+/** The response headers of this page, requested once; null if the gateway is unreachable. */
+export function pageHeaders(): Promise<Headers | null> {
+  headers ??= fetchHeaders();
   return headers;
 }
 
@@ -13,4 +20,24 @@ export function pageHeaders(): Promise<Headers | null> {
 export async function servedPages(): Promise<ReadonlySet<string> | null> {
   const paths = (await pageHeaders())?.get('x-pages');
   return paths == null ? null : new Set(paths.split(' '));
+}
+
+/** The name of the project that the gateway serves. */
+export async function projectName(): Promise<string> {
+  return decodeURIComponent((await pageHeaders())?.get('x-project') ?? 'Gateway');
+}
+
+/**
+ * Calls back for each schema that is newer than `pageHeaders`, so load the first one after those. Only under `start` does a
+ * schema change; elsewhere nothing is polled.
+ */
+export async function watchSchema(onChange: () => unknown, signal?: AbortSignal): Promise<void> {
+  let known = (await pageHeaders())?.get('x-schema-id');
+  while (known != null && signal?.aborted !== true) {
+    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+    const current = document.hidden ? null : (await fetchHeaders())?.get('x-schema-id');
+    if (current == null || current === known) continue;
+    known = current;
+    await onChange();
+  }
 }

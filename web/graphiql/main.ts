@@ -9,7 +9,7 @@ import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { examplesFor, linkedExamples } from '../examples.js';
-import { servedPages } from '../page-headers.js';
+import { projectName, servedPages, watchSchema } from '../page-headers.js';
 import { authorizationHeader, backoff, createSocketClient } from '../socket-client.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { gatewayUrl } from '../gateway-url.js';
@@ -110,6 +110,7 @@ function PageLinks() {
 
 const root = document.querySelector('#root');
 if (root !== null) {
+  document.title = `GraphiQL · ${await projectName()}`;
   const spaces = await fetchSpaces();
   chooseEditorStorage(spaces);
   const storage = new StorageAPI();
@@ -122,14 +123,19 @@ if (root !== null) {
   }
   // GraphiQL stores its tabs: a reload must show the edited query, not that of the link again.
   history.replaceState(null, '', location.pathname);
-  createRoot(root).render(
-    createElement(
-      GraphiQL,
-      {
-        fetcher,
-        defaultTabs: examples.map(({ query, variables = null }) => ({ query, variables })),
-      },
-      createElement(GraphiQL.Logo, null, createElement(PageLinks)),
-    ),
-  );
+  const editor = createRoot(root);
+  const render = () =>
+    editor.render(
+      createElement(
+        GraphiQL,
+        {
+          // GraphiQL loads the schema for each new fetcher, and keeps its tabs.
+          fetcher: (params, options) => fetcher(params, options),
+          defaultTabs: examples.map(({ query, variables = null }) => ({ query, variables })),
+        },
+        createElement(GraphiQL.Logo, null, createElement(PageLinks)),
+      ),
+    );
+  render();
+  void watchSchema(render);
 }

@@ -2,7 +2,7 @@ import { chooseEditorStorage } from '../editor-storage.js';
 import { examplesFor, linkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { gatewayUrl } from '../gateway-url.js';
-import { servedPages } from '../page-headers.js';
+import { projectName, servedPages, watchSchema } from '../page-headers.js';
 import { connectTimeoutMs } from '../socket-client.js';
 
 /** Defined by middleware.js. */
@@ -16,6 +16,7 @@ declare global {
 
 const endpoint = gatewayUrl('graphql').href;
 const subscriptionEndpoint = endpoint.replace(/^http/, 'ws');
+document.title = `GraphQL Playground · ${await projectName()}`;
 const spaces = await fetchSpaces();
 chooseEditorStorage(spaces);
 
@@ -39,6 +40,7 @@ function openEditor(): void {
   window.GraphQLPlayground.init(document.querySelector('#root'), {
     endpoint,
     subscriptionEndpoint,
+    setTitle: false,
     // Polling would load the schema every 2 s.
     settings: { 'schema.polling.enable': false, 'request.credentials': 'same-origin' },
     // This option replaces the stored tabs and history.
@@ -50,6 +52,7 @@ function openEditor(): void {
     window.s.dispatch({ type: 'EDIT_QUERY', payload: { query } });
     window.s.dispatch({ type: 'EDIT_VARIABLES', payload: { variables } });
   }
+  void watchSchema(() => window.s.dispatch({ type: 'REFETCH_SCHEMA', payload: {} }));
 }
 
 async function reportBlockedSockets(): Promise<void> {

@@ -7,6 +7,7 @@ import type { LiveState } from '../state/live-state.js';
 import { clusterStatusOf, detailsOf } from '../state/messages.js';
 import { setUser } from './drafts.js';
 import { useNow, useToken } from './hooks.js';
+import { ProjectHeading } from './project-heading.js';
 
 const pages = [
   ['GraphiQL', './graphiql'],
@@ -16,14 +17,11 @@ const pages = [
 
 export function Header({ live }: { live: LiveState }) {
   const { tone, headline } = clusterStatusOf(live);
-  useEffect(() => {
-    document.title = `${headline} · Employee gateway`;
-  }, [headline]);
   const problems = live.snapshot?.topology.declarationProblems ?? [];
   return (
     <header class="top">
       <div class="bar">
-        <h1>Employee gateway</h1>
+        <ProjectHeading status={headline} />
         <nav aria-label="Other pages">
           {useServedPages().map(([name, href]) => (
             <a key={name} href={href}>

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { backoff } from '../../socket-client.js';
 import { fetchSpaces } from '../../fetch-spaces.js';
+import { pageHeaders, watchSchema } from '../../page-headers.js';
 import type { SpaceDescription } from '../../spaces.js';
 import { onTokenChange, type TokenState, tokenState } from '../../token-store.js';
 import { type LocalNode, hasLocalNodes, listLocalNodes } from '../api/local-nodes.js';
@@ -69,7 +70,9 @@ export function useSpaces(): readonly SpaceDescription[] | null {
         await backoff(failures);
       }
     }
-    void load();
+    void pageHeaders()
+      .then(load)
+      .then(() => watchSchema(load, unmounted.signal));
     return () => unmounted.abort();
   }, []);
   return spaces;

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf } from '../../spaces.js';
 import { query } from '../api/query.js';
 import { type Row, rowOperation } from '../api/records.js';
@@ -40,9 +40,11 @@ export function OpenRow({ address: { edit, remove }, records, ...shared }: Props
     }
   }
   const isReady = row !== null || edit === 'new';
+  const openedIn = useRef(space);
   useEffect(() => {
-    if (!isReady) void load();
-  }, []);
+    // A changed declaration can have fields that the row lacks.
+    if (!isReady || (row !== null && space !== openedIn.current)) void load();
+  }, [space]);
 
   if (row !== null && edit === '') return <RemoveDialog {...shared} row={row} />;
   if (isReady && problem === null) return <RecordDialog {...shared} row={row} reloadRow={load} />;

@@ -29,7 +29,7 @@ export function RecordsPanel({ spaces, live }: Props) {
     if (address === chosen) return;
     if (chosen.space !== '') setStatus(`The space ${chosen.space} does not exist, or needs a permission.`);
     navigate(address, 'same');
-  }, [chosen.space]);
+  }, [chosen.space, space.many]);
 
   const [bookmark, setBookmark] = useState<string | null>(null);
   const [reloads, setReloads] = useState(0);

@@ -4,6 +4,7 @@ import { checkToken } from '../api/query.js';
 import { ApiError } from '../api/response.js';
 import { describeError } from '../state/messages.js';
 import { setUser } from './drafts.js';
+import { ProjectHeading } from './project-heading.js';
 
 interface Props {
   /** Null if no token was sent. */
@@ -19,10 +20,7 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
   const [isPending, setIsPending] = useState(false);
   const form = useRef<HTMLFormElement>(null);
   const focus = () => form.current?.querySelector('input')?.focus();
-  useEffect(() => {
-    document.title = 'Access token · Employee gateway';
-    focus();
-  }, []);
+  useEffect(focus, []);
 
   async function submit(): Promise<void> {
     setIsPending(true);
@@ -40,7 +38,7 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
   return (
     <>
       <header class="top">
-        <h1>Employee gateway</h1>
+        <ProjectHeading status="Access token" />
       </header>
       <form
         ref={form}

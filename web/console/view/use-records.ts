@@ -47,7 +47,7 @@ export function useRecords(request: Request): RecordsState {
       clearTimeout(timer);
       replaced.abort();
     };
-  }, [keyOf(request)]);
+  }, [keyOf(request), request.space]);
   if (last?.space !== request.space) return { page: null, isLoading: true, error: null };
   const isLoading = keyOf(last) !== keyOf(request);
   return { page: last.page, isLoading, error: isLoading ? null : last.error };
