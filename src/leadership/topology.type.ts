@@ -132,7 +132,7 @@ export class DeclarationProblem {
   @Field(() => String, { description: 'Name of the space, as declared.' })
   readonly space!: string;
 
-  @Field(() => String, { description: 'The entry in `config.yaml`, such as `spaces.employees.fields[4]`.' })
+  @Field(() => String, { description: 'The entry in `config.yaml`, such as `spaces.<name>.fields[4]`.' })
   readonly path!: string;
 
   @Field(() => String, {

@@ -22,6 +22,8 @@ local FIRST_JOINS_TIMEOUT = 10
 
 -- The problems that ensure() found last; {text -> true} of those in the log; the cached result of problems().
 local failures, logged, cached = {}, {}, {}
+-- The declaration that ensure() last went through.
+local ensured
 
 -- The space for the outcomes of writes (records/outcomes.lua).
 local function ensure_requests()
@@ -139,8 +141,8 @@ local function wait_for_first_joins()
 end
 
 -- Runs `step` for each space that does not conflict with its declaration. `step` adds its problems to `found`.
-local function for_each_space(step, found)
-    for name, space in pairs(spaces.declared) do
+local function for_each_space(declared, step, found)
+    for name, space in pairs(declared) do
         if spaces.differences()[name] == nil then
             step(space, found)
         end
@@ -154,14 +156,21 @@ function schema.ensure(function_names, renamed)
     public_role.revoke_public_privileges()
     ensure_requests()
     spaces.invalidate()
-    local found = {}
-    for_each_space(space_schema.ensure, found)
+    -- A reload can replace the declaration meanwhile.
+    local declared, found = spaces.declared, {}
+    for_each_space(declared, space_schema.ensure, found)
     -- After the initial rows: otherwise a waiting client could write first, and take their ids.
     ensure_functions(function_names, renamed)
-    for_each_space(space_schema.check_rows, found)
+    for_each_space(declared, space_schema.check_rows, found)
     report(found)
     migrate()
+    ensured = declared
     return #found == 0 and next(spaces.differences()) == nil
+end
+
+-- True if ensure() has gone through the current declaration, with or without problems.
+function schema.is_ensured()
+    return ensured == spaces.declared
 end
 
 return schema

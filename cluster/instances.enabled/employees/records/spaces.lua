@@ -61,15 +61,16 @@ local function field_numbers(index)
     return table.concat(numbers, ', ')
 end
 
-local function describe(field)
+-- A field of a format. Two fields conflict if these texts differ.
+function spaces.describe(field)
     return ('%s, %s%s'):format(field.name, field.type, field.is_nullable and ', nullable' or '')
 end
 
 -- Returns a message if the field or its indexes conflict with the declaration, or nil. Ignores other keys of the format.
 local function difference_in_field(existing, format, field, wanted)
     local found = format[field.number]
-    if found ~= nil and describe(found) ~= describe(wanted) then
-        return ('declared as (%s), but the space has (%s)'):format(describe(wanted), describe(found))
+    if found ~= nil and spaces.describe(found) ~= spaces.describe(wanted) then
+        return ('declared as (%s), but the space has (%s)'):format(spaces.describe(wanted), spaces.describe(found))
     elseif found == nil and #format > 0 and not wanted.is_nullable and existing:len() > 0 then
         return ('the space has rows without %s; make it nullable, or give it a default'):format(wanted.name)
     end

@@ -85,17 +85,22 @@ native.start = stall.watch
 function native.on_writable(callback)
     local changed = fiber.cond()
     local watcher = box.watch('box.status', function() changed:broadcast() end)
+    local wanted, done = 1, 0
     local worker = fiber.new(function()
-        local is_done = false
         while true do
-            is_done = native.is_writable_leader() and (is_done or callback())
+            local round = wanted
+            done = native.is_writable_leader() and (done == round or callback()) and round
             changed:wait(1)
         end
     end)
     worker:name('on_writable', {truncate = true})
-    return function()
+    local function stop()
         watcher:unregister()
         pcall(worker.cancel, worker)
+    end
+    return stop, function()
+        wanted = wanted + 1
+        changed:broadcast()
     end
 end
 
@@ -195,7 +200,7 @@ function leadership.start()
 end
 
 -- Calls `callback` in a fiber each time this node becomes writable, and again until it returns true. Returns a function
--- that ends this.
+-- that ends this, and one that has `callback` called again, after a call in progress.
 function leadership.on_writable(callback)
     return engine.on_writable(function()
         if is_suspended then

@@ -89,12 +89,13 @@ function role.apply_as(name, config)
     spaces.configure((declaration.parse(config.spaces)))
     grants.configure(API, version_0_2.renamed)
     if running.stop ~= nil then
+        running.ensure_again()
         return
     end
     running.name = name
     publish(version_0_1)
     local names = publish(API)
-    running.stop = leadership.on_writable(function()
+    running.stop, running.ensure_again = leadership.on_writable(function()
         local term = leadership.info().term
         local done, result = pcall(schema.ensure, names, version_0_2.renamed)
         if done then

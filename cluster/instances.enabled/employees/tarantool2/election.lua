@@ -219,22 +219,35 @@ function engine.start()
 end
 
 function engine.on_writable(callback)
+    local is_due, is_running = false, false
     local function repeat_until_done()
-        while state.writable and not callback() do
-            fiber.sleep(0.1)
+        is_due = true
+        if is_running then
+            return
         end
+        is_running = true
+        while state.writable and is_due do
+            is_due = false
+            if not callback() then
+                is_due = true
+                fiber.sleep(0.1)
+            end
+        end
+        is_running = false
     end
-    table.insert(callbacks, repeat_until_done)
-    if state.writable then
+    local function call_again()
         fiber.new(repeat_until_done)
     end
-    return function()
+    table.insert(callbacks, repeat_until_done)
+    call_again()
+    local function stop()
         for i, known in ipairs(callbacks) do
             if known == repeat_until_done then
                 table.remove(callbacks, i)
             end
         end
     end
+    return stop, call_again
 end
 
 return election

@@ -1,0 +1,86 @@
+-- The steps by which `start` applies a saved config.yaml (src/local/node-reloader.ts). They are called on the console
+-- of a node, and only in development. A position is {id, lsn} in the log of the leader.
+local fiber = require('fiber')
+local json = require('json')
+local leadership = require('replicaset.leadership')
+local problems = require('records.problems')
+local schema = require('records.schema')
+local spaces = require('records.spaces')
+local unused_fields = require('records.unused_fields')
+
+-- Seconds. An index of 1,000,000 rows takes about 5.
+local TIMEOUT = 20
+
+local function wait_until(what, condition)
+    local deadline = fiber.clock() + TIMEOUT
+    while not condition() do
+        if fiber.clock() >= deadline then
+            error(('%s takes more than %d s'):format(what, TIMEOUT), 0)
+        end
+        fiber.sleep(0.005)
+    end
+end
+
+local function own_position()
+    return {id = box.info.id, lsn = box.info.lsn}
+end
+
+local function refuse_if_any(found)
+    local texts = {}
+    for i, problem in ipairs(problems.sorted(found, {})) do
+        texts[i] = problems.text(problem)
+    end
+    if #texts > 0 then
+        error(table.concat(texts, '\n'), 0)
+    end
+end
+
+-- Rows that contradict `unique` or `references` are a problem too, but their space is served completely.
+local function problems_of_incomplete_spaces()
+    local found = {}
+    for _, problem in ipairs(schema.problems()) do
+        local existing, declared = box.space[problem.space], spaces.declared[problem.space]
+        if existing == nil or spaces.differences()[problem.space] or #existing:format() < #declared.fields then
+            table.insert(found, problem)
+        end
+    end
+    return found
+end
+
+local steps = {}
+
+-- On the leader: makes room for `wanted`, a list of {name, format}. Changes nothing if rows are in the way.
+function steps.prepare(wanted)
+    local found = {}
+    for _, space in ipairs(wanted) do
+        found[#found + 1] = unused_fields.find_obstacle(space)
+    end
+    refuse_if_any(found)
+    for _, space in ipairs(wanted) do
+        unused_fields.drop(space)
+    end
+    return own_position()
+end
+
+function steps.reload()
+    require('config'):reload()
+end
+
+-- On the leader: returns when the spaces are as declared.
+function steps.wait_for_schema()
+    wait_until('changing the spaces', function()
+        return schema.is_ensured() or not leadership.may_write() and error('it no longer leads', 0)
+    end)
+    refuse_if_any(problems_of_incomplete_spaces())
+    return own_position()
+end
+
+function steps.wait_for_position(position)
+    wait_until('replication', function() return (box.info.vclock[position.id] or 0) >= position.lsn end)
+end
+
+-- Takes an argument, and returns {result} or {refusal}. Both are JSON in hexadecimal, which a console leaves unchanged.
+return function(step, argument)
+    local done, result = pcall(steps[step], json.decode(argument:fromhex()))
+    return 'reply_' .. json.encode(done and {result = result or box.NULL} or {refusal = tostring(result)}):hex()
+end

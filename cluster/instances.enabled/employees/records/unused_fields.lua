@@ -1,0 +1,91 @@
+-- Under `start`, every save reaches the database, also one with a typo. Fields at the end of a format in which no row has a
+-- value are therefore dropped when the declaration changes them. A `space` here is {name, format} of that declaration.
+local fiber = require('fiber')
+local problems = require('records.problems')
+local spaces = require('records.spaces')
+local write_pause = require('records.write_pause')
+
+local unused_fields = {}
+
+-- Rows examined between two yields.
+local CHUNK = 1000
+
+-- The number of the first field that the declaration changes or omits; nil if it only adds fields.
+local function first_changed(space, format)
+    for number, field in ipairs(format) do
+        if space.format[number] == nil or spaces.describe(field) ~= spaces.describe(space.format[number]) then
+            return number
+        end
+    end
+    return nil
+end
+
+-- The number of the last field from `first` on in which a row has a value; `first` - 1 if there is none.
+local function last_used(existing, first)
+    local last, width, examined = first - 1, #existing:format(), 0
+    for _, row in existing:pairs() do
+        for number = last + 1, width do
+            last = row[number] ~= nil and number or last
+        end
+        examined = examined + 1
+        if last == width then
+            break
+        elseif examined % CHUNK == 0 then
+            fiber.yield()
+        end
+    end
+    return last
+end
+
+-- The fields that must stay in the format.
+local function kept_format(space, existing)
+    local format = existing:format()
+    local first = first_changed(space, format)
+    return first and {unpack(format, 1, last_used(existing, first))} or format
+end
+
+local function obstacle_in_field(kept, wanted, has_rows)
+    if kept == nil then
+        return has_rows and not wanted.is_nullable
+            and ('the space has rows without %s; make it nullable, or give it a default'):format(wanted.name)
+    elseif wanted == nil then
+        return not kept.is_nullable and ('%s is required, and cannot be removed while the space has rows'):format(kept.name)
+    end
+    return spaces.describe(kept) ~= spaces.describe(wanted)
+        and ('declared as (%s), but the rows are stored with (%s); keep that field, and add new ones at the end')
+            :format(spaces.describe(wanted), spaces.describe(kept))
+end
+
+-- Returns the first problem that the space would have even after drop(), or nil.
+function unused_fields.find_obstacle(space)
+    local existing = box.space[space.name]
+    if existing == nil or #existing:format() == 0 then
+        return nil
+    end
+    local kept = kept_format(space, existing)
+    for number = 1, math.max(#kept, #space.format) do
+        local message = obstacle_in_field(kept[number], space.format[number], existing:len() > 0)
+        if message then
+            return problems.new(space, number, message)
+        end
+    end
+    return nil
+end
+
+-- Drops the fields with their indexes, on the leader.
+function unused_fields.drop(space)
+    local existing = box.space[space.name]
+    local kept = existing and kept_format(space, existing)
+    if existing == nil or #kept == #existing:format() then
+        return
+    end
+    for _, row in ipairs(box.space._index:select({existing.id})) do
+        local index = existing.index[row.iid]
+        if row.iid > 0 and index.parts[1].fieldno > #kept then
+            write_pause.alter(space.name, function() index:drop() end)
+        end
+    end
+    write_pause.alter(space.name, function() existing:format(kept) end)
+end
+
+return unused_fields
