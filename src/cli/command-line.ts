@@ -20,6 +20,11 @@ const environmentOption = {
 
 /** The commands of `employee-gateway`, in the order of `--help`. */
 export const commands = {
+  start: {
+    summary: 'Run the nodes and the gateway on this machine, for development',
+    options: {},
+    run: async (shutdown) => (await import('./start.js')).start(shutdown),
+  },
   serve: {
     summary: 'Run the gateway until SIGTERM or Ctrl-C',
     options: {},

@@ -4,7 +4,7 @@ import { type ClusterServiceFactory, launch } from '../local/launch.js';
 import type { Space } from '../records/space.js';
 import { problemsOfRequest } from '../replicaset/declaration-problems.js';
 import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
-import { runCommand } from './run-command.js';
+import type { Shutdown } from './run-command.js';
 
 /** The gateway, in this process. Its code takes half a second to load, so it is loaded while the nodes start. */
 const gatewayFactory: ClusterServiceFactory = {
@@ -80,5 +80,5 @@ async function waitForFirstResponse(url: string, { spaces, observer, signal }: F
 const hasSchema = ({ leader, nodes }: ReplicaSetObserver['view']): boolean =>
   nodes.some(({ name, status }) => name === leader && status?.schemaVersion != null);
 
-/** `npm start` */
-await runCommand((shutdown) => launch(shutdown, gatewayFactory));
+/** `employee-gateway start`: the nodes and the gateway, on this machine. Resolves to the exit code. */
+export const start = (shutdown: Shutdown): Promise<number> => launch(shutdown, gatewayFactory);

@@ -9,7 +9,7 @@ let launched: Launched;
 
 beforeAll(async () => {
   place = await Place.create();
-  launched = place.run('src/cli/start.js');
+  launched = place.start();
   await launched.waitForOutput(/Ctrl-C stops everything/);
 });
 afterAll(() => place?.leave());

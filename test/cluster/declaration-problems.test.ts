@@ -26,7 +26,7 @@ const otherType =
 beforeAll(async () => {
   place = await Place.create();
   await declare(false, 'string');
-  const first = place.run('src/cli/start.js');
+  const first = place.start();
   await first.waitForOutput(isUp);
   await place.query(
     'mutation { addEmployee(input: { name: "John Doe", position: "Engineer", salary: 1 }) { bookmark } }',
@@ -34,7 +34,7 @@ beforeAll(async () => {
   first.signal('SIGTERM');
   await first.exit();
   await declare(true, 'unsigned');
-  start = place.run('src/cli/start.js');
+  start = place.start();
   await start.waitForOutput(isUp);
 });
 afterAll(() => place.leave());

@@ -36,7 +36,7 @@ describe('npm start', () => {
     await first.exit();
     await waitFor('every node has stopped', async () => (await place.nodeProcesses()).length === 0);
 
-    const second = place.run('src/cli/start.js');
+    const second = place.start();
     await second.waitForOutput(isUp);
     expect(await place.query(names)).toEqual({
       employees: { nodes: [{ name: 'John Doe' }, { name: 'Jane Smith' }, { name: 'Ada' }] },
@@ -47,7 +47,7 @@ describe('npm start', () => {
   });
 
   test('gets ready although requests need a token', async () => {
-    const launched = place.run('src/cli/start.js', {
+    const launched = place.start({
       JWT_JWKS_URL: `${place.url}/keys`,
       JWT_ISSUER: 'issuer',
       JWT_AUDIENCE: 'gateway',
@@ -58,7 +58,7 @@ describe('npm start', () => {
   });
 
   test('treats two SIGINT in a row as one, because npm forwards a Ctrl-C', async () => {
-    const launched = place.run('src/cli/start.js');
+    const launched = place.start();
     await launched.waitForOutput(isUp);
     launched.signal('SIGINT');
     launched.signal('SIGINT');
@@ -67,7 +67,7 @@ describe('npm start', () => {
   });
 
   test('reports a killed node and the new leader, and starts missing and new nodes on SIGUSR2', async () => {
-    const launched = place.run('src/cli/start.js');
+    const launched = place.start();
     const [, leader, pid] = await launched.waitForOutput(
       /(instance00\d) +127\S+ +leader +process (\d+)[^]*Ctrl-C/,
     );

@@ -73,7 +73,7 @@ describe('npm run drill without a cluster', () => {
 describe('npm run drill beside npm start', () => {
   let launcher: Launched;
   beforeAll(async () => {
-    launcher = place.run('src/cli/start.js');
+    launcher = place.start();
     await launcher.waitForOutput(/Ctrl-C stops everything/);
   });
   afterAll(async () => {

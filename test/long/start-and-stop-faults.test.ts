@@ -17,7 +17,7 @@ const isUp = /Ctrl-C stops everything/;
 
 describe('npm start', () => {
   test('stops during a start', async () => {
-    const launched = place.run('src/cli/start.js');
+    const launched = place.start();
     await waitFor('nodes are starting', async () => (await place.nodeProcesses()).length > 0);
     launched.signal('SIGINT');
     expect(await launched.exit()).toBe(0);
@@ -25,7 +25,7 @@ describe('npm start', () => {
   });
 
   test('stops a frozen node', async () => {
-    const launched = place.run('src/cli/start.js');
+    const launched = place.start();
     await launched.waitForOutput(isUp);
     await place.freezeNode();
     launched.signal('SIGTERM');

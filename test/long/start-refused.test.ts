@@ -35,7 +35,7 @@ async function listen(port: number) {
 
 describe('npm start prints one error with the fix', () => {
   test('for all invalid settings', async () => {
-    const launched = place.run('src/cli/start.js', { PORT: 'http', POLL_INTERVAL_MS: '0' });
+    const launched = place.start({ PORT: 'http', POLL_INTERVAL_MS: '0' });
     expect(await errorOf(launched)).toBe(
       [
         'Invalid settings:',
@@ -46,7 +46,7 @@ describe('npm start prints one error with the fix', () => {
   });
 
   test('for a missing CLUSTER_CONFIG', async () => {
-    const launched = place.run('src/cli/start.js', { CLUSTER_CONFIG: '/nowhere/config.yaml' });
+    const launched = place.start({ CLUSTER_CONFIG: '/nowhere/config.yaml' });
     expect(await errorOf(launched)).toMatch(
       /\/nowhere\/config\.yaml: the file does not exist: set CLUSTER_CONFIG/,
     );
@@ -55,12 +55,12 @@ describe('npm start prints one error with the fix', () => {
   test('for a CLUSTER_CONFIG that is not YAML', async () => {
     const path = join(place.directory, 'broken.yaml');
     await writeFile(path, 'groups: [\n');
-    const launched = place.run('src/cli/start.js', { CLUSTER_CONFIG: path });
+    const launched = place.start({ CLUSTER_CONFIG: path });
     expect(await errorOf(launched)).toMatch(/it is not YAML: line \d+, column \d+: /);
   });
 
   test('for a wrong TARANTOOL_PASSWORD, without a password', async () => {
-    const message = await errorOf(place.run('src/cli/start.js', { TARANTOOL_PASSWORD: 'hidden' }));
+    const message = await errorOf(place.start({ TARANTOOL_PASSWORD: 'hidden' }));
     expect(message).toMatch(
       /^The nodes would reject user "gateway": TARANTOOL_PASSWORD differs from .*: unset/,
     );
@@ -68,7 +68,7 @@ describe('npm start prints one error with the fix', () => {
   });
 
   test('for an unknown TARANTOOL_USER', async () => {
-    const launched = place.run('src/cli/start.js', { TARANTOOL_USER: 'unknown', TARANTOOL_PASSWORD: 'x' });
+    const launched = place.start({ TARANTOOL_USER: 'unknown', TARANTOOL_PASSWORD: 'x' });
     expect(await errorOf(launched)).toMatch(
       /^The nodes would reject user "unknown": it is not in .*: set TARANTOOL_USER to one of admin, replicator, gateway$/,
     );
@@ -87,19 +87,19 @@ describe('npm start prints one error with the fix', () => {
       [old, 'which is version 2.5.3; 2.6 or later is needed'],
     ] as const;
     for (const [TARANTOOL, reason] of cases) {
-      const message = await errorOf(place.run('src/cli/start.js', { TARANTOOL }));
+      const message = await errorOf(place.start({ TARANTOOL }));
       expect(message).toContain(`TARANTOOL is "${TARANTOOL}", ${reason}. To get Tarantool:\n  - `);
     }
   });
 
   test('if Tarantool is missing and cannot be installed', async () => {
-    const launched = place.run('src/cli/start.js', { TARANTOOL: '', PATH: place.directory });
+    const launched = place.start({ TARANTOOL: '', PATH: place.directory });
     expect(await errorOf(launched)).toContain('Tarantool is not installed. To get Tarantool:');
   });
 
   test('if the port of the gateway is in use', async () => {
     const server = await listen(Number(place.environment['PORT']));
-    const message = await errorOf(place.run('src/cli/start.js'));
+    const message = await errorOf(place.start());
     server.close();
     expect(message).toBe(
       `Cannot start: the address 127.0.0.1:${place.environment['PORT']} of the gateway is in use: stop the other process, or set PORT to a free port`,
@@ -109,7 +109,7 @@ describe('npm start prints one error with the fix', () => {
   test('if the port of a node is in use', async () => {
     const [port = 0] = place.ports;
     const server = await listen(port);
-    const message = await errorOf(place.run('src/cli/start.js'));
+    const message = await errorOf(place.start());
     server.close();
     expect(message).toBe(
       `Cannot start: the address 127.0.0.1:${port} of instance001 is in use: stop the other process, or change the address in CLUSTER_CONFIG`,
@@ -117,7 +117,7 @@ describe('npm start prints one error with the fix', () => {
   });
 
   test('for a public HOST without authentication and with default passwords', async () => {
-    const message = await errorOf(place.run('src/cli/start.js', { HOST: '0.0.0.0' }));
+    const message = await errorOf(place.start({ HOST: '0.0.0.0' }));
     expect(message).toMatch(
       /^Refusing to listen on 0\.0\.0\.0:\n {2}- authentication is off .*: set JWT_JWKS_URL/,
     );
@@ -127,7 +127,7 @@ describe('npm start prints one error with the fix', () => {
   test('for a HOST that is not an address of this machine', async () => {
     const open = { HOST: '192.0.2.1', DANGEROUSLY_ALLOW_UNAUTHENTICATED: 'true' };
     const CLUSTER_CONFIG = await configWithOwnPasswords();
-    expect(await errorOf(place.run('src/cli/start.js', { ...open, CLUSTER_CONFIG }))).toMatch(
+    expect(await errorOf(place.start({ ...open, CLUSTER_CONFIG }))).toMatch(
       /the gateway cannot listen on 192\.0\.2\.1:\d+ \(EADDRNOTAVAIL\): set HOST/,
     );
   });
@@ -135,7 +135,7 @@ describe('npm start prints one error with the fix', () => {
   test('for a DATA_DIR that is not writable', async () => {
     const file = join(place.directory, 'file');
     await writeFile(file, '');
-    expect(await errorOf(place.run('src/cli/start.js', { DATA_DIR: join(file, 'data') }))).toMatch(
+    expect(await errorOf(place.start({ DATA_DIR: join(file, 'data') }))).toMatch(
       /^Cannot write to the data directory .* \(ENOTDIR\): set DATA_DIR to a writable directory$/,
     );
   });
@@ -144,7 +144,7 @@ describe('npm start prints one error with the fix', () => {
     const stub =
       'case "$1" in --version) echo Tarantool 3.3.0;; *) echo "LuajitError: no such role" >&2; exit 3;; esac';
     const TARANTOOL = await place.writeProgram('stub', stub);
-    expect(await errorOf(place.run('src/cli/start.js', { TARANTOOL }))).toMatch(
+    expect(await errorOf(place.start({ TARANTOOL }))).toMatch(
       /instance00\d exited with code 3 during the start\. Last lines of .*node\.log:\n {4}LuajitError: no such role/,
     );
   });
@@ -154,12 +154,12 @@ describe('npm start while nodes are running', () => {
   test('names the process that uses the data directory, and the ports in use', async () => {
     const first = place.run('src/cli/cluster.js');
     await first.waitForOutput(/Ctrl-C stops/);
-    const sameData = place.run('src/cli/start.js');
+    const sameData = place.start();
     expect(await sameData.exit()).toBe(1);
     expect(sameData.output).toContain(
       `already running: another npm start or npm run cluster runs them (process ${first.pid})`,
     );
-    const otherData = place.run('src/cli/start.js', { DATA_DIR: join(place.directory, 'other') });
+    const otherData = place.start({ DATA_DIR: join(place.directory, 'other') });
     expect(await otherData.exit()).toBe(1);
     expect(otherData.output).toMatch(/already listens on .* address of instance003: .*npm run gateway/);
     expect(await place.nodeProcesses()).toHaveLength(3);
@@ -184,7 +184,7 @@ describe('npm start on a damaged data directory names it and the fix', () => {
     const directory = join(place.dataDir, 'instance002');
     await mkdir(directory, { recursive: true });
     await damage(directory);
-    const message = await errorOf(place.run('src/cli/start.js'));
+    const message = await errorOf(place.start());
     expect(message).toMatch(/^Cannot start: .* is damaged: /);
     expect(message).toContain(`Move it away (mv ${directory} ${directory}.damaged) and start again`);
   });

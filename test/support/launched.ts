@@ -125,6 +125,11 @@ export class Place {
     return this.#launch([process.execPath, join(packageRoot, 'dist', entry), ...args], changes);
   }
 
+  /** `employee-gateway start`, as `npm start` runs it. */
+  start(changes: Record<string, string> = {}): Launched {
+    return this.run('src/cli/employee-gateway.js', changes, ['start']);
+  }
+
   npm(...args: readonly string[]): Launched {
     return this.#launch(['npm', ...args], {});
   }

@@ -47,7 +47,9 @@ export async function findLauncher(pid: number): Promise<number | null> {
 /** Whether a process starts its nodes on SIGUSR2. The signal ends a process that does not catch it. */
 export function isLauncher(command: readonly string[], status: string): boolean {
   const [program = '', ...args] = command;
-  const isOurs = args.some((arg) => /(?:^|\/)dist\/src\/cli\/(?:start|cluster)\.js$/.test(arg));
+  const isOurs = /(?:\/employee-gateway(?:\.js)? start|\bdist\/src\/cli\/cluster\.js)(?: |$)/.test(
+    args.join(' '),
+  );
   return isOurs && basename(program).startsWith('node') && catchesUsr2(status);
 }
 

@@ -74,7 +74,7 @@ test('listening sockets of a port are found in /proc/net/tcp, connections are no
 });
 
 describe('A launcher', () => {
-  const command = ['node', '--enable-source-maps', 'dist/src/cli/start.js', ''];
+  const command = ['node', 'dist/src/cli/employee-gateway.js', 'start', ''];
   // SIGUSR2 is signal 12: bit 11 of the mask.
   const catching = 'Name:\tnode\nSigBlk:\t0000000000000000\nSigCgt:\t0000000108014e02\n';
 
@@ -89,9 +89,9 @@ describe('A launcher', () => {
   });
 
   test.each([
-    [['/bin/sh', '-c', 'node dist/src/cli/start.js']],
-    [['node', 'dist/src/cli/serve.js']],
-    [['vim', 'dist/src/cli/start.js']],
+    [['/bin/sh', '-c', 'node dist/src/cli/cluster.js']],
+    [['node', 'dist/src/cli/employee-gateway.js', 'serve']],
+    [['vim', 'dist/src/cli/cluster.js']],
     [['']],
   ])('is no other process: %j', (other) => {
     expect(isLauncher(other, catching)).toBe(false);
