@@ -3,6 +3,8 @@ import { allowAll } from './auth/identity.js';
 import { createAuthenticator } from './auth/create-authenticator.js';
 import { systemClock } from './clock.js';
 import { ConfigWatcher } from './config/config-watcher.js';
+import type { ClusterDefinition } from './config/cluster-config.js';
+import { readProjectName } from './config/project-name.js';
 import type { Configuration } from './config/configuration.js';
 import type { Address } from './address.js';
 import {
@@ -31,6 +33,11 @@ export interface Gateway {
   readonly counts: OpenReplicaSet['counts'];
   /** Checks the cluster configuration now; this also happens every second. Never rejects. */
   readConfigAgain(): Promise<void>;
+  /**
+   * Serves another declaration, and the operations as they are now. Calls `reloadNodes` once both are known to be valid. After
+   * a rejection, nothing has changed.
+   */
+  readonly reload: (cluster: ClusterDefinition, reloadNodes: () => Promise<void>) => Promise<void>;
   /** Resolves when requests are accepted, which can be before there is a leader. Rejects with OperatorError and cleans up. */
   start(): Promise<{ readonly url: string }>;
   /** Finishes the requests in flight, then closes the connections to the nodes. Returns the same promise on every call. */
@@ -83,6 +90,7 @@ export async function createGateway(
       rateLimit: rateLimitOf(settings),
       maxConnectionsPerSubject: maxConnectionsOf(settings),
       trustedManifest: configuration.trustedManifest,
+      projectName: await readProjectName(cluster.path),
       hostNames: isLocal ? 'loopback' : 'any',
       ...webFeaturesOf(settings),
     },
@@ -93,6 +101,7 @@ export async function createGateway(
     login,
     settings,
     log: logger,
+    reloadsSpaces: localNodes !== null,
     onNodes: ({ nodes }) => replicaSet.changeMembers(nodes),
   });
 
@@ -110,6 +119,10 @@ export async function createGateway(
       return replicaSet.counts;
     },
     readConfigAgain: () => configWatcher.checkNow(),
+    reload: async (next, reloadNodes) => {
+      await server.api.replace({ spaces: next.spaces }, reloadNodes);
+      metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
+    },
     start: async () => {
       for (const warning of accessWarnings) logger.warn(warning);
       if (tracing !== null) releases.push(() => tracing.stop());

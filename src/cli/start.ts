@@ -21,6 +21,7 @@ const gatewayFactory: ClusterServiceFactory = {
     return {
       observer: gateway.observer,
       url,
+      reload: gateway.reload,
       ready: (signal) =>
         waitForFirstResponse(url, { spaces: cluster.spaces, observer: gateway.observer, signal }),
       stop: () => gateway.stop(),

@@ -23,6 +23,8 @@ interface ConfigWatcherOptions {
   readonly log: Log;
   /** Called whenever nodes or their addresses have changed. */
   readonly onNodes: (cluster: ClusterDefinition) => void;
+  /** True under `start`, which applies changed spaces itself. */
+  readonly reloadsSpaces?: boolean;
   readonly intervalMs?: number;
 }
 
@@ -106,7 +108,7 @@ export class ConfigWatcher {
 
   /** @throws ConfigError when the file is invalid */
   #apply(text: string): void {
-    const { settings, login, log, onNodes } = this.#options;
+    const { settings, login, log, onNodes, reloadsSpaces = false } = this.#options;
     const last = this.#cluster;
     const next = parseClusterConfig(last.path, text);
     validateConfiguration(settings, next);
@@ -122,7 +124,7 @@ export class ConfigWatcher {
     });
     if (password !== login.password)
       log.warn({ user }, `The password of ${user} has changed; restart the gateway to use it`);
-    if (!isDeepStrictEqual(next.spaces, last.spaces))
+    if (!reloadsSpaces && !isDeepStrictEqual(next.spaces, last.spaces))
       log.warn({}, 'The declared spaces have changed; restart the gateway to use them');
     this.#cluster = next;
     const nodes = next.nodes.map(({ name }) => name);

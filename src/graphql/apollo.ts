@@ -16,7 +16,7 @@ import { exceedsResponse, responseTooLarge } from './limits/response-size.js';
 import { negotiateMediaType, statusForMediaType } from './media-type.js';
 import type { Pipeline } from './pipeline.js';
 
-interface ApolloOptions {
+export interface ApolloOptions {
   readonly logger: Logger;
   readonly introspection: boolean;
   readonly plugins: readonly ApolloServerPlugin<GatewayContext>[];

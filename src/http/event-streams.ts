@@ -4,7 +4,7 @@ import type { Identity } from '../auth/identity.js';
 import type { GatewayContext } from '../graphql/context.js';
 import { findHttpError, type GraphQLHttpError } from '../graphql/http-error.js';
 import { eventStream } from '../graphql/media-type.js';
-import type { Pipeline } from '../graphql/pipeline.js';
+import type { ServedApi } from '../graphql/served-api.js';
 import { isSubscription, runOperation } from '../graphql/run-operation.js';
 import type { ConnectionLimiter } from './connection-limiter.js';
 import type { PageOrigins } from './cross-origin.js';
@@ -29,7 +29,7 @@ import { maxOperations, tooManyOperations } from './socket-protocol.js';
  */
 
 interface EventStreamsOptions {
-  readonly pipeline: Pipeline;
+  readonly api: ServedApi;
   readonly connections: ConnectionLimiter;
   /** Whose pages may open a stream. */
   readonly origins: PageOrigins;
@@ -58,7 +58,7 @@ export class EventStreams {
   }
 
   async serve(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
-    const { origins, pipeline } = this.#options;
+    const { origins, api } = this.#options;
     if (origins.refuses(request.headers)) throw origins.errorFor(request.headers);
     if (this.#isStopping) {
       throw new HttpRequestError(503, 'CLUSTER_UNAVAILABLE', 'This gateway is stopping; nothing was applied');
@@ -79,12 +79,13 @@ export class EventStreams {
       shared.operations.cancel(search.get('operationId') ?? '');
       return reply.send();
     }
-    shared.closeWith(request.identity, pipeline);
+    shared.closeWith(request.identity, api.current.pipeline);
     return acceptsStream ? open(shared, reply) : this.#runShared(shared, request, reply);
   }
 
   async #runAlone(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
-    const { pipeline, connections } = this.#options;
+    const { api, connections } = this.#options;
+    const { pipeline } = api.current;
     const disconnected = new AbortController();
     const operation = parseOperation(request);
     const context = pipeline.createContext(sourceOf(request, 'sse', disconnected.signal));
@@ -133,7 +134,7 @@ export class EventStreams {
   }
 
   async #runShared(shared: SharedStream, request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
-    const { pipeline } = this.#options;
+    const { pipeline } = this.#options.api.current;
     const operation = parseOperation(request);
     const id = operation.extensions?.['operationId'];
     if (typeof id !== 'string' || id === '')
@@ -159,7 +160,7 @@ export class EventStreams {
 
   #reject(error: GraphQLHttpError, { tracker }: GatewayContext, reply: FastifyReply): FastifyReply {
     const { status, headers } = error.head;
-    const errors = this.#options.pipeline.formatErrors([error], tracker);
+    const errors = this.#options.api.current.pipeline.formatErrors([error], tracker);
     return reply.code(status).headers(headers).send({ errors });
   }
 }

@@ -1,7 +1,5 @@
-import type { ApolloServer } from '@apollo/server';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { GatewayContext } from '../graphql/context.js';
-import type { Pipeline } from '../graphql/pipeline.js';
+import type { ServedApi } from '../graphql/served-api.js';
 import { eventStream, negotiateMediaType } from '../graphql/media-type.js';
 import { isVisit, sendApiNotice } from './api-notice.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
@@ -14,9 +12,7 @@ import { handleJsonPost } from './json-post.js';
 import type { OperationTracker } from '../graphql/operation-tracker.js';
 
 export interface GraphQLRouteOptions {
-  readonly pipeline: Pipeline;
-  /** Null without plugins. */
-  readonly apollo: ApolloServer<GatewayContext> | null;
+  readonly api: ServedApi;
   readonly streams: EventStreams;
   readonly origins: PageOrigins;
   readonly pages: readonly PageName[];
@@ -26,7 +22,7 @@ export interface GraphQLRouteOptions {
 export function serveGraphQL(
   request: FastifyRequest,
   reply: FastifyReply,
-  { pipeline, apollo, streams, origins, pages }: GraphQLRouteOptions,
+  { api, streams, origins, pages }: GraphQLRouteOptions,
 ): unknown {
   if (isVisit(request)) return sendApiNotice(reply, pages);
   const mediaType = negotiateMediaType(request.headers.accept);
@@ -40,6 +36,7 @@ export function serveGraphQL(
   void reply.header('content-type', mediaType);
   const operation = parseOperation(request);
   const signal = new ClientAbortSignal();
+  const { pipeline, apollo } = api.current;
   const context = pipeline.createContext(sourceOf(request, 'http', signal));
   reply.raw.once('close', () => {
     if (!reply.raw.writableFinished) signal.abort();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { describeSpaces } from '../records/description.js';
-import type { Space } from '../records/space.js';
+import type { ServedApi } from '../graphql/served-api.js';
 import type { PageName } from './page-names.js';
 import { pageScriptHashOf } from './page-script.js';
 import { cspHeaders, type CspPolicy } from './security-headers.js';
@@ -27,9 +27,12 @@ interface PagesOptions {
   readonly needToken: boolean;
   /** The directory of built pages. A page that is built later is served from then on. */
   readonly directory: string;
-  /** Null if clients may not read the schema. */
-  readonly printSchema: (() => string) | null;
-  readonly spaces: readonly Space[];
+  /** True if clients may read the schema. */
+  readonly introspection: boolean;
+  readonly projectName: string;
+  readonly api: ServedApi;
+  /** True if the schema can change: open pages then poll the header `x-schema-id`. */
+  readonly isReloadable: boolean;
 }
 
 const knownPages: readonly Page[] = [
@@ -77,12 +80,12 @@ export function addPages(app: FastifyInstance, options: PagesOptions): void {
 }
 
 function addRoutes(app: FastifyInstance, options: PagesOptions): void {
-  const { directory, printSchema, needToken, spaces } = options;
+  const { directory, introspection, needToken, projectName, api } = options;
   const pages = knownPages.filter(({ name }) => options.pages.includes(name));
   const pagePaths: ReadonlySet<unknown> = new Set(pages.map(({ path }) => path));
   const names: ReadonlySet<unknown> = new Set(pages.map(({ name }) => name));
   const links = pages.map(({ path }) => path);
-  if (printSchema !== null && !needToken) links.push(schemaPath);
+  if (introspection && !needToken) links.push(schemaPath);
   void app.register(fastifyStatic, {
     root: directory,
     prefix: '/pages/',
@@ -110,19 +113,19 @@ function addRoutes(app: FastifyInstance, options: PagesOptions): void {
       if (page.path !== '/' && path.endsWith('/')) {
         return reply.redirect(`..${page.path}${search === undefined ? '' : `?${search}`}`);
       }
-      // The script of the page shows these links.
-      void reply.header('x-pages', links.join(' '));
-      return sendPage(page, { directory, links, reply });
+      // The script of the page shows these.
+      void reply.headers({ 'x-pages': links.join(' '), 'x-project': encodeURIComponent(projectName) });
+      if (options.isReloadable) void reply.header('x-schema-id', api.current.id);
+      return sendPage(page, { directory, links, projectName, reply });
     });
   }
   if (pages.length > 0) {
-    app.get(spacesPath, async ({ identity }) => describeSpaces(spaces, identity.permissions));
+    app.get(spacesPath, async ({ identity }) => describeSpaces(api.current.spaces, identity.permissions));
   }
-  if (printSchema !== null) {
-    let schema: string | null = null;
+  if (introspection) {
     app.get(schemaPath, async (_request, reply) => {
       void reply.type('text/plain; charset=utf-8');
-      return (schema ??= printSchema());
+      return api.current.printSchema();
     });
   }
 }
@@ -131,10 +134,14 @@ interface PageRequest {
   readonly directory: string;
   /** The paths of all pages that are served. */
   readonly links: readonly string[];
+  readonly projectName: string;
   readonly reply: FastifyReply;
 }
 
-async function sendPage(page: Page, { directory, links, reply }: PageRequest): Promise<FastifyReply> {
+async function sendPage(
+  page: Page,
+  { directory, links, projectName, reply }: PageRequest,
+): Promise<FastifyReply> {
   const file = join(page.name, 'index.html');
   if (await isFile(join(directory, file))) {
     const scriptHash = pageScriptHashOf(page.name);
@@ -144,7 +151,7 @@ async function sendPage(page: Page, { directory, links, reply }: PageRequest): P
   }
   void reply.header('vary', 'accept');
   if (page.path === '/' && reply.request.headers.accept?.includes('text/html') !== true) {
-    return reply.type('text/plain; charset=utf-8').send(summaryOf(links));
+    return reply.type('text/plain; charset=utf-8').send(summaryOf(projectName, links));
   }
   return reply
     .code(503)
@@ -154,12 +161,12 @@ async function sendPage(page: Page, { directory, links, reply }: PageRequest): P
 }
 
 /** The response of `/` to programs while the console is not built. */
-function summaryOf(links: readonly string[]): string {
+function summaryOf(projectName: string, links: readonly string[]): string {
   const optional = new Set<string>([schemaPath, ...knownPages.map(({ path }) => path)]);
   const lines = knownPaths
     .filter(([path]) => !optional.has(path) || links.includes(path))
     .map(([path, what]) => `${path.padEnd(16)} ${what}\n`);
-  return `Employee gateway\n\n${lines.join('')}`;
+  return `${projectName}\n\n${lines.join('')}`;
 }
 
 async function isFile(path: string): Promise<boolean> {

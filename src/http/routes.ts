@@ -1,6 +1,5 @@
 import type { FastifyInstance } from 'fastify';
 import { createApp } from './app.js';
-import { printGatewaySchema } from '../graphql/build-schema.js';
 import { addAuthentication, addRateLimit, hasPermission } from './authentication.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { limitHttpConnections } from './connections.js';
@@ -21,22 +20,21 @@ interface RoutesOptions
   extends
     Required<HttpSettings>,
     GraphQLRouteOptions,
-    Pick<PipelineOptions, 'spaces' | 'replicaSet' | 'clock' | 'logger' | 'rateLimiter'> {
+    Pick<PipelineOptions, 'authenticator' | 'replicaSet' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly localNodes: LocalNodeControl | null;
   readonly isStopping: () => boolean;
 }
 
 /** All HTTP routes, and their hooks in the order in which a request passes them. */
 export function createRoutes(options: RoutesOptions): FastifyInstance {
-  const { pipeline, streams, origins, rateLimiter, localNodes, unreadTimeoutMs } = options;
-  const { authenticator } = pipeline;
+  const { api, authenticator, streams, origins, rateLimiter, localNodes, unreadTimeoutMs } = options;
   const app = createApp({
     ...options,
     methods: new Map([
       [graphqlPath, 'GET, POST'],
       [streamPath, 'GET, POST, PUT, DELETE'],
     ]),
-    onRejection: (code) => pipeline.rejectRequest(code),
+    onRejection: (code) => api.current.pipeline.rejectRequest(code),
   });
   // A limiter of its own, so that HTTP connections leave room for subscriptions.
   const limiter = new ConnectionLimiter(options.maxConnectionsPerSubject);
@@ -56,7 +54,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     ...options,
     needToken: authenticator.requiresToken === true,
     directory: options.pagesDirectory,
-    printSchema: options.introspection ? () => printGatewaySchema(pipeline.schema) : null,
+    isReloadable: localNodes !== null,
   });
   if (localNodes !== null) addLocalNodes(app, localNodes);
   app.route({

@@ -5,8 +5,8 @@ import { urlOf } from '../address.js';
 import { type Authenticator, allowAll } from '../auth/identity.js';
 import { OperatorError } from '../errors.js';
 import type { GatewayContext, ContextOptions } from '../graphql/context.js';
-import { Pipeline, type PipelineOptions } from '../graphql/pipeline.js';
-import { createApolloServer } from '../graphql/apollo.js';
+import type { PipelineOptions } from '../graphql/pipeline.js';
+import { ServedApi } from '../graphql/served-api.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { PageOrigins } from './cross-origin.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
@@ -32,6 +32,7 @@ export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutM
 }
 
 export interface HttpServer {
+  readonly api: Pick<ServedApi, 'replace'>;
   /** Resolves when the server accepts connections. Rejects with ListenError, and needs no stop then. */
   start(): Promise<{ readonly url: string }>;
   /**
@@ -51,16 +52,14 @@ export class ListenError extends OperatorError {
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const settings = { ...defaultSettings, ...options.settings };
   const { host, port, stopDelayMs, stopTimeoutMs } = settings;
-  const { app, apollo, sockets, streams } = createTransports(
+  const { app, api, sockets, streams } = createTransports(
     { ...options, ...settings },
     () => stopping !== null,
   );
   let stopping: Promise<void> | null = null;
-  let isApolloStarted = false;
 
   async function start(): Promise<{ readonly url: string }> {
-    await apollo?.start();
-    isApolloStarted = true;
+    await api.start();
     sockets.attach(app.server);
     try {
       await app.listen({ host, port });
@@ -80,7 +79,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     try {
       streams.stop();
       await Promise.all([sockets.stop(), app.close()]);
-      if (isApolloStarted) await apollo?.stop();
+      await api.stop();
     } finally {
       clearTimeout(limit);
     }
@@ -91,31 +90,30 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     return stopping;
   }
 
-  return { start, stop };
+  return { api, start, stop };
 }
 
 /** HTTP, WebSockets and event streams, in front of one pipeline. */
 function createTransports(options: HttpServerOptions & Required<HttpSettings>, isStopping: () => boolean) {
-  const { clock, logger, introspection, rateLimit, trustedManifest } = options;
+  const { clock, logger, rateLimit, trustedManifest } = options;
   const { authenticator = allowAll, plugins = defaultPlugins, localNodes = null } = options;
   const rateLimiter = rateLimit === 0 ? null : new RateLimiter(rateLimit, clock);
   const hasPlugins = plugins.length > 0;
-  const pipeline = new Pipeline({
+  const api = new ServedApi({
     ...options,
     authenticator,
+    plugins,
     hasPlugins,
     rateLimiter,
     limits: { ...defaultLimits, ...options.limits },
     trustedDocuments: trustedManifest === null ? null : new TrustedDocuments(trustedManifest, logger),
   });
-  // Only Apollo Server calls plugins.
-  const apollo = hasPlugins ? createApolloServer(pipeline, { logger, introspection, plugins }) : null;
   const connections = new ConnectionLimiter(options.maxConnectionsPerSubject);
-  const shared = { ...options, pipeline, connections, origins: new PageOrigins(options) };
+  const shared = { ...options, api, connections, origins: new PageOrigins(options) };
   const sockets = new SocketServer({ ...shared, path: graphqlPath });
   const streams = new EventStreams(shared);
-  const app = createRoutes({ ...shared, apollo, streams, rateLimiter, localNodes, isStopping });
-  return { app, apollo, sockets, streams };
+  const app = createRoutes({ ...shared, authenticator, streams, rateLimiter, localNodes, isStopping });
+  return { app, api, sockets, streams };
 }
 
 const fixes: Readonly<Record<string, string>> = {

@@ -28,6 +28,8 @@ export interface HttpSettings {
   readonly trustedManifest?: TrustedManifest | null;
   /** Browser UIs. */
   readonly pages?: readonly PageName[];
+  /** The name that the pages show. */
+  readonly projectName?: string;
   /** Other origins whose pages may use the API. */
   readonly corsOrigins?: readonly string[];
   /** Limits of an operation that differ from `defaultLimits`. */
@@ -50,6 +52,7 @@ export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'req
   keepAliveTimeoutMs: 72_000,
   trustedManifest: null,
   pages: pageNames,
+  projectName: 'Gateway',
   corsOrigins: [],
   limits: {},
   stopDelayMs: 0,

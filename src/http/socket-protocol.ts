@@ -10,6 +10,7 @@ import type { ActiveOperations } from './active-operations.js';
 import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { TraceContext } from '../observability/operation-observer.js';
 import type { Pipeline } from '../graphql/pipeline.js';
+import type { ServedApi } from '../graphql/served-api.js';
 import { executePrepared, isSubscription } from '../graphql/run-operation.js';
 import type { Transport } from '../graphql/transport.js';
 import type { ConnectionLimiter } from './connection-limiter.js';
@@ -56,19 +57,25 @@ const initTimeoutMs = 3_000;
 /** For each WebSocket, and each event stream that several operations share. */
 export const maxOperations = 100;
 
-type SocketOperation = PreparedOperation & { readonly send: (result: string) => Promise<void> };
+/** An operation stays with the pipeline that has prepared it. */
+interface StartedOperation {
+  readonly pipeline: Pipeline;
+  readonly tracker: OperationTracker;
+}
+
+type SocketOperation = PreparedOperation & {
+  readonly pipeline: Pipeline;
+  readonly send: (result: string) => Promise<void>;
+};
 
 /** The sub-protocol `graphql-transport-ws`: graphql-ws with the checks, limits and errors of the pipeline. */
-export function createSocketProtocol(
-  pipeline: Pipeline,
-  connections: ConnectionLimiter,
-): Server<SocketContext> {
+export function createSocketProtocol(api: ServedApi, connections: ConnectionLimiter): Server<SocketContext> {
   /** By the payload of `subscribe`, which the library passes to each hook. */
-  const trackers = new WeakMap<object, OperationTracker>();
-  const trackerOf = (payload: object): OperationTracker => {
-    const tracker = trackers.get(payload);
-    if (tracker === undefined) throw new Error('A hook ran for an unknown operation');
-    return tracker;
+  const started = new WeakMap<object, StartedOperation>();
+  const operationOf = (payload: object): StartedOperation => {
+    const operation = started.get(payload);
+    if (operation === undefined) throw new Error('A hook ran for an unknown operation');
+    return operation;
   };
 
   return makeServer<ConnectionInitMessage['payload'], SocketContext>({
@@ -77,10 +84,11 @@ export function createSocketProtocol(
       'plan' in args ? executePrepared(args) : execute(args),
     async subscribe(args: ExecutionArgs | SocketOperation) {
       if (!('plan' in args)) return subscribe(args);
-      const results = await pipeline.subscribe(args);
+      const results = await args.pipeline.subscribe(args);
       return Symbol.asyncIterator in results ? sendEach(results, args) : results;
     },
     async onConnect({ connectionParams, extra }) {
+      const { pipeline } = api.current;
       const { authorization, address, closed } = extra;
       const given = authorizationIn(connectionParams) ?? authorization;
       try {
@@ -97,6 +105,7 @@ export function createSocketProtocol(
       return true;
     },
     onSubscribe({ subscriptions: running, extra }, id, request) {
+      const { pipeline } = api.current;
       const { isDraining } = extra.operations;
       const signal = extra.operations.open(id);
       const context = pipeline.createContext({
@@ -108,7 +117,7 @@ export function createSocketProtocol(
         signal,
         identity: extra.identity,
       });
-      trackers.set(request, context.tracker);
+      started.set(request, { pipeline, tracker: context.tracker });
       extra.operations.keep(id, context.tracker);
       // Includes this one.
       if (Object.keys(running).length > maxOperations) return [tooManyOperations()];
@@ -116,18 +125,24 @@ export function createSocketProtocol(
       const prepared = pipeline.prepare(request, context);
       if (!('document' in prepared)) return prepared;
       if (isSubscription(prepared)) extra.operations.markSubscription(id);
-      return { ...prepared, send: (result) => extra.sendResult(id, result) } satisfies SocketOperation;
+      return {
+        ...prepared,
+        pipeline,
+        send: (result) => extra.sendResult(id, result),
+      } satisfies SocketOperation;
     },
     onNext(_context, _id, request, { document }, result) {
       const { variables } = request;
-      return pipeline.formatResult(result, { tracker: trackerOf(request), document, variables });
+      const { pipeline, tracker } = operationOf(request);
+      return pipeline.formatResult(result, { tracker, document, variables });
     },
     onComplete({ extra }, id) {
       extra.operations.end(id);
     },
     // Also for errors that the source of a subscription throws.
     onError({ extra }, id, request, errors) {
-      const formatted = pipeline.formatErrors(errors, trackerOf(request));
+      const { pipeline, tracker } = operationOf(request);
+      const formatted = pipeline.formatErrors(errors, tracker);
       extra.operations.end(id);
       return formatted;
     },

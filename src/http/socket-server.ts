@@ -5,7 +5,7 @@ import { CloseCode, GRAPHQL_TRANSPORT_WS_PROTOCOL, type Server as Protocol } fro
 import type { Logger } from 'pino';
 import { WebSocket, WebSocketServer, type RawData } from 'ws';
 import { unauthenticated } from '../auth/identity.js';
-import type { Pipeline } from '../graphql/pipeline.js';
+import type { ServedApi } from '../graphql/served-api.js';
 import { isObject, parseJson } from '../json.js';
 import type { ConnectionLimiter } from './connection-limiter.js';
 import { keepAliveFrame, legacyProtocol, adaptLegacySocket, type Wire } from './legacy-protocol.js';
@@ -18,7 +18,7 @@ import { ConnectionRejectedError, type SocketContext, createSocketProtocol } fro
 import { SocketWriteBatcher } from './socket-write-batcher.js';
 
 interface SocketServerOptions {
-  readonly pipeline: Pipeline;
+  readonly api: ServedApi;
   readonly connections: ConnectionLimiter;
   readonly path: string;
   readonly maxRequestBytes: number;
@@ -51,7 +51,7 @@ export class SocketServer {
 
   constructor(options: SocketServerOptions) {
     this.#options = options;
-    this.#protocol = createSocketProtocol(options.pipeline, options.connections);
+    this.#protocol = createSocketProtocol(options.api, options.connections);
     const { maxRequestBytes: maxPayload } = options;
     this.#sockets = new WebSocketServer({
       noServer: true,
@@ -109,10 +109,10 @@ export class SocketServer {
   }
 
   #serve(socket: WebSocket, request: IncomingMessage): void {
-    const { pipeline, logger, maxRequestBytes } = this.#options;
+    const { api, logger, maxRequestBytes } = this.#options;
     const fail = (error: unknown): void => {
       if (error instanceof ConnectionRejectedError) {
-        pipeline.rejectRequest(error.code);
+        api.current.pipeline.rejectRequest(error.code);
         void wire.close(error.closeCode, error.message);
         return;
       }

@@ -5,6 +5,7 @@ import type { Address } from '../address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import type { Settings } from '../config/settings.js';
 import { DisposeStack } from '../dispose-stack.js';
+import type { Gateway } from '../gateway.js';
 import type { LocalNodeControl } from '../http/local-nodes.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
@@ -24,7 +25,8 @@ import {
 import { NodeControl } from './node-control.js';
 import { secondsSinceCommand } from './npm-parent.js';
 import { checkLogin } from './preflight.js';
-import { addNewNodes, prepareNodes } from './prepare-nodes.js';
+import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
+import { ProjectWatcher } from './project-watcher.js';
 import { type TarantoolBinary, findTarantool } from './tarantool-binary.js';
 
 /** A first start takes two or three seconds. */
@@ -39,6 +41,8 @@ interface ClusterService {
   readonly observer: ReplicaSetObserver;
   /** The URL of the gateway; null without one. */
   readonly url: string | null;
+  /** With it, saved files of the project are applied. */
+  readonly reload?: Gateway['reload'];
   /** Resolves when the leader is writable. Rejects with the signal's reason. */
   ready(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
@@ -59,6 +63,7 @@ interface Shutdown {
 
 interface Launch {
   readonly configuration: Configuration;
+  readonly plan: NodePlan;
   readonly factory: ClusterServiceFactory;
   readonly tarantool: TarantoolBinary;
   readonly terminal: Terminal;
@@ -74,7 +79,8 @@ export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory)
   const terminal = openTerminal(process.stdout, process.env);
   const configuration = await readConfiguration(process.env);
   checkLogin(configuration);
-  const isServer = factory.listensOn(configuration.settings) !== null;
+  const plan = { configuration, gateway: factory.listensOn(configuration.settings) };
+  const isServer = plan.gateway !== null;
   const warnings = [...configuration.warnings, ...(isServer ? checkAccessMode(configuration) : [])];
   for (const warning of warnings) terminal.say(terminal.paint('yellow', warning));
   const tarantool = await findTarantool({
@@ -84,7 +90,7 @@ export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory)
   });
   const releases = new DisposeStack();
   try {
-    await run({ configuration, factory, tarantool, terminal, shutdown, releases });
+    await run({ configuration, plan, factory, tarantool, terminal, shutdown, releases });
     return 0;
   } finally {
     const released = releases.releaseAll();
@@ -97,8 +103,7 @@ export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory)
 }
 
 async function run(context: Launch): Promise<void> {
-  const { configuration, factory, tarantool, terminal, shutdown, releases } = context;
-  const plan = { configuration, gateway: factory.listensOn(configuration.settings) };
+  const { configuration, plan, factory, tarantool, terminal, shutdown, releases } = context;
   const nodes = await prepareNodes(plan, { tarantool, terminal, releases });
   shutdown.signal.throwIfAborted();
   let observer: ReplicaSetObserver | null = null;
@@ -124,7 +129,16 @@ async function run(context: Launch): Promise<void> {
   releases.push(reportDeclarationProblems(service, context));
   releases.push(reportChanges(service, nodes, context));
   stopFailing();
-  if (!shutdown.signal.aborted) await once(shutdown.signal, 'abort');
+  await runUntilShutdown(service, context);
+}
+
+async function runUntilShutdown(
+  { observer, reload }: ClusterService,
+  { configuration, terminal, shutdown: { signal } }: Launch,
+): Promise<void> {
+  if (reload !== undefined)
+    await new ProjectWatcher({ configuration, observer, reload, terminal, signal }).run();
+  else if (!signal.aborted) await once(signal, 'abort');
 }
 
 const lastLeader = (observer: ReplicaSetObserver | null): string | null =>
@@ -195,7 +209,8 @@ function reportChanges({ observer }: ClusterService, nodes: LocalNodes, context:
     (event) => terminal.say(describeLeadershipChange(event)),
     { isBackground: true },
   );
-  const startAll = async () => start(await addNewNodes(nodes, context));
+  // A mistake in config.yaml does not keep the known nodes from starting.
+  const startAll = async () => start((await addNewNodes(nodes, context).catch(reportError)) ?? nodes.names);
   const onSignal = () => void startAll().catch(reportError);
   process.on('SIGUSR2', onSignal);
   return () => {

@@ -65,7 +65,7 @@ function forNodes(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 }
 
 /** The path of a unix socket has at most 107 bytes (unix(7)). */
-function consoleSocket(directory: string): string {
+export function consoleSocket(directory: string): string {
   const path = join(directory, 'control.sock');
   if (Buffer.byteLength(path) <= 107) return path;
   const digest = createHash('sha256').update(directory).digest('hex').slice(0, 16);

@@ -1,8 +1,9 @@
 import type { Address } from '../address.js';
-import { readClusterConfig } from '../config/cluster-config.js';
+import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import type { DisposeStack } from '../dispose-stack.js';
 import type { Terminal } from '../terminal.js';
+import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
 import { createNodeDirectories } from './data-directory.js';
 import { lockDirectory } from './directory-lock.js';
 import { LocalNodes } from './local-nodes.js';
@@ -12,7 +13,7 @@ import { checkPlan } from './preflight.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
 
 /** What is going to run: the nodes of a configuration, and the gateway at an address, unless that is null. */
-interface NodePlan {
+export interface NodePlan {
   readonly configuration: Configuration;
   readonly gateway: Address | null;
 }
@@ -42,7 +43,7 @@ export async function prepareNodes(
     terminal.say(
       'setpriv (util-linux) is missing: after a SIGKILL of this process, the nodes continue to run',
     );
-  const place = { configPath: cluster.path, dataDir };
+  const place = await placeConfig({ configuration, gateway }, await readConfigText(cluster.path));
   return new LocalNodes(
     names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env)),
     wrapper,
@@ -55,13 +56,23 @@ export async function prepareNodes(
  */
 export async function addNewNodes(
   nodes: LocalNodes,
-  { configuration, tarantool }: { configuration: Configuration; tarantool: TarantoolBinary },
+  { plan, tarantool }: { plan: NodePlan; tarantool: TarantoolBinary },
 ): Promise<readonly string[]> {
-  const { path: configPath } = configuration.cluster;
-  const { dataDir } = configuration.settings;
-  const names = (await readClusterConfig(configPath)).nodes.map(({ name }) => name);
+  const { path } = plan.configuration.cluster;
+  const text = await readConfigText(path);
+  const names = parseClusterConfig(path, text).nodes.map(({ name }) => name);
   const added = names.filter((name) => !nodes.names.includes(name));
-  await createNodeDirectories(dataDir, added);
-  for (const name of added) nodes.add(nodeCommand(tarantool, { name, configPath, dataDir }, process.env));
+  if (added.length === 0) return names;
+  const place = await placeConfig(plan, text);
+  await createNodeDirectories(place.dataDir, added);
+  for (const name of added) nodes.add(nodeCommand(tarantool, { ...place, name }, process.env));
   return names;
+}
+
+/** Without a gateway nothing is reloaded, and the nodes read config.yaml itself. */
+async function placeConfig({ configuration: { cluster, settings }, gateway }: NodePlan, text: string) {
+  const { dataDir } = settings;
+  if (gateway === null) return { configPath: cluster.path, dataDir };
+  await writeAppliedConfig(dataDir, text);
+  return { configPath: appliedConfigIn(dataDir), dataDir };
 }

@@ -4,8 +4,7 @@ import { withDeprecatedKeys } from '../deprecated-names.js';
 import { observeCalls } from './call-metrics.js';
 import type { ClusterSource } from './cluster-source.js';
 import type { LogOutput } from './log-output.js';
-import { observeOperations } from './operation-metrics.js';
-import type { OperationObserver } from './operation-observer.js';
+import { type OperationMetrics, observeOperations } from './operation-metrics.js';
 import { addCounter, addGauge, prefix } from './prometheus.js';
 
 export type MetricsSource = Omit<ClusterSource, 'onWait'>;
@@ -13,7 +12,7 @@ export type MetricsSource = Omit<ClusterSource, 'onWait'>;
 /** The metrics of one gateway in the text format of Prometheus. */
 export interface Metrics {
   readonly contentType: string;
-  readonly operations: OperationObserver;
+  readonly operations: OperationMetrics;
   text(): Promise<string>;
   /** Removes all listeners. */
   stop(): void;

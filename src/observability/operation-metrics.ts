@@ -6,11 +6,16 @@ import { Children, durationBuckets, prefix } from './prometheus.js';
 /** `unknown` if the operation was rejected before its type was known. */
 type Kind = OperationTypeNode | 'unknown';
 
+export interface OperationMetrics extends OperationObserver {
+  /** As `errorCodes`, for spaces that are declared later. */
+  addErrorCodes(codes: readonly string[]): void;
+}
+
 /**
  * Counts operations. No label has a value that clients choose, or they could fill the memory of Prometheus.
  * The counters of `errorCodes` start at 0, so that an alert sees the first error.
  */
-export function observeOperations(registry: Registry, errorCodes: readonly string[]): OperationObserver {
+export function observeOperations(registry: Registry, errorCodes: readonly string[]): OperationMetrics {
   const operations = new Counter({
     name: `${prefix}operations_total`,
     help: 'Completed and rejected operations; kind is unknown if the document could not be read',
@@ -42,7 +47,10 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     labelNames: ['outcome'],
     registers: [registry],
   });
-  for (const code of errorCodes) errors.inc({ code }, 0);
+  const addErrorCodes = (codes: readonly string[]) => {
+    for (const code of codes) errors.inc({ code }, 0);
+  };
+  addErrorCodes(errorCodes);
   for (const outcome of mutationOutcomes) mutations.inc({ outcome }, 0);
 
   const operationsOf = new Children((transport: string, kind: Kind) =>
@@ -54,6 +62,7 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
   };
 
   return {
+    addErrorCodes,
     started({ transport, definition }) {
       if (definition?.operation === OperationTypeNode.SUBSCRIPTION) subscriptions.inc({ transport });
     },

@@ -1,0 +1,70 @@
+import { randomUUID } from 'node:crypto';
+import type { ApolloServer } from '@apollo/server';
+import { type ApolloOptions, createApolloServer } from './apollo.js';
+import { printGatewaySchema } from './build-schema.js';
+import type { GatewayContext } from './context.js';
+import { Pipeline, type PipelineOptions } from './pipeline.js';
+
+type ApiOptions = PipelineOptions & ApolloOptions;
+
+/** What the files of a project declare. */
+export type ApiSource = Pick<PipelineOptions, 'spaces' | 'operations'>;
+
+/** Everything that derives from one source, with its caches. */
+interface Api {
+  readonly id: string;
+  readonly spaces: ApiSource['spaces'];
+  readonly pipeline: Pipeline;
+  /** Null without plugins, which only Apollo Server calls. */
+  readonly apollo: ApolloServer<GatewayContext> | null;
+  readonly printSchema: () => string;
+}
+
+/** The API of all transports. Each operation reads `current` once, so a replacement ends no operation and no connection. */
+export class ServedApi {
+  readonly #options: ApiOptions;
+  #current: Api;
+  #isStarted = false;
+
+  constructor(options: ApiOptions) {
+    this.#options = options;
+    this.#current = createApi(options);
+  }
+
+  get current(): Api {
+    return this.#current;
+  }
+
+  async start(): Promise<void> {
+    await this.#current.apollo?.start();
+    this.#isStarted = true;
+  }
+
+  /** Builds the API of a source, waits for `beforeServing`, and serves it. If either fails, the current one stays. */
+  async replace(source: ApiSource, beforeServing: () => Promise<void>): Promise<void> {
+    let unused = createApi({ ...this.#options, ...source });
+    await unused.apollo?.start();
+    try {
+      await beforeServing();
+      [this.#current, unused] = [unused, this.#current];
+    } finally {
+      await unused.apollo?.stop();
+    }
+  }
+
+  async stop(): Promise<void> {
+    if (this.#isStarted) await this.#current.apollo?.stop();
+  }
+}
+
+function createApi(options: ApiOptions): Api {
+  const pipeline = new Pipeline(options);
+  let text: string | undefined;
+  return {
+    id: randomUUID(),
+    spaces: options.spaces,
+    pipeline,
+    apollo: options.plugins.length > 0 ? createApolloServer(pipeline, options) : null,
+    printSchema: () => (text ??= printGatewaySchema(pipeline.schema)),
+  };
+}

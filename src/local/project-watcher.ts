@@ -1,0 +1,110 @@
+import { readdir, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../config/cluster-config.js';
+import { type Configuration, validateConfiguration } from '../config/configuration.js';
+import { messageOf } from '../errors.js';
+import type { Gateway } from '../gateway.js';
+import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
+import type { Terminal } from '../terminal.js';
+import { NodeReloader } from './node-reloader.js';
+
+/** A save is noticed within two intervals. */
+const intervalMs = 150;
+
+interface ProjectWatcherOptions {
+  readonly configuration: Configuration;
+  readonly observer: ReplicaSetObserver;
+  readonly reload: Gateway['reload'];
+  readonly terminal: Terminal;
+  /** Of the shutdown. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Serves config.yaml and operations/ again after each save: both, or after a mistake neither. Polls, because editors replace
+ * files in different ways; a file can be half written until two polls agree.
+ */
+export class ProjectWatcher {
+  readonly #options: ProjectWatcherOptions;
+  readonly #nodes: NodeReloader;
+  #warnings: readonly string[];
+  /** Why the last save is not served. Nodes may accept it in another state, such as with a leader. */
+  #refusal: { readonly message: string; readonly clusterState: string } | null = null;
+
+  constructor(options: ProjectWatcherOptions) {
+    this.#options = options;
+    this.#nodes = new NodeReloader({ ...options, dataDir: options.configuration.settings.dataDir });
+    this.#warnings = options.configuration.cluster.warnings;
+  }
+
+  /** Resolves after the signal. */
+  async run(): Promise<void> {
+    const { configuration, signal } = this.#options;
+    let last = await readVersion(configuration.cluster.path);
+    let handled = last.changedAt < performance.timeOrigin ? last.id : null;
+    while (await delay(intervalMs, true, { signal }).catch(() => false)) {
+      const current = await readVersion(configuration.cluster.path);
+      if (current.id !== last.id) {
+        last = current;
+      } else if (current.id !== handled) {
+        handled = current.id;
+        this.#refusal = null;
+        await this.#reload();
+      } else if (this.#refusal !== null && this.#refusal.clusterState !== this.#clusterState()) {
+        await this.#reload();
+      }
+      await this.#nodes.catchUp().catch((error: unknown) => this.#say('yellow', messageOf(error)));
+    }
+  }
+
+  async #reload(): Promise<void> {
+    const { configuration, reload } = this.#options;
+    const { path } = configuration.cluster;
+    const clusterState = this.#clusterState();
+    try {
+      const text = await readConfigText(path);
+      const cluster = parseClusterConfig(path, text);
+      validateConfiguration(configuration.settings, cluster);
+      await reload(cluster, () => this.#nodes.apply(cluster, text));
+      this.#refusal = null;
+      this.#report(cluster);
+    } catch (error) {
+      const message = `${messageOf(error)}\nNot reloaded: the last good version is still served`;
+      if (message !== this.#refusal?.message) this.#say('yellow', message);
+      this.#refusal = { message, clusterState };
+    }
+  }
+
+  #report({ path, warnings }: ClusterDefinition): void {
+    for (const warning of warnings) if (!this.#warnings.includes(warning)) this.#say('yellow', warning);
+    this.#warnings = warnings;
+    this.#say('green', `Reloaded ${dirname(path)}`);
+  }
+
+  #clusterState(): string {
+    const { leader, nodes } = this.#options.observer.view;
+    return [leader, ...nodes.map(({ reach }) => reach)].join();
+  }
+
+  #say(color: 'green' | 'yellow', text: string): void {
+    const { terminal, signal } = this.#options;
+    if (!signal.aborted) terminal.say(terminal.paint(color, text));
+  }
+}
+
+/** Neither the swap files and backups of editors, nor generated types. */
+const isSource = (path: string): boolean =>
+  /(?<!\.d)\.(?:[cm]?[jt]s|json)$/.test(path) && !/(?:^|\/)\./.test(path);
+
+/** `id` changes whenever a file of the project is written, replaced, added or removed. */
+async function readVersion(configPath: string): Promise<{ readonly id: string; readonly changedAt: number }> {
+  const folder = join(dirname(configPath), 'operations');
+  const names = await readdir(folder, { recursive: true }).catch(() => []);
+  const paths = [configPath, ...names.filter(isSource).map((name) => join(folder, name))].toSorted();
+  const files = await Promise.all(paths.map((path) => stat(path).catch(() => null)));
+  return {
+    id: files.map((file, index) => [paths[index], file?.ino, file?.size, file?.ctimeMs].join()).join(),
+    changedAt: Math.max(...files.map((file) => file?.ctimeMs ?? 0)),
+  };
+}
