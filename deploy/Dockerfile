@@ -1,18 +1,19 @@
-# Two images out of one folder. From the project's folder:
+# Two images, from a project with its installed package and a copy of deploy/, or from a clone:
 #   docker build -f deploy/Dockerfile --target gateway -t employee-gateway .
 #   docker build -f deploy/Dockerfile --target node -t employee-node .
 
-# The package as docs/operations.md has a person install it: packed, unpacked, with what its lock names.
+# Collects the package, which includes its dependencies, and the operations of the project.
 FROM node:24.21.0-bookworm-slim AS package
 WORKDIR /source
-COPY package.json package-lock.json .npmrc ./
-RUN npm ci --ignore-scripts
 COPY . .
-RUN npm pack --pack-destination /tmp \
-  && mkdir /package \
-  && tar -xzf /tmp/employee-gateway-*.tgz -C /package --strip-components=1
-WORKDIR /package
-RUN npm ci --omit=dev --ignore-scripts
+RUN mkdir -p ../package operations \
+  && if [ -d node_modules/employee-gateway ]; then \
+    cp -R node_modules/employee-gateway/. ../package; \
+  else \
+    npm ci --ignore-scripts \
+    && npm pack --pack-destination .. \
+    && tar -xzf ../employee-gateway-*.tgz -C ../package --strip-components=1; \
+  fi
 
 FROM node:24.21.0-bookworm-slim AS gateway
 ENV NODE_ENV=production \
@@ -21,6 +22,8 @@ ENV NODE_ENV=production \
   CLUSTER_CONFIG=/etc/employees/config.yaml
 WORKDIR /opt/employee-gateway
 COPY --from=package /package ./
+# Beside config.yaml, which is mounted as a single file.
+COPY --from=package /source/operations /etc/employees/operations
 # A volume that compose.yaml mounts here inherits this owner.
 RUN install -d -o 1000 -g 1000 -m 700 /etc/passwords
 # The number of the image's user "node": Kubernetes cannot tell from a name that it is not root.
@@ -35,7 +38,7 @@ CMD ["serve"]
 # A node of the replica set: the same application for each, which one it is comes from TT_INSTANCE_NAME.
 FROM tarantool/tarantool:3.3.5 AS node
 WORKDIR /opt/tarantool/employees
-COPY cluster/instances.enabled/employees ./
+COPY --from=package /package/cluster/instances.enabled/employees ./
 # All that a node writes: a volume belongs here.
 RUN mkdir -p var && chown 1000:1000 var
 USER 1000:1000

@@ -130,13 +130,13 @@ export async function createGateway(
   };
 }
 
-/** Loads the module for tracing only if it is on: its packages are optional, and need time and memory. */
+/** Loads the module for tracing only if it is on: its libraries need time and memory. */
 async function loadTracing(options: TracingOptions): Promise<Tracing> {
   try {
     const { startTracing } = await import('./observability/tracing.js');
     return startTracing(options);
   } catch (cause) {
-    const problem = `${messageOf(cause)}: install the optional dependencies, or unset OTEL_EXPORTER_OTLP_ENDPOINT`;
+    const problem = `${messageOf(cause)}: correct the OTEL_ variables, or unset OTEL_EXPORTER_OTLP_ENDPOINT`;
     throw new OperatorError('Cannot start tracing', [problem], { cause });
   }
 }

@@ -76,7 +76,8 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           volumeMounts:
-            - { name: cluster, mountPath: /etc/employees, readOnly: true }
+            # A single file: the image has the operations beside it. A changed ConfigMap has a new name, which replaces the pods.
+            - { name: cluster, mountPath: /etc/employees/config.yaml, subPath: config.yaml, readOnly: true }
             - { name: passwords, mountPath: /etc/passwords, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:

@@ -1,3 +1,4 @@
+import { packageRoot } from '../package-root.js';
 import { alignColumns } from '../terminal.js';
 import type { Shutdown } from './run-command.js';
 
@@ -20,13 +21,18 @@ const environmentOption = {
 
 /** The commands of `employee-gateway`, in the order of `--help`. */
 export const commands = {
+  init: {
+    summary: 'Write config.yaml and an example operation into this folder. Overwrites nothing',
+    options: {},
+    run: async () => (await import('./init.js')).init(),
+  },
   start: {
     summary: 'Run the nodes and the gateway on this machine, for development',
     options: {},
     run: async (shutdown) => (await import('./start.js')).start(shutdown),
   },
   serve: {
-    summary: 'Run the gateway until SIGTERM or Ctrl-C',
+    summary: 'Run the gateway alone, until SIGTERM or Ctrl-C',
     options: {},
     run: async (shutdown) => (await import('./serve.js')).serve(shutdown),
   },
@@ -106,5 +112,7 @@ export function renderHelp(version: string): string {
     ...alignColumns([...rows, ['  --help', 'Show this help'], ['  --version', 'Show the version']]),
     '',
     'Settings are environment variables, such as CLUSTER_CONFIG, the path of the config.yaml of the nodes.',
+    'Without it, the commands use ./config.yaml, or else an example.',
+    `Documentation: ${packageRoot}docs`,
   ].join('\n');
 }

@@ -5,6 +5,7 @@ import { ConfigError } from '../errors.js';
 import { packageRoot } from '../package-root.js';
 import { type ClusterDefinition, type Login, readClusterConfig } from './cluster-config.js';
 import { readLogin } from './login.js';
+import { findProjectConfig } from './project-config.js';
 import { readTrustedManifest } from './setting-files.js';
 import { type Settings, checkNames, parseSettings } from './settings.js';
 
@@ -20,12 +21,15 @@ export interface Configuration {
 
 /** Reads the environment and the files that it names. Rejects with ConfigError, also when settings and files conflict. */
 export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise<Configuration> {
-  const settings = parseSettings(environment, { cwd: process.cwd(), packageRoot });
+  const cwd = process.cwd();
+  const project = environment['CLUSTER_CONFIG']?.trim() ? {} : await findProjectConfig(cwd);
+  const settings = parseSettings(environment, { cwd, packageRoot, projectConfig: project.path });
   const cluster = await readClusterConfig(settings.clusterConfig);
   const { login, warnings: loginWarnings } = await readLogin(settings, cluster);
   validateConfiguration(settings, cluster);
   const trustedManifest = await readTrustedManifest(settings);
   const warnings = [
+    ...(project.problem === undefined ? [] : [`${project.problem}: using ${cluster.path}`]),
     ...checkNames(environment),
     ...loginWarnings,
     ...warningsAbout(settings, cluster),

@@ -17,13 +17,15 @@ const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']
 interface Directories {
   readonly cwd: string;
   readonly packageRoot: string;
+  /** The config.yaml of the project in `cwd`, if there is one. */
+  readonly projectConfig?: string | undefined;
 }
 
 /**
  * Every setting: the environment variable, what it accepts, and its default with the reason for it. `Settings` follows from
  * this. Without a default a setting is null: off, or decided by access-mode.ts.
  */
-const variables = ({ cwd, packageRoot }: Directories) => ({
+const variables = ({ cwd, packageRoot, projectConfig }: Directories) => ({
   // Only clients on this machine: by default they need no token.
   HOST: z
     .string()
@@ -31,7 +33,7 @@ const variables = ({ cwd, packageRoot }: Directories) => ({
     .default('127.0.0.1'),
   // As in the examples of Apollo Server.
   PORT: integer({ min: 0, max: 65_535, note: ' (0: any free port)' }).default(4000),
-  CLUSTER_CONFIG: path(cwd).default(defaultClusterConfigIn(packageRoot)),
+  CLUSTER_CONFIG: path(cwd).default(projectConfig ?? defaultClusterConfigIn(packageRoot)),
   // In the default config.yaml this user can only call the functions that the gateway needs.
   TARANTOOL_USER: z.string().default('gateway'),
   // Without it: the password in CLUSTER_CONFIG.
@@ -39,8 +41,8 @@ const variables = ({ cwd, packageRoot }: Directories) => ({
   TARANTOOL_PASSWORD_FILE: optional(path(cwd)),
   // Tried when a node refuses the password. The file can be missing or empty until a rotation begins.
   TARANTOOL_NEXT_PASSWORD_FILE: optional(path(cwd)),
-  // Data and logs of the nodes that `npm start` and `npm run cluster` run.
-  DATA_DIR: path(cwd).default(join(packageRoot, '.data')),
+  // Data and logs of the nodes that `start` runs. Never in node_modules, which an upgrade replaces.
+  DATA_DIR: path(cwd).default(join(cwd.replace(/\/node_modules(?:\/.*)?$/, '/'), '.data')),
   // The binary for these nodes. A name without a slash is searched on the PATH.
   TARANTOOL: optional(z.string().transform((value) => (value.includes('/') ? resolve(cwd, value) : value))),
   // Adds a tenth to the second that replacing a frozen leader takes, and costs a node 10 small calls a second.

@@ -184,9 +184,9 @@ function renderPageNotBuilt({ title, alternative }: Page, links: readonly string
 </head>
 <body>
 <h1>${title} has not been built</h1>
-<p>The gateway works; only this page is missing. <code>npm ci</code> and <code>npm start</code> build it, unless scripts or
+<p>The gateway works; only this page is missing. The installation builds it, unless scripts or
 development dependencies were disabled, or a download failed.</p>
-<p>To build it now and see errors: <code>npm run pages</code>. The gateway needs no restart.</p>
+<p>Install the package again. In a clone, build the page and see errors: <code>npm run pages</code>. The gateway needs no restart.</p>
 <ul>
 ${alternative === null || !links.includes(alternative) ? '' : `<li><a href=".${alternative}">${alternative}</a> is similar</li>\n`}<li><code>/graphql</code> serves operations: POST, GET, WebSocket</li>
 ${links.includes('/schema.graphql') ? '<li><a href="./schema.graphql">/schema.graphql</a> is the schema</li>\n' : ''}<li><a href="./readyz">/readyz</a> reports whether there is a writable leader</li>

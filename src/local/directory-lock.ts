@@ -31,7 +31,7 @@ export async function lockDirectory(directory: string): Promise<() => void> {
     throw new OperatorError(
       `The nodes in ${directory} are already running`,
       [
-        `another npm start or npm run cluster runs them${stop}, connect to them with npm run gateway, or set DATA_DIR and other ports`,
+        `another employee-gateway start runs them${stop}, connect to them with employee-gateway serve, or set DATA_DIR and other ports`,
       ],
       { cause: error },
     );

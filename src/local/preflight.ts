@@ -56,9 +56,9 @@ async function checkNodePort(name: string, address: Address): Promise<string | n
   const place = formatAddress(address);
   if (state.kind === 'free') return null;
   if (state.kind === 'impossible') {
-    return `${name} cannot listen on ${place} (${state.reason}): npm start runs all nodes of CLUSTER_CONFIG on this machine; for nodes on other machines use npm run gateway`;
+    return `${name} cannot listen on ${place} (${state.reason}): start runs all nodes of CLUSTER_CONFIG on this machine; for nodes on other machines use employee-gateway serve`;
   }
   return state.byTarantool
-    ? `a Tarantool already listens on ${place}, the address of ${name}: stop it, or connect to it with npm run gateway`
+    ? `a Tarantool already listens on ${place}, the address of ${name}: stop it, or connect to it with employee-gateway serve`
     : `the address ${place} of ${name} is in use: stop the other process, or change the address in CLUSTER_CONFIG`;
 }

@@ -157,11 +157,13 @@ describe('npm start while nodes are running', () => {
     const sameData = place.start();
     expect(await sameData.exit()).toBe(1);
     expect(sameData.output).toContain(
-      `already running: another npm start or npm run cluster runs them (process ${first.pid})`,
+      `already running: another employee-gateway start runs them (process ${first.pid})`,
     );
     const otherData = place.start({ DATA_DIR: join(place.directory, 'other') });
     expect(await otherData.exit()).toBe(1);
-    expect(otherData.output).toMatch(/already listens on .* address of instance003: .*npm run gateway/);
+    expect(otherData.output).toMatch(
+      /already listens on .* address of instance003: .*employee-gateway serve/,
+    );
     expect(await place.nodeProcesses()).toHaveLength(3);
   });
 });

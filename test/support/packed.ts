@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../src/package-root.js';
 
 const run = promisify(execFile);
 
-/** The package as `npm pack` makes it, unpacked in a place of its own, beside the packages it needs in production. */
+/** The package as `npm pack` makes it, unpacked in a place of its own. */
 export class PackedGateway {
   readonly #place: string;
   /** Paths of the files in it. */
@@ -26,7 +26,6 @@ export class PackedGateway {
     const archive = join(place, stdout.trim().split('\n').at(-1) ?? '');
     const listed = await run('tar', ['-xvzf', archive, '-C', place]);
     const files = listed.stdout.trim().split('\n');
-    await linkDependencies(join(place, 'package/node_modules'));
     return new PackedGateway(
       place,
       files.map((file) => file.replace(/^package\//, '')),
@@ -59,21 +58,5 @@ export class PackedGateway {
 
   remove(): Promise<void> {
     return rm(this.#place, { recursive: true });
-  }
-}
-
-/** The tree that `npm ci --omit=dev` makes, out of what is installed here: what is left out cannot be imported. */
-async function linkDependencies(target: string): Promise<void> {
-  const listed = await run('npm', ['ls', '--omit=dev', '--all', '--parseable'], { cwd: packageRoot });
-  const installed = join(packageRoot, 'node_modules/');
-  const names = listed.stdout
-    .split('\n')
-    .filter((path) => path.startsWith(installed))
-    .map((path) => path.slice(installed.length))
-    .filter((name) => !name.includes('node_modules'));
-  await mkdir(target);
-  for (const name of new Set(names)) {
-    await mkdir(dirname(join(target, name)), { recursive: true });
-    await symlink(join(installed, name), join(target, name));
   }
 }

@@ -6,6 +6,7 @@ import { readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { packageRoot } from '../../src/package-root.js';
+import { licenses } from './licenses.js';
 
 const dist = join(packageRoot, 'dist');
 const bundled = join(dist, 'bundled');
@@ -14,12 +15,10 @@ const program = 'employee-gateway.js';
 /** Files that the compiler and npm write with every change. */
 const inputs = [join(dist, '.tsbuildinfo'), join(packageRoot, 'node_modules/.package-lock.json')];
 
-/** Packages that are not bundled. */
+/** Packages that are not bundled. All others are `devDependencies`: users of the package do not install them. */
 const external = [
   // Assigns to undeclared variables, which is an error in an ES module.
   'tarantool-driver',
-  // Optional: the gateway reports if they are needed and missing.
-  /^@opentelemetry\//,
   // Optional for type-graphql, and unused.
   'class-validator',
 ];
@@ -43,7 +42,7 @@ async function bundle(): Promise<void> {
     input: join(dist, 'src/cli', program),
     platform: 'node',
     external,
-    plugins: [sourceMaps],
+    plugins: [sourceMaps, licenses],
   });
   try {
     await build.write({

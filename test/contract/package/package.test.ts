@@ -3,12 +3,13 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { Launched } from '../../support/launched.js';
 import { PackedGateway } from '../../support/packed.js';
+import { TraceCollector } from '../../support/trace-collector.js';
 
 /* The package as it is handed out, without anything that only development needs. */
 
@@ -36,24 +37,41 @@ test('The package holds the program, its pages and the cluster, and no sources, 
     ]),
   );
   const unwanted =
-    /^(?:src|test|web)\/|^dist\/(?!bundled\/|pages\/|employee-gateway\.js$)|^(?!examples\/).*\.ts$/;
+    /^(?:src|test|web)\/|^dist\/(?!bundled\/|pages\/|types\/|employee-gateway\.js$)|^(?!examples\/).*(?<!\.d)\.ts$/;
   expect(packed.files.filter((file) => unwanted.test(file))).toEqual([]);
 });
 
-test('It has the files that messages name, and that pages for users link to', async () => {
-  const aboutSources = /^docs\/(?:architecture|development|performance)\.md$/;
-  const named = new Set<string>();
-  for (const file of packed.files.filter(
-    (path) => !path.startsWith('dist/pages/') && !aboutSources.test(path),
-  )) {
-    const text = await packed.read(file);
-    for (const [path] of text.matchAll(/(?<![\w/])(?:docs|examples)\/[\w/-]+\.(?:md|ts|lua|sh)\b/g))
-      named.add(path);
-    if (!file.endsWith('.md')) continue;
-    for (const [link] of text.matchAll(/(?<=\]\()(?!\w+:)[^)#\s]+/g)) named.add(join(dirname(file), link));
-  }
+/** The paragraphs of pages, examples and deploy/, and the lines of the program, except those that say that they are about a clone. */
+async function readPassages(): Promise<readonly { file: string; text: string }[]> {
+  const files = packed.files.filter((file) =>
+    /^(?:README|docs\/.*\.md$|examples\/|deploy\/|dist\/bundled\/.*\.js$)/.test(file),
+  );
+  const passages = await Promise.all(
+    files.map(async (file) =>
+      (await packed.read(file)).split(file.endsWith('.js') ? '\n' : '\n\n').map((text) => ({ file, text })),
+    ),
+  );
+  return passages.flat().filter(({ text }) => !/\bin\sa\sclone\b/i.test(text));
+}
+
+test('Its messages and pages name only files that it has, and no scripts of the repository', async () => {
+  const paths =
+    /(?<![\w/.-])(?:docs|examples|deploy|cluster|src|test|tools|web)\/[\w/.-]+\.(?:md|ts|lua|sh|yaml)\b/g;
+  const links = /(?<=\]\()(?!\w+:)[^)#\s]+/g;
+  const passages = await readPassages();
+  const named = passages.flatMap(({ file, text }) => [
+    ...(text.match(paths) ?? []),
+    ...(file.endsWith('.md') ? (text.match(links) ?? []) : []).map((link) => join(dirname(file), link)),
+  ]);
   expect(named).toContain('examples/migrations/0002_department.lua');
-  expect([...named].filter((path) => !existsSync(join(packed.directory, path)))).toEqual([]);
+  expect(named.filter((path) => !existsSync(join(packed.directory, path)))).toEqual([]);
+  expect(
+    passages.flatMap(({ text }) => text.match(/npm (?:start|test|run)\b.{0,40}|\.\.\/src\/.{0,40}/g) ?? []),
+  ).toEqual([]);
+});
+
+test('It has the licenses of the libraries in its bundle', async () => {
+  expect(await packed.read('dist/bundled/licenses.md')).toMatch(/^## fastify \S+ \(MIT\)\n\nMIT License/m);
 });
 
 test('It promises only versions of Node that can require() an ES module', async () => {
@@ -81,7 +99,7 @@ test('The source maps of the bundle have the paths of the sources', async () => 
 
 test('npx employee-gateway --help tells what can be asked of it', async () => {
   const help = await packed.npx('--help');
-  for (const command of ['serve', 'check', 'topology', 'schema'])
+  for (const command of ['init', 'start', 'serve', 'check', 'topology', 'schema'])
     expect(help).toMatch(new RegExp(`^  ${command} +\\w`, 'm'));
 });
 
@@ -97,14 +115,17 @@ test('employee-gateway schema prints the schema that is committed', async () => 
   expect(await packed.run('schema')).toBe(await packed.read('schema.graphql'));
 });
 
-test('employee-gateway serve answers without its development dependencies, and ends with code 0', async () => {
+test('employee-gateway serve responds and sends traces without its development dependencies, and ends with code 0', async () => {
   const config = join(packed.directory, 'config.yaml');
   const ports = await findFreePorts(3);
   const addresses = { ports: new Map(ports.map((port, index) => [`instance00${index + 1}`, port])) };
   await writePrivateConfig(config, { reader: null, addresses, adjust: undefined });
+  const collector = await TraceCollector.start();
+  onTestFinished(() => collector.stop());
   const gateway = new Launched([process.execPath, packed.program, 'serve'], {
     CLUSTER_CONFIG: config,
     PORT: '0',
+    OTEL_EXPORTER_OTLP_ENDPOINT: collector.url,
   });
   const [, url = ''] = await gateway.waitForOutput(/Listening on (http:.+)\/graphql/);
   const statusOf = async (path: string) =>
@@ -112,6 +133,12 @@ test('employee-gateway serve answers without its development dependencies, and e
   expect(await statusOf('/livez')).toBe(200);
   expect(await statusOf('/readyz')).toBe(503);
   expect(await statusOf('/')).toBe(200);
+  await fetch(`${url}/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', connection: 'close' },
+    body: JSON.stringify({ query: '{ __typename }' }),
+  });
   gateway.signal('SIGTERM');
   expect(await gateway.exit()).toBe(0);
+  expect(collector.spans).not.toEqual([]);
 });

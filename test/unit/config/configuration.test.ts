@@ -1,9 +1,9 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { readConfiguration } from '../../../src/config/configuration.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { defaultClusterConfigIn, packageRoot } from '../../../src/package-root.js';
 
 let directory: string;
 let CLUSTER_CONFIG: string;
@@ -122,5 +122,31 @@ describe('the next password', () => {
     await expect(readConfiguration({ TARANTOOL_NEXT_PASSWORD_FILE: directory })).rejects.toThrow(
       `Invalid TARANTOOL_NEXT_PASSWORD_FILE ${directory}: it cannot be read (EISDIR)`,
     );
+  });
+});
+
+describe('the config.yaml of the working directory', () => {
+  const example = defaultClusterConfigIn(packageRoot);
+  beforeEach(() => {
+    const cwd = vi.spyOn(process, 'cwd').mockReturnValue(directory);
+    return () => cwd.mockRestore();
+  });
+
+  test('is the default of CLUSTER_CONFIG', async () => {
+    expect((await readConfiguration({})).cluster.path).toBe(CLUSTER_CONFIG);
+    expect((await readConfiguration({ CLUSTER_CONFIG: example })).cluster.path).toBe(example);
+  });
+
+  test('is ignored with a warning if it belongs to another program', async () => {
+    await writeFile(CLUSTER_CONFIG, 'title: A blog');
+    expect((await readConfiguration({})).warnings).toEqual([
+      `${CLUSTER_CONFIG} does not name the role roles.records: using ${example}`,
+    ]);
+    expect((await readConfiguration({ CLUSTER_CONFIG: example })).warnings).toEqual([]);
+  });
+
+  test('is not replaced by the example if it has a mistake', async () => {
+    await writeFile(CLUSTER_CONFIG, 'roles: [roles.records');
+    await expect(readConfiguration({})).rejects.toThrow('it is not YAML');
   });
 });

@@ -35,7 +35,7 @@ describe('settings', () => {
       tarantoolPassword: null,
       tarantoolPasswordFile: null,
       tarantoolNextPasswordFile: null,
-      dataDir: '/srv/gateway/.data',
+      dataDir: '/home/user/.data',
       tarantool: null,
       pollIntervalMs: 100,
       requestTimeoutMs: 10_000,
@@ -306,4 +306,9 @@ describe('settings', () => {
     expect(problems).toContain('PORT');
     expect(problems).not.toContain('hidden');
   });
+});
+
+test('data is not kept in node_modules', () => {
+  const cwd = '/srv/shop/node_modules/employee-gateway';
+  expect(parseSettings({}, { cwd, packageRoot: cwd }).dataDir).toBe('/srv/shop/.data');
 });

@@ -150,7 +150,12 @@ describe.each([
     const [{ name: configMap, files }] = configMapGenerator;
     expect(files).toEqual(['config.yaml']);
     const volume = pod.volumes.find((each) => each.configMap?.name === configMap);
-    expect(only.volumeMounts.find(({ name }) => name === volume?.name)?.mountPath).toBe('/etc/employees');
+    expect(only.volumeMounts.find(({ name }) => name === volume?.name)).toMatchObject(
+      // A mounted folder would hide the operations in the image of the gateway.
+      only.image === 'employee-gateway'
+        ? { mountPath: '/etc/employees/config.yaml', subPath: 'config.yaml' }
+        : { mountPath: '/etc/employees' },
+    );
     expect(pod.securityContext.runAsUser).toBe(1000);
     expect(only.securityContext).toEqual({
       allowPrivilegeEscalation: false,

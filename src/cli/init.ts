@@ -1,0 +1,53 @@
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { findProjectConfig } from '../config/project-config.js';
+import { OperatorError, messageOf } from '../errors.js';
+import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
+
+const docs = 'node_modules/employee-gateway/docs/';
+const exampleOperation = 'operations/salaries.ts';
+
+/** Only for editors. It is in `operations/`, so that it conflicts with no other code of the project, CommonJS or not. */
+const tsconfig = {
+  compilerOptions: { target: 'ES2023', module: 'Preserve', strict: true, allowJs: true, noEmit: true },
+};
+
+const gitignore = 'node_modules/\n.data/\nvar/\n*.env\n';
+
+/** `employee-gateway init`: makes the working directory a project. Resolves to the exit code; rejects with OperatorError. */
+export async function init(): Promise<number> {
+  const { problem } = await findProjectConfig(process.cwd());
+  if (problem !== undefined)
+    throw new OperatorError('Cannot create a project here', [`${problem}: run init in another folder`]);
+  const config = withSpacesOnTop(await readFile(defaultClusterConfigIn(packageRoot), 'utf8'));
+  // The example needs the space of this config.yaml.
+  if (await create('config.yaml', config.replaceAll('docs/', docs)))
+    await create(exampleOperation, await readFile(join(packageRoot, 'examples', exampleOperation), 'utf8'));
+  await create('operations/tsconfig.json', `${JSON.stringify(tsconfig, null, 2)}\n`);
+  if (!(await create('.gitignore', gitignore))) say('      It should list .data/, the data of the nodes');
+  say('\nNext: npx employee-gateway start');
+  return 0;
+}
+
+/** The spaces are what users edit. Blank lines separate the sections of the shipped file. */
+function withSpacesOnTop(config: string): string {
+  return config.replace(/^([^]*?\n\n)(roles:[^]*?\n\n)/, '$2$1');
+}
+
+/** Resolves to false if the file exists already. */
+async function create(path: string, text: string): Promise<boolean> {
+  try {
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, text, { flag: 'wx' });
+    say(`Wrote ${path}`);
+    return true;
+  } catch (cause) {
+    const { code, syscall }: NodeJS.ErrnoException = Object(cause);
+    if (code !== 'EEXIST' || syscall !== 'open')
+      throw new OperatorError(`Cannot write ${path}`, [messageOf(cause)], { cause });
+    say(`Kept  ${path}`);
+    return false;
+  }
+}
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
