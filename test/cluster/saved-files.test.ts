@@ -1,0 +1,149 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { createClient } from 'graphql-ws';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
+import { findFreePorts } from '../../tools/testkit/free-ports.js';
+import { waitFor } from '../../tools/testkit/wait-for.js';
+import {
+  declareBooks,
+  editConfig,
+  optionalText,
+  outputAfter,
+  spacesPath,
+} from '../support/edited-project.js';
+import { type Launched, Place } from '../support/launched.js';
+
+let place: Place;
+let launched: Launched;
+let original: string;
+let metricsAddress: string;
+
+beforeAll(async () => {
+  place = await Place.create();
+  await declareBooks(place);
+  original = await readFile(place.configPath, 'utf8');
+  metricsAddress = `127.0.0.1:${(await findFreePorts(1)).join()}`;
+  launched = place.start({ METRICS_ADDRESS: metricsAddress });
+  await launched.waitForOutput(/Ctrl-C stops everything/);
+});
+// Undoes the mistakes of the last test.
+beforeEach(() => accept(() => writeFile(place.configPath, original)));
+afterAll(() => place?.leave());
+
+async function accept(save: () => unknown): Promise<void> {
+  expect(await outputAfter(launched, save)).toMatch(/Reloaded$/);
+}
+
+const nodes = ['instance001', 'instance002', 'instance003'];
+
+/** Rejects unless every node can order by the field. */
+async function orderOnAllNodes(field: string): Promise<unknown> {
+  const lists = nodes.map(
+    (node) =>
+      `${node}: books(first: 1, orderBy: { field: ${field.toUpperCase()} }, read: { node: "${node}" }) { nodes { ${field} } }`,
+  );
+  return place.query(`{ ${lists.join(' ')} }`);
+}
+
+const untilAllNodesServe = (field: string) =>
+  waitFor(`all nodes serve ${field}`, () => orderOnAllNodes(field).catch(() => null), { timeoutMs: 30_000 });
+
+async function followerPids(): Promise<readonly number[]> {
+  const { topology } = Object(await place.query('{ topology { leader { name } } }'));
+  const followers = nodes.filter((name) => name !== topology.leader.name);
+  return Promise.all(
+    followers.map(async (name) => Number(await readFile(`${place.dataDir}/${name}/tarantool.pid`, 'utf8'))),
+  );
+}
+
+test('a field is added with a typo, corrected and removed, and no request fails', async () => {
+  const url = `${place.url.replace('http', 'ws')}/graphql`;
+  const socket = createClient({ url, webSocketImpl: WebSocket, lazy: false, retryAttempts: 0 });
+  onTestFinished(() => socket.dispose());
+  const finished = new AbortController();
+  const failures: unknown[] = [];
+  const write = () => place.query('mutation { addBook(input: { title: "Ulysses" }) { book { id } } }');
+  const clients = [write, () => orderOnAllNodes('id')].map(async (request) => {
+    while (!finished.signal.aborted) await request().catch((error: unknown) => failures.push(error));
+  });
+  try {
+    for (const name of ['autor', 'author']) {
+      await accept(() => declareBooks(place, optionalText(name)));
+      await orderOnAllNodes(name);
+      const { value } = await socket.iterate({ query: `{ book(id: 1) { ${name} } }` }).next();
+      expect(value).toEqual({ data: { book: { [name]: null } } });
+    }
+    await accept(() => declareBooks(place));
+  } finally {
+    finished.abort();
+    await Promise.all(clients);
+  }
+  expect(failures).toEqual([]);
+  expect(await (await fetch(`${place.url}/schema.graphql`)).text()).not.toMatch(/author:|employee/i);
+});
+
+const declareShelves = (...others: readonly object[]) =>
+  editConfig(place, (config) =>
+    config.setIn([...spacesPath, 'shelves'], { fields: [{ name: 'id', type: 'unsigned' }, ...others] }),
+  );
+
+test('a new space can be changed until it has values, and these are never lost', async () => {
+  const room = { name: 'room', type: 'string' };
+  const label = { name: 'label', type: 'string' };
+  await accept(() => declareShelves({ name: 'rom', type: 'unsigned', unique: true }, label));
+  expect(await (await fetch(`http://${metricsAddress}/metrics`)).text()).toContain('{code="SHELF_EXISTS"} 0');
+  await accept(() => declareShelves(room, label, optionalText('note')));
+  await place.query('mutation { addShelf(input: { id: 1, room: "A", label: "B", note: "C" }) { bookmark } }');
+
+  expect(await outputAfter(launched, () => declareShelves(room))).toContain('label is required');
+  const renamed = await outputAfter(launched, () => declareShelves(room, label, optionalText('remark')));
+  expect(renamed).toContain('spaces.shelves.fields[3]: declared as (remark, string, nullable)');
+  await accept(() => declareShelves(room, label));
+  await accept(() => declareShelves(room, label, optionalText('note')));
+  expect(await place.query('{ shelf(id: 1) { note } }')).toEqual({ shelf: { note: 'C' } });
+});
+
+test('mistakes are printed, and a restarted node has the last good declaration', async () => {
+  await accept(() => declareBooks(place, optionalText('author')));
+  const mistakes: readonly (readonly [() => Promise<void>, RegExp])[] = [
+    [() => declareBooks(place, { name: 'year', type: 'int' }), /spaces\.books\.fields\[2\]\.type/],
+    [
+      () => writeFile(place.configPath, original.replace('password: gateway', 'password: other')),
+      /start again/,
+    ],
+    [
+      () => writeFile(place.configPath, `${original}config: { context: { a: { from: env, env: NOT_SET } } }`),
+      /refuses[^]*NOT_SET/,
+    ],
+    [() => writeFile(place.configPath, 'groups: ['), /not YAML/],
+  ];
+  for (const [save, message] of mistakes) {
+    expect(await outputAfter(launched, save)).toMatch(message);
+    await orderOnAllNodes('author');
+  }
+  const [pid] = await followerPids();
+  process.kill(Number(pid), 'SIGKILL');
+  await launched.waitForOutput(/was ended by SIGKILL/);
+  launched.signal('SIGUSR2');
+  await untilAllNodesServe('author');
+});
+
+test('a node that is frozen during a save follows when it resumes', async () => {
+  const pid = Number((await followerPids())[0]);
+  process.kill(pid, 'SIGSTOP');
+  await accept(() => declareBooks(place, optionalText('genre'))).finally(() => process.kill(pid, 'SIGCONT'));
+  await untilAllNodesServe('genre');
+});
+
+test('a save without a leader is applied after the next election', async () => {
+  const pids = await followerPids();
+  for (const pid of pids) process.kill(pid, 'SIGSTOP');
+  const hasNoLeader = async () =>
+    Object(await place.query('{ topology { leader { name } } }')).topology.leader === null;
+  await waitFor('there is no leader', hasNoLeader);
+  expect(await outputAfter(launched, () => declareBooks(place, optionalText('isbn')))).toContain(
+    'There is no leader',
+  );
+  for (const pid of pids) process.kill(pid, 'SIGCONT');
+  await untilAllNodesServe('isbn');
+});

@@ -1,0 +1,25 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { readProjectName } from '../../../src/config/project-name.js';
+import { defaultClusterConfigIn, packageRoot } from '../../../src/package-root.js';
+
+test.each([
+  ['{"name": "@acme/shop"}', '@acme/shop'],
+  [String.raw`{"name": "a\nb\ud800c"}`, 'a b c'],
+  ['{"name": 7}', 'its folder'],
+  ['{', 'its folder'],
+  [null, 'its folder'],
+])('a project with the package.json %s is named after %s', async (manifest, name) => {
+  const folder = await mkdtemp(join(tmpdir(), 'project-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  if (manifest !== null) await writeFile(join(folder, 'package.json'), manifest);
+  expect(await readProjectName(join(folder, 'config.yaml'))).toBe(
+    name === 'its folder' ? basename(folder) : name,
+  );
+});
+
+test('the example keeps its name', async () => {
+  expect(await readProjectName(defaultClusterConfigIn(packageRoot))).toBe('Employee gateway');
+});
