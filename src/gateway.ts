@@ -123,7 +123,7 @@ export async function createGateway(
     },
     readConfigAgain: () => configWatcher.checkNow(),
     reload: async (next, reloadNodes) => {
-      await server.api.replace({ spaces: next.spaces }, reloadNodes);
+      await server.api.replace({ spaces: next.spaces, operations: await loadOperations(next) }, reloadNodes);
       metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
     },
     start: async () => {

@@ -8,7 +8,7 @@ import { Pipeline, type PipelineOptions } from './pipeline.js';
 type ApiOptions = PipelineOptions & ApolloOptions;
 
 /** What the files of a project declare. */
-export type ApiSource = Pick<PipelineOptions, 'spaces'>;
+export type ApiSource = Pick<PipelineOptions, 'spaces' | 'operations'>;
 
 /** Everything that derives from one source, with its caches. */
 interface Api {

@@ -5,6 +5,8 @@ import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../c
 import { type Configuration, validateConfiguration } from '../config/configuration.js';
 import { messageOf } from '../errors.js';
 import type { Gateway } from '../gateway.js';
+import { operationsFolderOf } from '../operations/load.js';
+import { writeSpaceTypes } from '../operations/space-types.js';
 import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
 import type { Terminal } from '../terminal.js';
 import { NodeReloader } from './node-reloader.js';
@@ -41,6 +43,7 @@ export class ProjectWatcher {
   /** Resolves after the signal. */
   async run(): Promise<void> {
     const { configuration, signal } = this.#options;
+    await this.#writeTypes(configuration.cluster);
     let last = await readVersion(configuration.cluster.path);
     let handled = last.changedAt < performance.timeOrigin ? last.id : null;
     while (await delay(intervalMs, true, { signal }).catch(() => false)) {
@@ -66,6 +69,8 @@ export class ProjectWatcher {
       const text = await readConfigText(path);
       const cluster = parseClusterConfig(path, text);
       validateConfiguration(configuration.settings, cluster);
+      // First, so that an editor can show the mistake in an operation.
+      await this.#writeTypes(cluster);
       await reload(cluster, () => this.#nodes.apply(cluster, text));
       this.#refusal = null;
       this.#report(cluster);
@@ -74,6 +79,10 @@ export class ProjectWatcher {
       if (message !== this.#refusal?.message) this.#say('yellow', message);
       this.#refusal = { message, clusterState };
     }
+  }
+
+  async #writeTypes(cluster: ClusterDefinition): Promise<void> {
+    await writeSpaceTypes(cluster).catch((error: unknown) => this.#say('yellow', messageOf(error)));
   }
 
   #report({ path, warnings }: ClusterDefinition): void {
@@ -93,13 +102,13 @@ export class ProjectWatcher {
   }
 }
 
-/** Neither the swap files and backups of editors, nor generated types. */
+/** Neither the swap files and backups of editors, nor what `writeSpaceTypes` generates. */
 const isSource = (path: string): boolean =>
-  /(?<!\.d)\.(?:[cm]?[jt]s|json)$/.test(path) && !/(?:^|\/)\./.test(path);
+  /(?<!\.d)\.(?:[cm]?[jt]s|json)$/.test(path) && !/(?:^|\/)(?:\.|node_modules\/|tsconfig\.json$)/.test(path);
 
 /** `id` changes whenever a file of the project is written, replaced, added or removed. */
 async function readVersion(configPath: string): Promise<{ readonly id: string; readonly changedAt: number }> {
-  const folder = join(dirname(configPath), 'operations');
+  const folder = operationsFolderOf({ path: configPath });
   const names = await readdir(folder, { recursive: true }).catch(() => []);
   const paths = [configPath, ...names.filter(isSource).map((name) => join(folder, name))].toSorted();
   const files = await Promise.all(paths.map((path) => stat(path).catch(() => null)));

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
@@ -126,6 +126,24 @@ test('mistakes are printed, and a restarted node has the last good declaration',
   await launched.waitForOutput(/was ended by SIGKILL/);
   launched.signal('SIGUSR2');
   await untilAllNodesServe('author');
+});
+
+const greeting = (text: string) => `import { query } from 'employee-gateway';
+export const greeting = query({ permissions: ['books:read'], returns: 'string', run: () => ${text} });`;
+
+test('operations are served as they are saved, with the types of the spaces beside them', async () => {
+  const folder = `${place.directory}/operations`;
+  const save = (text: string) => () => writeFile(`${folder}/greeting.ts`, greeting(text));
+  await mkdir(folder);
+  await accept(save("'Hello'"));
+  expect(await outputAfter(launched, save('+'))).toContain('operations/greeting.ts:2');
+  expect(await place.query('{ greeting }')).toEqual({ greeting: 'Hello' });
+  await accept(save("'Howdy'"));
+  await accept(() => declareBooks(place, optionalText('author')));
+  expect(await place.query('{ greeting }')).toEqual({ greeting: 'Howdy' });
+  expect(await readFile(`${folder}/spaces.d.ts`, 'utf8')).toContain('author: string | null');
+  await accept(() => rm(folder, { recursive: true }));
+  await expect(place.query('{ greeting }')).rejects.toThrow('Cannot query field');
 });
 
 test('a node that is frozen during a save follows when it resumes', async () => {

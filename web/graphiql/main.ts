@@ -123,19 +123,16 @@ if (root !== null) {
   }
   // GraphiQL stores its tabs: a reload must show the edited query, not that of the link again.
   history.replaceState(null, '', location.pathname);
-  const editor = createRoot(root);
-  const render = () =>
-    editor.render(
-      createElement(
-        GraphiQL,
-        {
-          // GraphiQL loads the schema for each new fetcher, and keeps its tabs.
-          fetcher: (params, options) => fetcher(params, options),
-          defaultTabs: examples.map(({ query, variables = null }) => ({ query, variables })),
-        },
-        createElement(GraphiQL.Logo, null, createElement(PageLinks)),
-      ),
-    );
-  render();
-  void watchSchema(render);
+  createRoot(root).render(
+    createElement(
+      GraphiQL,
+      {
+        fetcher,
+        defaultTabs: examples.map(({ query, variables = null }) => ({ query, variables })),
+      },
+      createElement(GraphiQL.Logo, null, createElement(PageLinks)),
+    ),
+  );
+  // GraphiQL's shortcut to load the schema again. A new `fetcher` would close the open page of its documentation.
+  void watchSchema(() => dispatchEvent(new KeyboardEvent('keydown', { ctrlKey: true, key: 'R' })));
 }
