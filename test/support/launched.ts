@@ -14,10 +14,10 @@ export class Launched {
   readonly #exit: Promise<number | NodeJS.Signals | null>;
   #output = '';
 
-  constructor(command: readonly string[], environment: NodeJS.ProcessEnv) {
+  constructor(command: readonly string[], environment: NodeJS.ProcessEnv, cwd = packageRoot) {
     const [program = '', ...args] = command;
     const child = spawn(program, args, {
-      cwd: packageRoot,
+      cwd,
       env: environment,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
