@@ -33,8 +33,9 @@ export async function projectName(): Promise<string> {
  */
 export async function watchSchema(onChange: () => unknown, signal?: AbortSignal): Promise<void> {
   let known = (await pageHeaders())?.get('x-schema-id');
-  while (known != null && signal?.aborted !== true) {
+  while (known != null) {
     await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+    if (signal?.aborted === true) return;
     const current = document.hidden ? null : (await fetchHeaders())?.get('x-schema-id');
     if (current == null || current === known) continue;
     known = current;

@@ -48,9 +48,12 @@ async function orderOnAllNodes(field: string): Promise<unknown> {
 const untilAllNodesServe = (field: string) =>
   waitFor(`all nodes serve ${field}`, () => orderOnAllNodes(field).catch(() => null), { timeoutMs: 30_000 });
 
+const leaderName = async (): Promise<string | undefined> =>
+  Object(await place.query('{ topology { leader { name } } }')).topology.leader?.name;
+
 async function followerPids(): Promise<readonly number[]> {
-  const { topology } = Object(await place.query('{ topology { leader { name } } }'));
-  const followers = nodes.filter((name) => name !== topology.leader.name);
+  const leader = await leaderName();
+  const followers = nodes.filter((name) => name !== leader);
   return Promise.all(
     followers.map(async (name) => Number(await readFile(`${place.dataDir}/${name}/tarantool.pid`, 'utf8'))),
   );
@@ -128,8 +131,8 @@ test('mistakes are printed, and a restarted node has the last good declaration',
   await untilAllNodesServe('author');
 });
 
-const greeting = (text: string) => `import { query } from 'employee-gateway';
-export const greeting = query({ permissions: ['books:read'], returns: 'string', run: () => ${text} });`;
+const greeting = (text: string) => `import { query, t } from 'employee-gateway';
+export const greeting = query({ permission: 'books:read', returns: t.string }, () => ${text});`;
 
 test('operations are served as they are saved, with the types of the spaces beside them', async () => {
   const folder = `${place.directory}/operations`;
@@ -156,9 +159,7 @@ test('a node that is frozen during a save follows when it resumes', async () => 
 test('a save without a leader is applied after the next election', async () => {
   const pids = await followerPids();
   for (const pid of pids) process.kill(pid, 'SIGSTOP');
-  const hasNoLeader = async () =>
-    Object(await place.query('{ topology { leader { name } } }')).topology.leader === null;
-  await waitFor('there is no leader', hasNoLeader);
+  await waitFor('there is no leader', async () => (await leaderName()) === undefined);
   expect(await outputAfter(launched, () => declareBooks(place, optionalText('isbn')))).toContain(
     'There is no leader',
   );
