@@ -74,13 +74,13 @@ describe.each([
   });
   afterAll(() => rm(root, { recursive: true }));
 
-  test('installs 12 packages without warnings', async () => {
+  test('installs the package and the 12 that it includes, without warnings', async () => {
     const warnings = (await run(install)).match(/^npm warn .*/gim) ?? [];
     // What npm says about every git URL, and its `prepare`.
     const isAboutGit = (line: string) => install === fromGit && /integrity|install-scripts/.test(line);
     expect(warnings.filter((line) => !isAboutGit(line))).toEqual([]);
     const lock = await read('package-lock.json');
-    expect(lock.match(/"node_modules\//g)).toHaveLength(12);
+    expect(lock.match(/"node_modules\//g)).toHaveLength(13);
     expect(lock).not.toContain('hasInstallScript');
   });
 
@@ -139,7 +139,7 @@ describe.each([
     const [commands = ''] =
       /^mkdir -p \/etc\/employees[^`]+/m.exec(await readDeployed('../docs/operations.md')) ?? [];
     const gateway =
-      'env CLUSTER_CONFIG=/etc/employees/config.yaml node /opt/employee-gateway/dist/bundled/employee-gateway.js';
+      'env CLUSTER_CONFIG="$(realpath /etc/employees/config.yaml)" node /opt/employee-gateway/dist/bundled/employee-gateway.js';
     const script = `${commands}${commands}cd /opt/employee-gateway; ${gateway} schema`;
     expect(await run(script.replaceAll(/(?<=[ =])\/(?:etc|opt)\//g, `${root}$&`))).toContain('raiseSalaries');
     expect(existsSync(join(root, 'opt/tarantool/employees/roles/records.lua'))).toBe(true);

@@ -37,7 +37,7 @@ test('The package holds the program, its pages and the cluster, and no sources, 
     ]),
   );
   const unwanted =
-    /^(?:src|test|web)\/|^dist\/(?!bundled\/|pages\/|types\/|employee-gateway\.js$)|^(?!examples\/).*(?<!\.d)\.ts$/;
+    /^(?:src|test|web)\/|^dist\/(?!bundled\/|pages\/|api\/|employee-gateway\.js$)|^(?!examples\/).*(?<!\.d)\.ts$/;
   expect(packed.files.filter((file) => unwanted.test(file))).toEqual([]);
 });
 
