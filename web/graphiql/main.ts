@@ -9,7 +9,7 @@ import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { examplesFor, linkedExamples } from '../examples.js';
-import { servedPages } from '../page-headers.js';
+import { projectName, servedPages, watchSchema } from '../page-headers.js';
 import { authorizationHeader, backoff, createSocketClient } from '../socket-client.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { gatewayUrl } from '../gateway-url.js';
@@ -110,6 +110,7 @@ function PageLinks() {
 
 const root = document.querySelector('#root');
 if (root !== null) {
+  document.title = `GraphiQL · ${await projectName()}`;
   const spaces = await fetchSpaces();
   chooseEditorStorage(spaces);
   const storage = new StorageAPI();
@@ -132,4 +133,6 @@ if (root !== null) {
       createElement(GraphiQL.Logo, null, createElement(PageLinks)),
     ),
   );
+  // GraphiQL's shortcut to load the schema again. A new `fetcher` would close the open page of its documentation.
+  void watchSchema(() => dispatchEvent(new KeyboardEvent('keydown', { ctrlKey: true, key: 'R' })));
 }
