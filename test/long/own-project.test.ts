@@ -125,6 +125,9 @@ describe.each([
     const node = `env LUA_PATH="$PWD/${application}/?.lua;;" "$TARANTOOL" ${script}`;
     for (const number of [1, 2, 3])
       launch(`${node} --name instance00${number} --config config.yaml`, 'SIGKILL');
+    await waitFor('a leader is writable', () => run(`${program} topology`).catch(() => null), {
+      timeoutMs: 60_000,
+    });
     const serve = launch(`${program} serve`);
     const isServed = async () =>
       JSON.stringify(await ask(serve, '{ rooms { nodes { id } } employee(id: 1) { name } }')).match(
