@@ -41,17 +41,18 @@ test('The package holds the program, its pages and the cluster, and no sources, 
   expect(packed.files.filter((file) => unwanted.test(file))).toEqual([]);
 });
 
-/** The paragraphs of pages, examples and deploy/, and the lines of the program, except those that say that they are about a clone. */
+/** The paragraphs of pages, examples and deploy/, and the statements of the program, except those that say that they are about a clone. */
 async function readPassages(): Promise<readonly { file: string; text: string }[]> {
   const files = packed.files.filter((file) =>
     /^(?:README|docs\/.*\.md$|examples\/|deploy\/|dist\/bundled\/.*\.js$)/.test(file),
   );
   const passages = await Promise.all(
     files.map(async (file) =>
-      (await packed.read(file)).split(file.endsWith('.js') ? '\n' : '\n\n').map((text) => ({ file, text })),
+      (await packed.read(file)).split(file.endsWith('.js') ? /[;\n]/ : '\n\n').map((text) => ({ file, text })),
     ),
   );
-  return passages.flat().filter(({ text }) => !/\bin\sa\sclone\b/i.test(text));
+  // A bundled library includes its own package.json.
+  return passages.flat().filter(({ text }) => !/\bin\sa\sclone\b|"test:\w+":/i.test(text));
 }
 
 test('Its messages and pages name only files that it has, and no scripts of the repository', async () => {
