@@ -1,17 +1,14 @@
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
+import { readClusterConfig } from '../config/cluster-config.js';
 import { findProjectConfig } from '../config/project-config.js';
 import { OperatorError, messageOf } from '../errors.js';
+import { writeSpaceTypes } from '../operations/space-types.js';
 import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
 
 const docs = 'node_modules/employee-gateway/docs/';
 const exampleOperation = 'operations/salaries.ts';
-
-/** Only for editors. It is in `operations/`, so that it conflicts with no other code of the project, CommonJS or not. */
-const tsconfig = {
-  compilerOptions: { target: 'ES2023', module: 'Preserve', strict: true, allowJs: true, noEmit: true },
-};
-
 const gitignore = 'node_modules/\n.data/\nvar/\n*.env\n';
 
 /** `employee-gateway init`: makes the working directory a project. Resolves to the exit code; rejects with OperatorError. */
@@ -23,7 +20,10 @@ export async function init(): Promise<number> {
   // The example needs the space of this config.yaml.
   if (await create('config.yaml', config.replaceAll('docs/', docs)))
     await create(exampleOperation, await readFile(join(packageRoot, 'examples', exampleOperation), 'utf8'));
-  await create('operations/tsconfig.json', `${JSON.stringify(tsconfig, null, 2)}\n`);
+  if (existsSync('operations') && !existsSync('operations/spaces.d.ts')) {
+    await writeSpaceTypes(await readClusterConfig(resolve('config.yaml')));
+    say('Wrote operations/spaces.d.ts, the types of the spaces for editors');
+  }
   if (!(await create('.gitignore', gitignore))) say('      It should list .data/, the data of the nodes');
   say('\nNext: npx employee-gateway start');
   return 0;

@@ -74,13 +74,13 @@ describe.each([
   });
   afterAll(() => rm(root, { recursive: true }));
 
-  test('installs 12 packages without warnings', async () => {
+  test('installs the package and the 12 that it includes, without warnings', async () => {
     const warnings = (await run(install)).match(/^npm warn .*/gim) ?? [];
     // What npm says about every git URL, and its `prepare`.
     const isAboutGit = (line: string) => install === fromGit && /integrity|install-scripts/.test(line);
     expect(warnings.filter((line) => !isAboutGit(line))).toEqual([]);
     const lock = await read('package-lock.json');
-    expect(lock.match(/"node_modules\//g)).toHaveLength(12);
+    expect(lock.match(/"node_modules\//g)).toHaveLength(13);
     expect(lock).not.toContain('hasInstallScript');
   });
 
@@ -125,6 +125,9 @@ describe.each([
     const node = `env LUA_PATH="$PWD/${application}/?.lua;;" "$TARANTOOL" ${script}`;
     for (const number of [1, 2, 3])
       launch(`${node} --name instance00${number} --config config.yaml`, 'SIGKILL');
+    await waitFor('a leader is writable', () => run(`${program} topology`).catch(() => null), {
+      timeoutMs: 60_000,
+    });
     const serve = launch(`${program} serve`);
     const isServed = async () =>
       JSON.stringify(await ask(serve, '{ rooms { nodes { id } } employee(id: 1) { name } }')).match(
@@ -139,7 +142,7 @@ describe.each([
     const [commands = ''] =
       /^mkdir -p \/etc\/employees[^`]+/m.exec(await readDeployed('../docs/operations.md')) ?? [];
     const gateway =
-      'env CLUSTER_CONFIG=/etc/employees/config.yaml node /opt/employee-gateway/dist/bundled/employee-gateway.js';
+      'env CLUSTER_CONFIG="$(realpath /etc/employees/config.yaml)" node /opt/employee-gateway/dist/bundled/employee-gateway.js';
     const script = `${commands}${commands}cd /opt/employee-gateway; ${gateway} schema`;
     expect(await run(script.replaceAll(/(?<=[ =])\/(?:etc|opt)\//g, `${root}$&`))).toContain('raiseSalaries');
     expect(existsSync(join(root, 'opt/tarantool/employees/roles/records.lua'))).toBe(true);
