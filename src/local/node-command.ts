@@ -20,6 +20,8 @@ interface NodePlace {
   readonly name: string;
   readonly configPath: string;
   readonly dataDir: string;
+  /** If `configPath` is a copy: the folder of the original, where Tarantool 3 would also look for Lua modules. */
+  readonly project?: string | undefined;
   /** The directory of the Tarantool application; {@link ownApplication} by default. */
   readonly application?: string;
 }
@@ -33,7 +35,7 @@ export const nodeDirectory = (dataDir: string, name: string): string => join(dat
 /** Both engines read the same config.yaml and the same TT_ variables. */
 export function nodeCommand(
   binary: TarantoolBinary,
-  { name, configPath, dataDir, application = ownApplication }: NodePlace,
+  { name, configPath, dataDir, project, application = ownApplication }: NodePlace,
   environment: NodeJS.ProcessEnv,
 ): NodeCommand {
   const script = binary.engine === 'tarantool2' ? [join(application, 'tarantool2/start.lua')] : [];
@@ -45,6 +47,7 @@ export function nodeCommand(
     cwd: application,
     environment: {
       ...forNodes(environment),
+      ...(project !== undefined && { LUA_PATH: luaPathOf(project, environment) }),
       TT_WAL_DIR: directory,
       TT_SNAPSHOT_DIR: directory,
       TT_VINYL_DIR: directory,
@@ -53,6 +56,12 @@ export function nodeCommand(
     },
     logPath: join(directory, 'node.log'),
   };
+}
+
+/** `;;` stands for the default path. */
+function luaPathOf(project: string, { LUA_PATH: others = ';' }: NodeJS.ProcessEnv): string {
+  const folders = [project, join(project, '.rocks/share/tarantool')];
+  return [...folders.map((folder) => `${folder}/?.lua;${folder}/?/init.lua`), others].join(';');
 }
 
 /** TT_ variables would override the configuration of all nodes. The password of the gateway is not for them. */

@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../config/cluster-config.js';
+import { type ClusterDefinition, readConfigText } from '../config/cluster-config.js';
+import { isMap } from '../config/scopes.js';
+import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../errors.js';
 import type { Space } from '../records/space.js';
 import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
@@ -30,7 +32,7 @@ export class NodeReloader {
     if (text === this.#text) return;
     const { observer, dataDir } = this.#options;
     const lastText = await readConfigText(appliedConfigIn(dataDir));
-    checkReloadable(parseClusterConfig(cluster.path, lastText), cluster);
+    checkReloadable(cluster, [lastText, text]);
     const { leader } = observer.view;
     if (leader === null)
       throw new OperatorError('There is no leader', ['the change is applied after the next election']);
@@ -89,21 +91,29 @@ export class NodeReloader {
   }
 }
 
-/** A reload with other members or passwords could leave the nodes without a quorum, or the gateway without a login. */
-function checkReloadable(last: ClusterDefinition, next: ClusterDefinition): void {
-  if (isDeepStrictEqual([last.name, last.nodes, last.users], [next.name, next.nodes, next.users])) return;
-  const isGrowing = next.nodes.length > last.nodes.length;
-  throw new OperatorError(`Nodes or users have changed in ${next.path}`, [
-    isGrowing ? `to start a new node: kill -USR2 ${process.pid}` : 'stop, and start again',
+/** A reload accepts options with which a node cannot restart, or which cost the quorum or the login of the gateway. */
+function checkReloadable({ path }: ClusterDefinition, texts: readonly [last: string, next: string]): void {
+  const [last, next] = texts.map((text) => withoutRoleSettings(parseTarantoolYaml(text).value));
+  if (isDeepStrictEqual(last, next)) return;
+  throw new OperatorError(`Options outside of roles_cfg have changed in ${path}`, [
+    `stop, and start again; a new node also starts with kill -USR2 ${process.pid}`,
   ]);
 }
 
-/** As `format_of` in records/spaces.lua. */
+function withoutRoleSettings(scope: unknown): unknown {
+  if (!isMap(scope)) return scope;
+  const others = Object.entries(scope).filter(([key]) => key !== 'roles_cfg');
+  return Object.fromEntries(others.map(([key, value]) => [key, withoutRoleSettings(value)]));
+}
+
+/** As `format_of` in records/spaces.lua, with `is_unique`. */
 const formatOf = ({ name, fields }: Space) => ({
   name,
   format: fields.map((field) => ({
     name: field.name,
     type: field.type,
     is_nullable: field.isNullable || field.default !== null,
+    is_unique: field.isUnique,
+    references: field.references,
   })),
 });

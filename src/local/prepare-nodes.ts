@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import type { Address } from '../address.js';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
@@ -74,5 +75,5 @@ async function placeConfig({ configuration: { cluster, settings }, gateway }: No
   const { dataDir } = settings;
   if (gateway === null) return { configPath: cluster.path, dataDir };
   await writeAppliedConfig(dataDir, text);
-  return { configPath: appliedConfigIn(dataDir), dataDir };
+  return { configPath: appliedConfigIn(dataDir), dataDir, project: dirname(cluster.path) };
 }

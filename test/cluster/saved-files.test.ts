@@ -106,6 +106,29 @@ test('a new space can be changed until it has values, and these are never lost',
   expect(await place.query('{ shelf(id: 1) { note } }')).toEqual({ shelf: { note: 'C' } });
 });
 
+const declareLoans = (constraints: object) =>
+  editConfig(place, (config) => {
+    const fields = [
+      { name: 'id', type: 'unsigned' },
+      { name: 'book_id', type: 'unsigned', ...constraints },
+    ];
+    config.setIn([...spacesPath, 'loans'], { fields });
+  });
+
+test('constraints that are removed no longer hold', async () => {
+  await place.query('mutation { addBook(input: { id: 9000, title: "Lent" }) { bookmark } }');
+  await accept(() => declareLoans({}));
+  // The missing book keeps the leader checking the space.
+  for (const id of [9000, 9001])
+    await place.query(`mutation { addLoan(input: { bookId: ${id} }) { bookmark } }`);
+  await accept(() => declareLoans({ unique: true, references: 'books' }));
+  const lendAgain = 'mutation { addLoan(input: { bookId: 9000 }) { bookmark } }';
+  await expect(place.query(lendAgain)).rejects.toThrow('LOAN_EXISTS');
+  await accept(() => declareLoans({}));
+  await place.query(lendAgain);
+  await place.query('mutation { removeBook(input: { id: 9000 }) { bookmark } }');
+});
+
 test('mistakes are printed, and a restarted node has the last good declaration', async () => {
   await accept(() => declareBooks(place, optionalText('author')));
   const mistakes: readonly (readonly [() => Promise<void>, RegExp])[] = [
@@ -115,8 +138,12 @@ test('mistakes are printed, and a restarted node has the last good declaration',
       /start again/,
     ],
     [
-      () => writeFile(place.configPath, `${original}config: { context: { a: { from: env, env: NOT_SET } } }`),
-      /refuses[^]*NOT_SET/,
+      () =>
+        writeFile(
+          place.configPath,
+          original.replace('roles_cfg:', 'roles_cfg:\n  roles.failover: { fast: true }'),
+        ),
+      /refuses.*has no settings/,
     ],
     [() => writeFile(place.configPath, 'groups: ['), /not YAML/],
   ];

@@ -56,6 +56,7 @@ function steps.prepare(wanted)
         found[#found + 1] = unused_fields.find_obstacle(space)
     end
     refuse_if_any(found)
+    schema.pause_until_reload(TIMEOUT)
     for _, space in ipairs(wanted) do
         unused_fields.drop(space)
     end

@@ -24,6 +24,8 @@ local FIRST_JOINS_TIMEOUT = 10
 local failures, logged, cached = {}, {}, {}
 -- The declaration that ensure() last went through.
 local ensured
+-- {declared, ends_at} of pause_until_reload().
+local pause = {}
 
 -- The space for the outcomes of writes (records/outcomes.lua).
 local function ensure_requests()
@@ -152,6 +154,9 @@ end
 -- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
 -- problem; the other spaces are still served.
 function schema.ensure(function_names, renamed)
+    if pause.declared == spaces.declared and fiber.clock() < pause.ends_at then
+        return false
+    end
     wait_for_first_joins()
     public_role.revoke_public_privileges()
     ensure_requests()
@@ -166,6 +171,11 @@ function schema.ensure(function_names, renamed)
     migrate()
     ensured = declared
     return #found == 0 and next(spaces.differences()) == nil
+end
+
+-- ensure() repeats while a space has a problem, and would restore what records/reload.lua drops for the next declaration.
+function schema.pause_until_reload(timeout)
+    pause = {declared = spaces.declared, ends_at = fiber.clock() + timeout}
 end
 
 -- True if ensure() has gone through the current declaration, with or without problems.

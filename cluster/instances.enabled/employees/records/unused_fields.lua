@@ -72,20 +72,36 @@ function unused_fields.find_obstacle(space)
     return nil
 end
 
--- Drops the fields with their indexes, on the leader.
-function unused_fields.drop(space)
-    local existing = box.space[space.name]
-    local kept = existing and kept_format(space, existing)
-    if existing == nil or #kept == #existing:format() then
-        return
-    end
+-- Drops the indexes of fields beyond `kept`, and those of a `unique` that is no longer declared.
+local function drop_indexes(space, existing, kept)
     for _, row in ipairs(box.space._index:select({existing.id})) do
         local index = existing.index[row.iid]
-        if row.iid > 0 and index.parts[1].fieldno > #kept then
+        local number = index.parts[1].fieldno
+        local was_unique = kept[number] and index.name == kept[number].name .. '_unique'
+        local is_dropped = number > #kept and number <= #existing:format()
+        if row.iid > 0 and (is_dropped or was_unique and not (space.format[number] or {}).is_unique) then
             write_pause.alter(space.name, function() index:drop() end)
         end
     end
-    write_pause.alter(space.name, function() existing:format(kept) end)
+end
+
+-- Drops the fields, and the constraints that are no longer declared, on the leader.
+function unused_fields.drop(space)
+    local existing = box.space[space.name]
+    if existing == nil then
+        return
+    end
+    local kept = kept_format(space, existing)
+    drop_indexes(space, existing, kept)
+    local is_changed = #kept < #existing:format()
+    for number, field in ipairs(kept) do
+        if field.references ~= nil and field.references ~= (space.format[number] or {}).references then
+            field.references, field.has_unchecked_rows, is_changed = nil, nil, true
+        end
+    end
+    if is_changed then
+        write_pause.alter(space.name, function() existing:format(kept) end)
+    end
 end
 
 return unused_fields
