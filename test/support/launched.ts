@@ -14,10 +14,10 @@ export class Launched {
   readonly #exit: Promise<number | NodeJS.Signals | null>;
   #output = '';
 
-  constructor(command: readonly string[], environment: NodeJS.ProcessEnv) {
+  constructor(command: readonly string[], environment: NodeJS.ProcessEnv, cwd = packageRoot) {
     const [program = '', ...args] = command;
     const child = spawn(program, args, {
-      cwd: packageRoot,
+      cwd,
       env: environment,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -123,6 +123,11 @@ export class Place {
   /** Runs one of our compiled entry points; `changes` to the environment win. */
   run(entry: string, changes: Record<string, string> = {}, args: readonly string[] = []): Launched {
     return this.#launch([process.execPath, join(packageRoot, 'dist', entry), ...args], changes);
+  }
+
+  /** `employee-gateway start`, as `npm start` runs it. */
+  start(changes: Record<string, string> = {}): Launched {
+    return this.run('src/cli/employee-gateway.js', changes, ['start']);
   }
 
   npm(...args: readonly string[]): Launched {
