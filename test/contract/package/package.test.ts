@@ -48,7 +48,9 @@ async function readPassages(): Promise<readonly { file: string; text: string }[]
   );
   const passages = await Promise.all(
     files.map(async (file) =>
-      (await packed.read(file)).split(file.endsWith('.js') ? /[;\n]/ : '\n\n').map((text) => ({ file, text })),
+      (await packed.read(file))
+        .split(file.endsWith('.js') ? /[;\n]/ : '\n\n')
+        .map((text) => ({ file, text })),
     ),
   );
   // A bundled library includes its own package.json.
