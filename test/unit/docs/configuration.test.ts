@@ -64,11 +64,7 @@ describe('docs/configuration.md', () => {
   test('lists exactly the settings of the gateway, with their defaults', async () => {
     const defaults = settings.map(([setting, value]) => [variableOf(setting), asText(value)]);
     const deprecated = Object.keys(deprecatedSettings).map((name) => [name, name === 'WORKERS' ? '1' : null]);
-    expect(await documentedDefaults()).toEqual({
-      ...Object.fromEntries([...defaults, ...deprecated]),
-      // Depends on the files in the working directory.
-      CLUSTER_CONFIG: null,
-    });
+    expect(await documentedDefaults()).toEqual(Object.fromEntries([...defaults, ...deprecated]));
   });
 
   test.each(settings)('has the variable that sets %s', (setting, value) => {
