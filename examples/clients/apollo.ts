@@ -2,24 +2,21 @@ import { ApolloClient, ApolloLink, CombinedGraphQLErrors, HttpLink, InMemoryCach
 import { ServerError, ServerParseError } from '@apollo/client/errors';
 import { RetryLink } from '@apollo/client/link/retry';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
+import { relayStylePagination } from '@apollo/client/utilities';
 import { OperationTypeNode } from 'graphql';
 import type { Client } from 'graphql-ws';
 import { map } from 'rxjs';
 
 /** Queries and mutations over HTTP, repeated while that is safe; subscriptions over the WebSocket of socket.ts. */
 export function createApolloClient(url: string, socket: Client): ApolloClient {
-  const http = ApolloLink.from([
-    giveKey,
-    retry,
-    throwRetryable,
-    new HttpLink({ uri: url, fetch: fetchInTime }),
-  ]);
+  const http = new HttpLink({ uri: url, fetch: fetchInTime });
   const link = ApolloLink.split(
     ({ operationType }) => operationType === OperationTypeNode.SUBSCRIPTION,
     new GraphQLWsLink(socket),
-    http,
+    ApolloLink.from([giveKey, retry, throwRetryable, http]),
   );
-  return new ApolloClient({ link, cache: new InMemoryCache() });
+  const typePolicies = { Query: { fields: { employees: relayStylePagination(['filter', 'orderBy']) } } };
+  return new ApolloClient({ link, cache: new InMemoryCache({ typePolicies }) });
 }
 
 // The gateway responds within 10 s, its REQUEST_TIMEOUT_MS: longer silence is a broken connection.

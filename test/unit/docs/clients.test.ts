@@ -15,6 +15,12 @@ test.each(examples)('docs/clients.md links to %s, which has at most 80 lines', a
   expect((await readFile(join(packageRoot, path), 'utf8')).split('\n').length).toBeLessThanOrEqual(80);
 });
 
-test('docs/clients.md contains fetch.ts verbatim', async () => {
-  expect(page).toContain(`\`\`\`ts\n${await readFile(join(packageRoot, folder, 'fetch.ts'), 'utf8')}\`\`\``);
+test.each([
+  ['fetch.ts', 80],
+  ['live-list.ts', 40],
+  ['live-list-apollo.ts', 40],
+])('docs/clients.md contains %s verbatim, in at most %i lines', async (name, maxLines) => {
+  const code = await readFile(join(packageRoot, folder, name), 'utf8');
+  expect(code.trimEnd().split('\n').length).toBeLessThanOrEqual(maxLines);
+  expect(page).toContain(`\`\`\`ts\n${code}\`\`\``);
 });
