@@ -16,7 +16,9 @@ export function linkedExamples(search: string): readonly Example[] {
 /** Examples for one of the spaces, if there is any, and for the cluster. Pure. */
 export function examplesFor(spaces: readonly SpaceDescription[]): readonly Example[] {
   const space = spaces.find(({ fields }) => fields.some(({ relation }) => relation !== null)) ?? spaces[0];
-  return space === undefined ? [watchLeader] : [listRows(space), addRow(space), watchLeader];
+  return space === undefined
+    ? [watchLeader]
+    : [listRows(space), addRow(space), watchRows(space), watchLeader];
 }
 
 function listRows(space: SpaceDescription): Example {
@@ -55,6 +57,26 @@ ${values.join('\n')}
 ${selectionOf(space)}
     }
     bookmark
+  }
+}
+`,
+  };
+}
+
+function watchRows(space: SpaceDescription): Example {
+  const { many, types, changed, changedRow } = space;
+  return {
+    name: `Watch ${wordsOf(many)}`,
+    query: `# Change a row in the console while this runs.
+# To resume, pass the last cursor: (after: "...")
+subscription Watch${types} {
+  ${changed} {
+    cursor
+    kind
+    id
+    ${changedRow} {
+${selectionOf(space)}
+    }
   }
 }
 `,

@@ -18,3 +18,8 @@ export async function employeeRows(page: Page): Promise<readonly string[]> {
 export async function untilLoaded(page: Page): Promise<void> {
   await page.locator('[data-testid=employees][aria-busy=false]').waitFor();
 }
+
+/** Waits until the list says this about its changes. */
+export async function untilFeed(page: Page, status: string): Promise<void> {
+  await page.getByTestId('feed').getByText(status, { exact: true }).waitFor();
+}

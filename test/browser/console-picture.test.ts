@@ -6,7 +6,7 @@ import { type TestGateway, startGateway } from '../support/gateway.js';
 import { untilLoaded } from './console-page.js';
 
 /** Limit for the picture in README.md. */
-const maxBytes = 120 * 1024;
+const maxBytes = 170 * 1024;
 
 const cluster = useCluster();
 const open = useBrowser();
@@ -16,17 +16,19 @@ beforeAll(async () => {
 });
 afterAll(() => gateway.stop());
 
-test('a screenshot shows the console after a failover (PICTURE=docs/console.png saves it)', async () => {
-  await gateway.ask(
-    'mutation { addEmployee(input: {name: "Ada Lovelace", position: "Engineer", salary: 6000}) { bookmark } }',
-  );
-  const { page } = await open(gateway.url, { width: 1120, height: 788 });
+test('a screenshot shows the console after a failover, with changes of another client (PICTURE=docs/console.png saves it)', async () => {
+  const { page } = await open(gateway.url, { width: 1120, height: 1178 });
   await page.locator('.drawing .node.leader').waitFor();
+  await untilLoaded(page);
   const leader = await cluster().waitForLeader();
   await cluster().kill(leader);
   await page.locator('.changes .elected', { hasText: 'after' }).waitFor();
   await page.locator('.drawing .node.unreachable').waitFor();
-  await untilLoaded(page);
+  await gateway.ask(`mutation {
+    addEmployee(input: {name: "Ada Lovelace", position: "Engineer", salary: 6000}) { bookmark }
+    updateEmployee(input: {id: 1, salary: 5500}) { bookmark }
+  }`);
+  await page.locator('[data-mark=changed]').waitFor();
   const picture = await page.screenshot({ animations: 'disabled' });
   expect(picture.byteLength).toBeLessThan(maxBytes);
   const path = process.env['PICTURE'];

@@ -3,12 +3,12 @@ import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { useBrowser } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { startGateway } from '../support/gateway.js';
-import { leaderInDrawing, untilLoaded } from './console-page.js';
+import { leaderInDrawing, untilFeed, untilLoaded } from './console-page.js';
 
 const cluster = useCluster();
 const open = useBrowser();
 
-test('after a gateway restart, the console reconnects and shows the leader change that it missed', async () => {
+test('after a gateway restart, the console reconnects and shows the leader change and the row that it missed', async () => {
   const [port] = await findFreePorts(1);
   const environment = { PORT: String(port) };
   const first = await startGateway(cluster(), environment);
@@ -20,8 +20,11 @@ test('after a gateway restart, the console reconnects and shows the leader chang
   await first.stop();
   await page.locator('[data-testid=lost]', { hasText: 'Gateway unreachable' }).waitFor();
   await page.locator('[data-testid=link]', { hasText: 'Connection lost' }).waitFor();
+  await untilFeed(page, 'Not live: no connection');
+  await page.getByRole('rowheader', { name: 'John Doe' }).waitFor();
   await cluster().kill(before ?? '');
   const next = await cluster().waitForLeader({ not: before ?? '' });
+  await cluster().evaluate(next, `box.space.employees:insert({9, 'Missed', 'Worker', 1})`);
 
   const second = await startGateway(cluster(), environment);
   try {
@@ -29,6 +32,8 @@ test('after a gateway restart, the console reconnects and shows the leader chang
     await page.locator(`.drawing .node.leader[data-node=${next}]`).waitFor();
     await page.locator('[data-testid=lost]').waitFor({ state: 'detached' });
     await page.locator('[data-testid=answered-by]', { hasText: `Answered by ${next}` }).waitFor();
+    await page.getByRole('rowheader', { name: 'Missed' }).waitFor();
+    await untilFeed(page, 'Live');
     expect(await page.locator('[role=alert]').count()).toBe(0);
   } finally {
     await second.stop();

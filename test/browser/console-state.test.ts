@@ -82,7 +82,7 @@ test('the exact title of a reference is enough, without suggestions', async () =
   await see(page, '2 employees');
 });
 
-test.each([1280, 375])('a link opens at its rows, which show their age (%s px)', async (width) => {
+test.each([1280, 375])('a link opens at its rows (%s px)', async (width) => {
   const { page } = await visit(`${gateway.url}/#space=employees&name-contains=Person`, { width });
   await untilLoaded(page);
   await page.locator('.drawing .node.leader').waitFor();
@@ -90,13 +90,6 @@ test.each([1280, 375])('a link opens at its rows, which show their age (%s px)',
     const box = await page.getByRole('rowheader', { name: 'Person 12' }).boundingBox();
     return box !== null && box.y > 0 && box.y + box.height < 800;
   });
-
-  const age = page.getByText(/^read .+ ago$/);
-  await page.clock.setFixedTime(Date.now() + 10_000);
-  await age.waitFor();
-  await savePicture(page, `age-${width}`);
-  await press(page, 'Refresh');
-  await age.waitFor({ state: 'detached' });
 });
 
 test('the address has space, filter, order, page and open row; Back undoes one at a time', async () => {

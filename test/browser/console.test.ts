@@ -4,7 +4,7 @@ import { type VisitOptions, useBrowser } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
-import { employeeRows, leaderInDrawing, untilLoaded } from './console-page.js';
+import { employeeRows, leaderInDrawing, untilFeed, untilLoaded } from './console-page.js';
 
 const cluster = useCluster();
 const open = useBrowser();
@@ -131,6 +131,7 @@ describe('when the leader is lost', () => {
     const killed = [...cluster().names].slice(0, 2);
     await cluster().killAll();
     await page.locator('[data-testid=no-leader]').waitFor();
+    await untilFeed(page, 'Not live: no leader');
 
     await page.getByRole('button', { name: 'Add employee' }).click();
     await fillIn(page, { name: 'Patience', position: 'Waiter', salary: '4000' });
@@ -140,6 +141,7 @@ describe('when the leader is lost', () => {
     await dialog(page).waitFor({ state: 'detached' });
     await page.locator('[role=status]', { hasText: 'Patience was added' }).waitFor();
     expect(await countOf('Patience')).toBe(1);
+    await untilFeed(page, 'Live');
   });
 
   test('a mutation sent to a frozen leader is applied once by the next leader', async () => {

@@ -7,8 +7,8 @@ import { spaces as shipped } from '../../support/spaces.js';
 import { describeWithout, spaces } from './console-spaces.js';
 
 test.each([
-  ['employees', shipped, ['List employees', 'Add an employee', 'Watch the leader']],
-  ['people', spaces, ['List people', 'Add a person', 'Watch the leader']],
+  ['employees', shipped, ['List employees', 'Add an employee', 'Watch employees', 'Watch the leader']],
+  ['people', spaces, ['List people', 'Add a person', 'Watch people', 'Watch the leader']],
 ])('the examples for %s are valid for the schema', (_name, declared, names) => {
   const schema = buildGatewaySchema(declared);
   const examples = examplesFor(describeSpaces(declared, { has: () => true }));

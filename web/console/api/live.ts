@@ -42,7 +42,7 @@ async function follow(
   let end: End = 'silent';
   try {
     const closed = AbortSignal.any([signal, connection.signal]);
-    for await (const response of transport<{ snapshot: Snapshot }>(Snapshots.text, closed)) {
+    for await (const response of transport<{ snapshot: Snapshot }>({ query: Snapshots.text }, closed)) {
       update({ link: 'live', snapshot: readResponse(response).snapshot, receivedAt: Date.now() });
       end = 'closed';
       clearTimeout(timer);

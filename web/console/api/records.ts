@@ -1,5 +1,6 @@
 import type { RelationDescription, SpaceDescription } from '../../spaces.js';
 import type { Operation } from './operations.js';
+import type { Subscription } from './transports.js';
 
 export type Value = string | number | boolean | null;
 
@@ -28,6 +29,16 @@ export interface Page {
   readonly answeredBy: string | null;
 }
 
+interface Followable {
+  readonly changesCursor: string | null;
+}
+
+/** A page, and a cursor of each space whose labels it shows. */
+interface Listed {
+  readonly page: Page & Followable;
+  readonly [space: `related_${string}`]: Followable;
+}
+
 export interface Written {
   readonly bookmark: string;
   readonly row: Row;
@@ -43,7 +54,7 @@ const selectionOf = ({ fields }: SpaceDescription): string =>
     .join(' ');
 
 /** All operations are pure functions of a space. */
-export function listOperation(space: SpaceDescription): Operation<{ readonly page: Page }, object> {
+export function listOperation(space: SpaceDescription): Operation<Listed, object> {
   const { type, types, many } = space;
   const variables = [
     ['first', 'Int'],
@@ -56,11 +67,25 @@ export function listOperation(space: SpaceDescription): Operation<{ readonly pag
   ];
   const declared = variables.map(([name, inputType]) => `$${name}: ${inputType}`).join(', ');
   const passed = variables.map(([name]) => `${name}: $${name}`).join(', ');
+  const targets = new Set(
+    space.fields.flatMap(({ relation }) => (relation?.label == null ? [] : relation.many)),
+  );
+  const cursors = [...targets].map(
+    (each) => `related_${each}: ${each}(first: 1, read: $read) { changesCursor }`,
+  );
   return {
     name: types,
-    text: `query ${types}(${declared}) { page: ${many}(${passed}) { nodes { ${selectionOf(space)} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor } totalCount answeredBy } }`,
+    text: `query ${types}(${declared}) { ${cursors.join(' ')} page: ${many}(${passed}) { nodes { ${selectionOf(space)} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor } totalCount answeredBy changesCursor } }`,
   };
 }
+
+export const changesSubscription = (
+  { type, changed }: SpaceDescription,
+  variables: { readonly after: string | null; readonly filter?: object },
+): Subscription => ({
+  query: `subscription ${type}Changed($after: String, $filter: ${type}Filter) { ${changed}(after: $after, filter: $filter) { kind } }`,
+  variables,
+});
 
 export function rowOperation(
   space: SpaceDescription,

@@ -4,14 +4,19 @@ import { rejectToken, tokenState } from '../../token-store.js';
 import { endpoint } from './query.js';
 import type { GraphQLResponse } from './response.js';
 
+export interface Subscription {
+  readonly query: string;
+  readonly variables?: Record<string, unknown>;
+}
+
 /** The responses of a subscription on one connection. Ends or throws when that closes, or when the signal aborts. */
 export type Transport = <Result>(
-  query: string,
+  subscription: Subscription,
   signal: AbortSignal,
 ) => AsyncGenerator<GraphQLResponse<Result>>;
 
 export async function* overSocket<Result>(
-  query: string,
+  subscription: Subscription,
   signal: AbortSignal,
 ): AsyncGenerator<GraphQLResponse<Result>> {
   const { token } = tokenState();
@@ -22,7 +27,7 @@ export async function* overSocket<Result>(
   });
   signal.addEventListener('abort', () => client.terminate());
   try {
-    yield* client.iterate<Result>({ query });
+    yield* client.iterate<Result>(subscription);
   } catch (error) {
     if (isTokenRejection(error)) rejectToken(token, error.reason);
     if (!Array.isArray(error)) throw error;
@@ -32,7 +37,7 @@ export async function* overSocket<Result>(
 
 /** Ends in a hidden tab: browsers have only six HTTP/1.1 connections to a host for all their tabs. */
 export async function* overEventStream<Result>(
-  query: string,
+  subscription: Subscription,
   signal: AbortSignal,
 ): AsyncGenerator<GraphQLResponse<Result>> {
   const response = await fetch(`${endpoint.href}/stream`, {
@@ -42,7 +47,7 @@ export async function* overEventStream<Result>(
       accept: 'text/event-stream',
       ...authorizationHeader(tokenState().token),
     },
-    body: JSON.stringify({ query }),
+    body: JSON.stringify(subscription),
     signal,
   });
   if (!response.ok || response.body === null) {

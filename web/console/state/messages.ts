@@ -97,6 +97,17 @@ export function describeError({ code, message, reason }: ApiError): string {
   }
 }
 
+const interruptions: Readonly<Record<string, string>> = {
+  NO_RESPONSE: 'no connection',
+  CLUSTER_UNAVAILABLE: 'no node responds',
+  CHANGES_NOT_RECORDED: 'changes are not recorded',
+  NODE_OUTDATED: 'a node is outdated',
+};
+
+/** Why a list does not follow its changes. */
+export const describeInterruption = (error: ApiError): string =>
+  interruptions[error.code] ?? describeError(error);
+
 /** `must not be blank` becomes `Must not be blank.` Users cannot change the declaration: its options are left out. */
 export const sentence = (text: string): string =>
   `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/: that needs a field with .*/, '')}.`;

@@ -23,7 +23,9 @@ export function keepFocus(root: HTMLElement): void {
     const focusFallbacks = focusPath
       .filter((element) => element.isConnected && element.matches(containers))
       .map((container) => container.querySelector<HTMLElement>(focusable));
-    focusFallbacks.find((element) => element !== null)?.focus();
+    // A row that another user has removed must not scroll the page.
+    const preventScroll = focusPath.some((element) => element.matches('[data-mark]'));
+    focusFallbacks.find((element) => element !== null)?.focus({ preventScroll });
   }).observe(root, { childList: true, subtree: true });
 }
 

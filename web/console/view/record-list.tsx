@@ -9,6 +9,7 @@ import { ReadSourceSelect } from './read-source-select.js';
 import { RecordFilterForm } from './record-filter.js';
 import { RecordTable } from './record-table.js';
 import type { RecordsState } from './use-records.js';
+import { useSteadyLayout } from './use-steady-layout.js';
 
 interface List {
   readonly space: SpaceDescription;
@@ -20,6 +21,7 @@ interface List {
 export function RecordList({ live, onReload, ...list }: List & { live: LiveState; onReload: () => void }) {
   const { space, address } = list;
   const { page, isLoading, error } = list.records;
+  const steady = useSteadyLayout(list.records);
   return (
     <>
       <ReadSourceSelect
@@ -42,9 +44,11 @@ export function RecordList({ live, onReload, ...list }: List & { live: LiveState
           )}
         </p>
       )}
-      <RecordTable {...list} />
-      <Explanation {...list} />
-      <Pager {...list} />
+      <div ref={steady}>
+        <RecordTable {...list} />
+        <Explanation {...list} />
+        <Pager {...list} />
+      </div>
     </>
   );
 }

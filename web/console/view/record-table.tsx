@@ -2,6 +2,7 @@ import { titleOf, type FieldDescription, type SpaceDescription } from '../../spa
 import { type Row, valueOf } from '../api/records.js';
 import { type Address, firstPage, formatAddress, inSpace } from '../state/address.js';
 import { filterKey } from '../state/list-request.js';
+import type { MarkedRow } from '../state/marked-rows.js';
 import { fieldTitle, formatValue, isNumber, nameOf, referenceText } from '../state/values.js';
 import { navigate } from './navigation.js';
 import type { RecordsState } from './use-records.js';
@@ -14,7 +15,7 @@ interface Props {
 
 const classOf = (field: FieldDescription): string => (field.name === 'id' || isNumber(field) ? 'number' : '');
 
-export function RecordTable({ space, address, records: { page, isLoading } }: Props) {
+export function RecordTable({ space, address, records: { page, rows, isLoading } }: Props) {
   const { order: orderedBy, direction } = address;
   const orderBy = (order: string) =>
     navigate({ ...firstPage, order, direction: order === orderedBy && direction === 'ASC' ? 'DESC' : 'ASC' });
@@ -53,8 +54,8 @@ export function RecordTable({ space, address, records: { page, isLoading } }: Pr
           </tr>
         </thead>
         <tbody>
-          {page.nodes.map((row) => (
-            <RecordRow key={row.id} space={space} row={row} address={address} />
+          {rows.map((each) => (
+            <RecordRow key={each.row.id} {...each} space={space} address={address} />
           ))}
         </tbody>
       </table>
@@ -62,10 +63,10 @@ export function RecordTable({ space, address, records: { page, isLoading } }: Pr
   );
 }
 
-function RecordRow({ space, address, row }: Omit<Props, 'records'> & { row: Row }) {
+function RecordRow({ space, address, row, mark }: Omit<Props, 'records'> & MarkedRow) {
   const hiddenName = <span class="visually-hidden"> {nameOf(space, row)}</span>;
   return (
-    <tr>
+    <tr data-mark={mark}>
       {space.fields.map((field) => (
         <Cell
           key={field.name}
@@ -76,6 +77,7 @@ function RecordRow({ space, address, row }: Omit<Props, 'records'> & { row: Row 
         />
       ))}
       <td class="actions">
+        {mark !== undefined && <span class="row-mark">{mark}</span>}
         {space.referrers.map(({ name, many, field }) => (
           <button
             key={name}

@@ -1,12 +1,13 @@
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../spaces.js';
+import { ChangeWatcher } from '../api/change-watcher.js';
 import type { Written } from '../api/records.js';
 import { formatAddress, inSpace } from '../state/address.js';
-import { formatCount, formatDuration } from '../state/format.js';
+import { formatCount } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
 import { Button } from './button.js';
 import { Choice } from './choice.js';
-import { useNow } from './hooks.js';
+import { FeedStatus } from './feed-status.js';
 import { closeDialog, navigate, useAddress } from './navigation.js';
 import { OpenRow } from './open-row.js';
 import { RecordList } from './record-list.js';
@@ -34,8 +35,7 @@ export function RecordsPanel({ spaces, live }: Props) {
   const [bookmark, setBookmark] = useState<string | null>(null);
   const [reloads, setReloads] = useState(0);
   const reload = () => setReloads((before) => before + 1);
-  useReloadOnRecovery(live, reload);
-  const records = useRecords({ space, address, bookmark, revision: reloads });
+  const records = useRecords({ spaces, space, address, bookmark, revision: reloads }, useWatcher(live));
 
   function finish(message: string, written?: Written): void {
     if (written !== undefined) setBookmark(written.bookmark);
@@ -79,10 +79,15 @@ export function RecordsPanel({ spaces, live }: Props) {
         <h2 id="records-title" tabIndex={-1}>
           {titleOf(space.many)}
         </h2>
-        <span class="muted count" role="status" data-testid="count">
+        <span
+          class="muted count"
+          role="status"
+          aria-live={records.isUpdate ? 'off' : 'polite'}
+          data-testid="count"
+        >
           {records.page !== null && countOf(space, records.page.totalCount)}
         </span>
-        {records.page !== null && <Age of={records.page} />}
+        <FeedStatus live={live} records={records} />
         <p class="muted success" role="status">
           {status}
         </p>
@@ -105,23 +110,21 @@ export function RecordsPanel({ spaces, live }: Props) {
   );
 }
 
-const staleAfterMs = 10_000;
-
-/** The cluster is shown live, but rows are not. */
-function Age({ of: page }: { readonly of: object }) {
-  const readAt = useMemo(() => Date.now(), [page]);
-  const ageMs = useNow(1_000) - readAt;
-  return ageMs < staleAfterMs ? null : <span class="muted">read {formatDuration(ageMs)} ago</span>;
-}
-
-/** Reloads the list after an election and after a reconnect. */
-function useReloadOnRecovery({ link, snapshot }: LiveState, reload: () => void): void {
+/** The watcher is also woken by an election and a reconnect: another node can answer then. */
+function useWatcher({ link, snapshot }: LiveState): ChangeWatcher {
+  const [watcher] = useState(() => new ChangeWatcher());
+  useEffect(() => {
+    const unmounted = new AbortController();
+    watcher.start(unmounted.signal);
+    return () => unmounted.abort();
+  }, []);
   const leader = link === 'live' ? snapshot?.topology.leader?.name : undefined;
   const isFirst = useRef(true);
   useEffect(() => {
-    if (leader !== undefined && !isFirst.current) reload();
+    if (leader !== undefined && !isFirst.current) watcher.wake();
     if (link !== 'connecting') isFirst.current = false;
   }, [leader, link]);
+  return watcher;
 }
 
 const countOf = ({ one, many }: SpaceDescription, count: number): string =>

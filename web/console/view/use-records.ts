@@ -1,64 +1,85 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { SpaceDescription } from '../../spaces.js';
-import { query } from '../api/query.js';
-import { listOperation, type Page, rowOperation } from '../api/records.js';
+import type { ChangeWatcher } from '../api/change-watcher.js';
+import { followPage } from '../api/follow-page.js';
+import type { PageRequest } from '../api/read-page.js';
+import type { Page } from '../api/records.js';
 import { ApiError } from '../api/response.js';
-import { type Address, formatAddress } from '../state/address.js';
-import { filterProblemsOf, readOptionsOf, variablesOf } from '../state/list-request.js';
+import { formatAddress } from '../state/address.js';
+import { filterProblemsOf } from '../state/list-request.js';
+import { expireMarks, type MarkedRow, markRows } from '../state/marked-rows.js';
 import { typingPauseMs } from './value-input.js';
 
 export interface RecordsState {
-  /** Kept while the next page of the same space loads. Null after an error, and for an invalid filter. */
+  /** Kept while the next page of the same space loads. Null if the first read fails, and for an invalid filter. */
   readonly page: Page | null;
+  /** Those of the page, and those that have just left it. */
+  readonly rows: readonly MarkedRow[];
   readonly isLoading: boolean;
+  /** True if the page was read again without an action of the user. */
+  readonly isUpdate: boolean;
   readonly error: ApiError | null;
+  /** Why the page does not follow changes. */
+  readonly interruption: string | null;
 }
 
-interface Request {
-  readonly space: SpaceDescription;
-  readonly address: Address;
-  readonly bookmark: string | null;
+interface Request extends PageRequest {
   /** A new value reloads the page. */
   readonly revision: number;
 }
 
+type Loaded = Omit<RecordsState, 'isLoading' | 'interruption'> & { readonly request: Request | null };
+
+const nothing: Loaded = { request: null, page: null, rows: [], isUpdate: false, error: null };
+
 const keyOf = ({ address, revision }: Request): string =>
   `${formatAddress({ ...address, edit: '', remove: '' })} ${revision}`;
 
-/** Loads the rows of an address, and cancels the previous request. */
-export function useRecords(request: Request): RecordsState {
-  const [last, setLast] = useState<(Request & Omit<RecordsState, 'isLoading'>) | null>(null);
+/** Loads the rows of an address, and keeps them current. */
+export function useRecords(request: Request, watcher: ChangeWatcher): RecordsState {
+  const { space, address } = request;
+  const [last, setLast] = useLoaded();
+  const [interruption, onInterruption] = useState<string | null>(null);
+  useEffect(() => onInterruption(null), [space]);
   useEffect(() => {
     const replaced = new AbortController();
-    async function load(): Promise<void> {
-      try {
-        setLast({ ...request, page: await readPage(request, replaced.signal), error: null });
-      } catch (error) {
-        if (replaced.signal.aborted) return;
-        if (!(error instanceof ApiError)) throw error;
-        setLast({ ...request, page: null, error });
-      }
+    const onRead = (result: Page | ApiError) => setLast((before) => withRead(before, request, result));
+    function start(): void {
+      if (Object.keys(filterProblemsOf(space, address.filter)).length > 0) setLast({ ...nothing, request });
+      else void followPage(request, { watcher, signal: replaced.signal, onRead, onInterruption });
     }
     const isTyping =
-      last?.space === request.space &&
-      JSON.stringify(last.address.filter) !== JSON.stringify(request.address.filter);
-    const timer = setTimeout(() => void load(), isTyping ? typingPauseMs : 0);
+      last.request?.space === space &&
+      JSON.stringify(last.request.address.filter) !== JSON.stringify(address.filter);
+    const timer = setTimeout(start, isTyping ? typingPauseMs : 0);
     return () => {
       clearTimeout(timer);
       replaced.abort();
     };
-  }, [keyOf(request), request.space]);
-  if (last?.space !== request.space) return { page: null, isLoading: true, error: null };
-  const isLoading = keyOf(last) !== keyOf(request);
-  return { page: last.page, isLoading, error: isLoading ? null : last.error };
+  }, [keyOf(request), space]);
+  if (last.request?.space !== space) return { ...nothing, isLoading: true, interruption };
+  const isLoading = keyOf(last.request) !== keyOf(request);
+  return { ...last, isLoading, interruption, error: isLoading ? null : last.error };
 }
 
-async function readPage({ space, address, bookmark }: Request, signal: AbortSignal): Promise<Page | null> {
-  if (Object.keys(filterProblemsOf(space, address.filter)).length > 0) return null;
-  const read = readOptionsOf(address, bookmark);
-  if (address.id === '')
-    return (await query(listOperation(space), { ...variablesOf(space, address), read }, signal)).page;
-  const { row } = await query(rowOperation(space), { id: address.id, read }, signal);
-  const nodes = row === null ? [] : [row];
-  return { nodes, totalCount: nodes.length, answeredBy: null };
+/** A state whose marks expire. */
+function useLoaded() {
+  const [loaded, setLoaded] = useState(nothing);
+  const expiresAt = Math.min(...loaded.rows.map(({ markedUntil = Infinity }) => markedUntil));
+  useEffect(() => {
+    if (expiresAt === Infinity) return undefined;
+    const expire = () => setLoaded((before) => ({ ...before, rows: expireMarks(before.rows, expiresAt) }));
+    const timer = setTimeout(expire, expiresAt - performance.now());
+    return () => clearTimeout(timer);
+  }, [expiresAt]);
+  return [loaded, setLoaded] as const;
+}
+
+/** A failed update keeps the rows that the user is reading. */
+function withRead(last: Loaded, request: Request, result: Page | ApiError): Loaded {
+  const before = last.request === request ? last.page : null;
+  if (result instanceof ApiError) return before === null ? { ...nothing, request, error: result } : last;
+  if (before === null)
+    return { ...nothing, request, page: result, rows: result.nodes.map((row) => ({ row })) };
+  const update = { before, after: result, isBackward: request.address.before !== '', now: performance.now() };
+  return { ...last, page: result, rows: markRows(last.rows, update), isUpdate: true };
 }
