@@ -3,6 +3,8 @@ import { allowAll } from './auth/identity.js';
 import { createAuthenticator } from './auth/create-authenticator.js';
 import { systemClock } from './clock.js';
 import { ConfigWatcher } from './config/config-watcher.js';
+import type { ClusterDefinition } from './config/cluster-config.js';
+import { readProjectName } from './config/project-name.js';
 import type { Configuration } from './config/configuration.js';
 import type { Address } from './address.js';
 import {
@@ -18,6 +20,7 @@ import type { LocalNodeControl } from './http/local-nodes.js';
 import { errorCodes } from './graphql/error-codes.js';
 import { recordErrorCodesOf } from './records/errors.js';
 import { logOperations } from './observability/operation-log.js';
+import { loadOperations } from './operations/load.js';
 import { createHttpServer } from './http/server.js';
 import type { createMetrics, Metrics } from './observability/metrics.js';
 import { DisposeStack } from './dispose-stack.js';
@@ -31,6 +34,11 @@ export interface Gateway {
   readonly counts: OpenReplicaSet['counts'];
   /** Checks the cluster configuration now; this also happens every second. Never rejects. */
   readConfigAgain(): Promise<void>;
+  /**
+   * Serves another declaration, and the operations as they are now. Calls `reloadNodes` once both are known to be valid. After
+   * a rejection, nothing has changed.
+   */
+  readonly reload: (cluster: ClusterDefinition, reloadNodes: () => Promise<void>) => Promise<void>;
   /** Resolves when requests are accepted, which can be before there is a leader. Rejects with OperatorError and cleans up. */
   start(): Promise<{ readonly url: string }>;
   /** Finishes the requests in flight, then closes the connections to the nodes. Returns the same promise on every call. */
@@ -56,6 +64,7 @@ export async function createGateway(
   const tracesUrl = tracesUrlOf(settings);
   const isLocal = accessModeOf(settings) === 'loopback-only';
   const clock = systemClock;
+  const operations = await loadOperations(cluster);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
   const replicaSet = openReplicaSet({ ...settings, ...login, nodes: cluster.nodes, clock, log: logger });
   const metrics =
@@ -71,6 +80,7 @@ export async function createGateway(
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
   const server = createHttpServer({
     spaces: cluster.spaces,
+    operations,
     replicaSet,
     clock,
     logger,
@@ -83,6 +93,7 @@ export async function createGateway(
       rateLimit: rateLimitOf(settings),
       maxConnectionsPerSubject: maxConnectionsOf(settings),
       trustedManifest: configuration.trustedManifest,
+      projectName: await readProjectName(cluster.path),
       hostNames: isLocal ? 'loopback' : 'any',
       ...webFeaturesOf(settings),
     },
@@ -93,6 +104,7 @@ export async function createGateway(
     login,
     settings,
     log: logger,
+    reloadsSpaces: localNodes !== null,
     onNodes: ({ nodes }) => replicaSet.changeMembers(nodes),
   });
 
@@ -110,6 +122,10 @@ export async function createGateway(
       return replicaSet.counts;
     },
     readConfigAgain: () => configWatcher.checkNow(),
+    reload: async (next, reloadNodes) => {
+      await server.api.replace({ spaces: next.spaces, operations: await loadOperations(next) }, reloadNodes);
+      metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
+    },
     start: async () => {
       for (const warning of accessWarnings) logger.warn(warning);
       if (tracing !== null) releases.push(() => tracing.stop());
@@ -130,13 +146,13 @@ export async function createGateway(
   };
 }
 
-/** Loads the module for tracing only if it is on: its packages are optional, and need time and memory. */
+/** Loads the module for tracing only if it is on: its libraries need time and memory. */
 async function loadTracing(options: TracingOptions): Promise<Tracing> {
   try {
     const { startTracing } = await import('./observability/tracing.js');
     return startTracing(options);
   } catch (cause) {
-    const problem = `${messageOf(cause)}: install the optional dependencies, or unset OTEL_EXPORTER_OTLP_ENDPOINT`;
+    const problem = `${messageOf(cause)}: correct the OTEL_ variables, or unset OTEL_EXPORTER_OTLP_ENDPOINT`;
     throw new OperatorError('Cannot start tracing', [problem], { cause });
   }
 }

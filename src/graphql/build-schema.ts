@@ -1,12 +1,20 @@
 import { lexicographicSortSchema, printSchema, type GraphQLSchema } from 'graphql';
 import {
   buildSchemaSync,
+  getMetadataStorage,
   type AuthChecker,
   type BuildSchemaOptions,
   type ClassType,
   type PubSub,
 } from 'type-graphql';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
+import { TopologySnapshot } from '../leadership/leadership.type.js';
+import { DeclarationProblem } from '../leadership/topology.type.js';
+import type { OwnOperation } from '../operations/declaration.js';
+import { addOperations } from '../operations/schema.js';
+import { shapesOf } from '../operations/type-defs.js';
+import { addChanges } from '../records/changes/schema.js';
+import { avoiding } from '../records/names.js';
 import { addSpaces, rowTypesOf } from '../records/schema.js';
 import type { Space } from '../records/space.js';
 import type { FieldAuthContext } from './field-authorization.js';
@@ -38,13 +46,26 @@ const options: Omit<BuildSchemaOptions, 'resolvers'> = {
 export function buildGatewaySchema(
   spaces: readonly Space[],
   others: readonly ClassType[] = ownResolvers,
+  operations: readonly OwnOperation[] = [],
 ): GraphQLSchema {
+  nameNewerTypes([
+    ...spaces.map(({ names }) => names.type),
+    ...operations.flatMap(shapesOf).flatMap((shape) => ('name' in shape ? shape.name : [])),
+  ]);
   const schema = buildSchemaSync({
     ...options,
     resolvers: [LeadershipResolver, ...others],
     orphanedTypes: rowTypesOf(spaces),
   });
-  return addSpaces(schema, spaces);
+  return addChanges(addOperations(addSpaces(schema, spaces), operations), spaces);
+}
+
+/** Version 0.3 did not have these types, so a project can have their names. */
+function nameNewerTypes(taken: readonly string[]): void {
+  for (const [name, type] of Object.entries({ DeclarationProblem, TopologySnapshot })) {
+    const metadata = getMetadataStorage().objectTypes.find(({ target }) => target === type);
+    if (metadata !== undefined) metadata.name = avoiding(name, taken);
+  }
 }
 
 /** The text of schema.graphql, independent of the order of declarations. */

@@ -1,5 +1,5 @@
 import { GraphQLDateTime } from 'graphql-scalars';
-import { Field, Int, ObjectType, registerEnumType } from 'type-graphql';
+import { Extensions, Field, Int, ObjectType, registerEnumType } from 'type-graphql';
 import { ClusterNode, Topology } from './topology.type.js';
 
 export const LeadershipChangeKind = { CURRENT: 'CURRENT', ELECTED: 'ELECTED', LOST: 'LOST' } as const;
@@ -67,6 +67,7 @@ export class TopologySnapshot {
   @Field(() => [LeadershipChange], {
     description: `The last ${snapshotHistoryLength} leadership changes, oldest first.`,
   })
+  @Extensions({ cost: { items: { max: snapshotHistoryLength, otherwise: snapshotHistoryLength } } })
   readonly history!: readonly LeadershipChange[];
 
   @Field(() => GraphQLDateTime, {

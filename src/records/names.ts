@@ -75,8 +75,8 @@ export interface SpaceNames {
 }
 
 /** A name that a later version generates gives way to existing ones, so that a valid declaration stays valid. */
-const avoiding = (name: string, taken: readonly string[]): string =>
-  taken.includes(name) ? `${name}_` : name;
+export const avoiding = (name: string, taken: readonly string[]): string =>
+  taken.includes(name) ? avoiding(`${name}_`, taken) : name;
 
 export const namesOf = ({ name, singular }: { name: string; singular: string }): SpaceNames => ({
   one: camelCase(singular),
@@ -106,7 +106,6 @@ export function graphqlNamesOf({ one, many, type, types }: SpaceNames): readonly
 export const builtInNames: readonly string[] = [
   'ClusterNode',
   'Consistency',
-  'DeclarationProblem',
   'LeadershipChange',
   'LeadershipChangeKind',
   'Mutation',
@@ -119,7 +118,6 @@ export const builtInNames: readonly string[] = [
   'ReplicationStream',
   'Subscription',
   'Topology',
-  'TopologySnapshot',
   'Query.leadershipHistory',
   'Query.topology',
   ...[...fieldScalars].flatMap(({ name }) => [name, `${name}Filter`, `Nullable${name}Filter`]),

@@ -35,7 +35,7 @@ describe('settings', () => {
       tarantoolPassword: null,
       tarantoolPasswordFile: null,
       tarantoolNextPasswordFile: null,
-      dataDir: '/srv/gateway/.data',
+      dataDir: '/home/user/.data',
       tarantool: null,
       pollIntervalMs: 100,
       requestTimeoutMs: 10_000,
@@ -221,7 +221,7 @@ describe('settings', () => {
       [
         'JWT_ISSUER is required with JWT_JWKS_URL or JWT_KEY_FILE: without it, tokens of any issuer would be accepted',
         'JWT_AUDIENCE is required with JWT_JWKS_URL or JWT_KEY_FILE: without it, tokens for other services would be accepted',
-        'JWT_ROLE_PERMISSIONS is required with JWT_JWKS_URL or JWT_KEY_FILE: without it, no client has a permission; example: hr=employees:read,salaries:read',
+        'JWT_ROLE_PERMISSIONS is required with JWT_JWKS_URL or JWT_KEY_FILE: without it, no client has a permission; example: operator=cluster:read,cluster:manage',
       ],
     ],
     [
@@ -306,4 +306,9 @@ describe('settings', () => {
     expect(problems).toContain('PORT');
     expect(problems).not.toContain('hidden');
   });
+});
+
+test('data is not kept in node_modules', () => {
+  const cwd = '/srv/shop/node_modules/employee-gateway';
+  expect(parseSettings({}, { cwd, packageRoot: cwd }).dataDir).toBe('/srv/shop/.data');
 });
