@@ -46,7 +46,7 @@ export function recordsSettingsOf(options: ConfigMap): ConfigMap {
 }
 
 /** As in cluster/…/roles/records.lua and employees.lua. */
-const settings = ['idempotency_max_records', 'idempotency_ttl', 'spaces'];
+const settings = ['changes', 'idempotency_max_records', 'idempotency_ttl', 'spaces'];
 const formerSettings = [
   'idempotency_max_records',
   'idempotency_ttl',

@@ -299,7 +299,9 @@ describe('a configuration is rejected', () => {
         { a: listening('h:1') },
         { ...election, roles_cfg: { 'roles.records': { space: { rooms: { fields } } } } },
       ),
-      ['roles_cfg["roles.records"].space: is unknown; use idempotency_max_records, idempotency_ttl, spaces'],
+      [
+        'roles_cfg["roles.records"].space: is unknown; use changes, idempotency_max_records, idempotency_ttl, spaces',
+      ],
     ],
     [
       'with a misspelt key beside its spaces',
