@@ -7,7 +7,8 @@
 --   'change', previous, row   either row can be null
 --   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows
 --   'reset'                   earlier entries do not lead to the rows that the space has now
---   'stop'                    the same, and later writes are not recorded
+--
+-- While a space is recorded, _schema has the number of its last reset. Removing that row needs no memory.
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
@@ -27,6 +28,19 @@ local grown_bytes = 0
 -- {space -> its last number}, valid in one term. Not read from the log each time: a transaction with the isolation
 -- `read-confirmed` does not see the entries before its own.
 local numbers, numbers_term = {}, nil
+
+local RESET_PREFIX = 'records_changes_of_'
+
+-- The number of the last reset of a space; nil while its entries are incomplete.
+function log.reset_number(name)
+    local row = box.space._schema:get(RESET_PREFIX .. name)
+    return row and row[2]
+end
+
+-- Marks the entries of a space as incomplete, until its next reset.
+function log.invalidate(name)
+    box.space._schema:delete(RESET_PREFIX .. name)
+end
 
 function log.create()
     local space = space_schema.create(log.NAME)
@@ -59,36 +73,47 @@ function log.names()
     end, log.index(), ''
 end
 
--- Adds an entry in the open transaction, which must commit without a yield.
-function log.append(name, kind, ...)
+-- Adds an entry in the open transaction, which must commit without a yield. Returns its number.
+local function append(name, kind, ...)
     local term = leadership.term()
     if term ~= numbers_term then
         numbers, numbers_term = {}, term
     end
-    numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = 0}).number)
+    numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
     grown_bytes = grown_bytes + box.space[log.NAME]:insert({name, numbers[name], fiber.time64(), kind, ...}):bsize()
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0
         log.has_grown:signal()
     end
+    return numbers[name]
+end
+
+function log.append_reset(name)
+    return box.space._schema:replace({RESET_PREFIX .. name, append(name, 'reset')})[2]
 end
 
 -- `previous` and `row` are tuples or nil.
 function log.append_change(name, previous, row)
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     if (previous and previous:bsize() or 0) + (row and row:bsize() or 0) <= size then
-        return log.append(name, 'change', previous or box.NULL, row or box.NULL)
+        return append(name, 'change', previous or box.NULL, row or box.NULL)
     end
     local rows = msgpack.encode({previous or box.NULL, row or box.NULL})
     for first = 1, #rows, size do
-        log.append(name, 'part', rows:sub(first, first + size - 1))
+        append(name, 'part', rows:sub(first, first + size - 1))
     end
-    log.append(name, 'change')
+    return append(name, 'change')
 end
 
--- The first entry from a number on that is a position; the newest if there is none.
+function log.has_any(name, first, last)
+    local entry = log.index() and log.index():select({name, first}, {iterator = 'GE', limit = 1})[1]
+    return entry ~= nil and entry.space == name and entry.number <= last
+end
+
+-- The first entry from a number on that is a position; the newest if there is none. Skips to the last reset: earlier rows
+-- can have other fields.
 function log.find(name, from)
-    for _, entry in log.index():pairs({name, from}, {iterator = 'GE'}) do
+    for _, entry in log.index():pairs({name, math.max(from, log.reset_number(name))}, {iterator = 'GE'}) do
         if entry.space ~= name then
             break
         elseif entry.kind ~= 'part' then

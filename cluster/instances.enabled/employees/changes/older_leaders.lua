@@ -51,13 +51,20 @@ function older_leaders.have_written()
     return false
 end
 
+-- True if forget_writes() has nothing to do on this node.
+function older_leaders.is_current()
+    for _, node in ipairs(stored()) do
+        if node[1] == box.info.id then
+            return false
+        end
+    end
+    return not older_leaders.have_written()
+end
+
 -- On the leader, in the transaction that resets the log if have_written().
 function older_leaders.forget_writes()
-    local nodes = stored()
-    for _, node in ipairs(nodes) do
-        if node[1] == box.info.id or older_leaders.have_written() then
-            return store(nodes)
-        end
+    if not older_leaders.is_current() then
+        store(stored())
     end
 end
 

@@ -21,6 +21,10 @@ local CHANGES = validation.set({'from', 'wait'})
 local function parse(request)
     validation.check_keys(request, REQUEST, 'a read')
     validation.check_keys(request.changes, CHANGES, 'a read of changes')
+    if spaces.declared[request.space] ~= nil and box.space[request.space] == nil then
+        -- Dropped: its subscribers must get the reset.
+        return {name = request.space, texts = {}}
+    end
     return spaces.find(request.space) or validation.refuse('the space %s', request.space)
 end
 

@@ -11,7 +11,7 @@ local recorder = {}
 -- Seconds.
 local COMMIT_TIMEOUT = 5
 
--- The spaces to record: {name -> {changed: a condition, notify(): broadcasts it}}.
+-- The spaces to record: {name -> {changed: a condition, latest: {transaction, first, last} of its newest entries}}.
 local wanted = {}
 
 -- A transaction cannot write to both vinyl and the log, and other nodes do not have the rows of a local or temporary space.
@@ -20,32 +20,71 @@ function recorder.is_recorded(name)
     return wanted[name] ~= nil and (space == nil or (space.engine == 'memtx' and not space.is_local and not space.temporary))
 end
 
+-- Once per transaction and space: Tarantool 2.6 searches all triggers of a transaction for each new one.
+local function wake_readers_on_commit(name, number)
+    local space, transaction = wanted[name], triggers.transaction_id()
+    if space.latest == nil or space.latest.transaction ~= transaction then
+        local entries = {transaction = transaction, first = number}
+        space.latest = entries
+        leadership.on_commit(function() space.changed:broadcast() end, function()
+            return log.has_any(name, entries.first, entries.last)
+        end)
+    end
+    space.latest.last = number
+end
+
 local function record(name, append, ...)
     if recorder.is_recorded(name) and log.index() ~= nil then
-        append(name, ...)
-        leadership.on_commit(wanted[name].notify)
+        wake_readers_on_commit(name, append(name, ...))
+    end
+end
+
+-- For writes that free memory: they must succeed when there is none for an entry.
+local function record_or_invalidate(name, ...)
+    if not pcall(record, name, ...) then
+        log.invalidate(name)
     end
 end
 
 local function attach(name)
     triggers.set(name, wanted[name] and function(previous, row)
-        record(name, log.append_change, previous, row)
+        (row == nil and record_or_invalidate or record)(name, log.append_change, previous, row)
     end)
 end
 
--- truncate() and drop() call no trigger of their space.
-local function on_truncate(_, row)
-    local space = row and box.space[row.id]
+-- `space` is nil, or has a name.
+local function reset(space)
     if space ~= nil then
-        record(space.name, log.append, 'reset')
+        record_or_invalidate(space.name, log.append_reset)
     end
 end
 
-local function on_rename_or_drop(previous, row)
-    if previous ~= nil and (row == nil or row.name ~= previous.name) then
-        record(previous.name, log.append, 'reset')
+local function keeps_fields(previous, format)
+    for number, field in ipairs(previous) do
+        if (format[number] or {}).type ~= field.type then
+            return false
+        end
     end
+    return true
 end
+
+-- Changes of the schema that replace the rows of a space, or their meaning, and call no trigger of that space.
+local SCHEMA_TRIGGERS = {
+    _truncate = function(_, row)
+        reset(row and box.space[row.id])
+    end,
+    _index = function(previous, row)
+        if row == nil and previous.iid == 0 then
+            reset(box.space[previous.id])
+        end
+    end,
+    _space = function(previous, row)
+        if previous ~= nil and (row == nil or row.name ~= previous.name or not keeps_fields(previous.format, row.format)) then
+            reset(previous)
+            reset(row)
+        end
+    end,
+}
 
 local function attach_when_created(_, row)
     if row ~= nil and wanted[row.name] ~= nil then
@@ -53,9 +92,33 @@ local function attach_when_created(_, row)
     end
 end
 
-local function new_signal()
-    local changed = fiber.cond()
-    return {changed = changed, notify = function() changed:broadcast() end}
+-- The spaces that the log has as complete but this node does not record, or the other way around.
+local function outdated_names()
+    local names = {}
+    for name in log.names() do
+        names[name] = not recorder.is_recorded(name) and log.reset_number(name) ~= nil or nil
+    end
+    for name in pairs(wanted) do
+        if recorder.is_recorded(name) and (recorder.position(name) == nil or older_leaders.have_written()) then
+            names[name] = true
+        end
+    end
+    return names
+end
+
+-- On the leader: marks in the log which spaces it records from now on. Idempotent. The caller rolls back after an error.
+function recorder.mark_spaces()
+    local names = outdated_names()
+    if next(names) == nil and older_leaders.is_current() then
+        return
+    end
+    box.begin()
+    older_leaders.forget_writes()
+    for name in pairs(names) do
+        log.invalidate(name)
+        record_or_invalidate(name, log.append_reset)
+    end
+    leadership.commit(COMMIT_TIMEOUT)
 end
 
 local space_trigger
@@ -65,45 +128,36 @@ function recorder.configure(declared)
     local before = wanted
     wanted = {}
     for name in pairs(declared) do
-        wanted[name] = before[name] or new_signal()
+        wanted[name] = before[name] or {changed = fiber.cond()}
     end
     for _, names in ipairs({before, wanted}) do
         for name in pairs(names) do
             attach(name)
         end
     end
-    triggers.set('_truncate', next(wanted) and on_truncate)
-    triggers.set('_space', next(wanted) and on_rename_or_drop)
+    for name, on_change in pairs(SCHEMA_TRIGGERS) do
+        triggers.set(name, next(wanted) and on_change)
+    end
     space_trigger = space_trigger or box.space._space:on_replace(attach_when_created)
+    if not box.info.ro and log.index() ~= nil then
+        -- A reload: the mark must precede the first write that is not recorded.
+        fiber.create(recorder.mark_spaces)
+    end
 end
 
--- Creates the log, and marks in it which spaces this leader records. Idempotent.
+-- Creates the log, and marks the spaces in it. Idempotent.
 function recorder.ensure()
     if log.index() == nil then
         older_leaders.remember(COMMIT_TIMEOUT)
         log.create()
     end
-    box.begin()
-    local has_gap = older_leaders.have_written()
-    older_leaders.forget_writes()
-    for name in log.names() do
-        if not recorder.is_recorded(name) and log.last(name).kind ~= 'stop' then
-            log.append(name, 'stop')
-        end
-    end
-    for name in pairs(wanted) do
-        local last = log.last(name)
-        if has_gap or last == nil or last.kind == 'stop' then
-            record(name, log.append, 'reset')
-        end
-    end
-    leadership.commit(COMMIT_TIMEOUT)
+    recorder.mark_spaces()
 end
 
 -- The newest position of a space, {number, at}; nil if it is not recorded, or not yet.
 function recorder.position(name)
-    local last = recorder.is_recorded(name) and log.last(name)
-    return last and last[4] ~= 'stop' and {last[2], last[3]} or nil
+    local last = recorder.is_recorded(name) and log.reset_number(name) and log.last(name)
+    return last and {last[2], last[3]} or nil
 end
 
 -- Returns after the next commit to a recorded space, or after `timeout` seconds.

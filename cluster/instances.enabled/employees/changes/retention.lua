@@ -3,6 +3,7 @@
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
+local recorder = require('changes.recorder')
 
 local retention = {}
 
@@ -14,7 +15,7 @@ local DEFAULT_MAX_ROWS = 200000
 -- Of memtx.memory.
 local DEFAULT_SHARE = 1 / 16
 
--- Entries per transaction; 100 take about 0.2 ms. More are removed at once only to keep up with a bulk load.
+-- Entries per transaction. More than MIN_BATCH are removed at once only to keep up with a bulk load.
 local MIN_BATCH, MAX_BATCH = 100, 10000
 -- Seconds.
 local IDLE_PAUSE, COMMIT_TIMEOUT = 1, 1
@@ -48,52 +49,72 @@ function retention.configure(given)
     }
 end
 
--- The space with the oldest entry that can be removed, or nil.
-local function oldest_space()
-    local oldest
-    for name in log.names() do
-        local second = log.index():select(name, {offset = 1, limit = 1})[1]
-        if second ~= nil and (oldest == nil or second.at < oldest.at) then
-            oldest = second
-        end
+-- The entries of a space: {entry, at: the time of the next one, advance()}.
+local function open_queue(name)
+    local step, parameter, state = log.index():pairs(name)
+    local queue, following = {}, nil
+    function queue.advance()
+        queue.entry = following
+        state, following = step(parameter, state)
+        queue.at = following and tonumber(following[3]) or math.huge
     end
-    return oldest and oldest.space
+    queue.advance()
+    queue.advance()
+    return queue
 end
 
--- The numbers of the first entries of a space that are beyond a limit.
-local function expired(name)
+-- Iterates over the entries of all spaces that can be removed, oldest first, with their times.
+local function oldest_first()
+    local queues = {}
+    for name in log.names() do
+        table.insert(queues, open_queue(name))
+    end
+    return function()
+        local oldest = {at = math.huge}
+        for _, queue in ipairs(queues) do
+            oldest = queue.at < oldest.at and queue or oldest
+        end
+        local entry, at = oldest.entry, oldest.at
+        if entry ~= nil then
+            oldest.advance()
+        end
+        return entry, at
+    end
+end
+
+-- The keys of the oldest entries that are beyond a limit.
+local function expired()
     local space = box.space[log.NAME]
     -- Above the limits.
     local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
-    local batch = math.min(MAX_BATCH, math.max(MIN_BATCH, rows, bytes / settings.max_bytes * (rows + settings.max_rows)))
     local expired_at = 1e6 * (fiber.time() - settings.ttl)
-    local numbers, previous = {}, nil
-    for _, entry in log.index():pairs(name) do
-        if previous ~= nil then
-            if #numbers >= batch or (rows <= 0 and bytes <= 0 and tonumber(entry.at) > expired_at) then
-                break
-            end
-            table.insert(numbers, previous[2])
-            rows, bytes = rows - 1, bytes - previous:bsize()
+    local keys = {}
+    for entry, at in oldest_first() do
+        if #keys >= MAX_BATCH or (rows <= 0 and bytes <= 0 and (at > expired_at or #keys >= MIN_BATCH)) then
+            break
         end
-        previous = entry
+        table.insert(keys, {entry[1], entry[2]})
+        rows, bytes = rows - 1, bytes - entry:bsize()
     end
-    return numbers
+    return keys
 end
 
 -- Returns true if more entries may have expired.
 local function sweep()
-    local name = leadership.may_write() and log.index() ~= nil and oldest_space()
-    local numbers = name and expired(name) or {}
-    if #numbers == 0 then
+    if not leadership.may_write() or log.index() == nil then
         return false
     end
-    box.begin()
-    for _, number in ipairs(numbers) do
-        box.space[log.NAME]:delete({name, number})
+    local keys = expired()
+    if #keys > 0 then
+        box.begin()
+        for _, key in ipairs(keys) do
+            box.space[log.NAME]:delete(key)
+        end
+        leadership.commit(COMMIT_TIMEOUT)
     end
-    leadership.commit(COMMIT_TIMEOUT)
-    return #numbers >= MIN_BATCH or oldest_space() ~= name
+    -- Resumes the recording after a lack of memory.
+    recorder.mark_spaces()
+    return #keys >= MIN_BATCH
 end
 
 function retention.sweep_forever()

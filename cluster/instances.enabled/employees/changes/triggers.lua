@@ -2,6 +2,7 @@
 --
 -- triggers.set(name, on_change) calls on_change(previous, row) for each changed row, except for replicated ones. No other
 -- transaction commits between the call and the commit. It replaces the last function of the space; nil removes it.
+local ffi = require('ffi')
 local has_events, trigger = pcall(require, 'trigger')
 
 local TRIGGER_NAME = 'records.changes'
@@ -55,25 +56,34 @@ local function set_before_commit(name, on_change)
     end
 end
 
--- {name -> trigger}
-local attached = {}
+-- By the current name: a space keeps its triggers when it is renamed.
+local function on_replace(previous, row, name)
+    if observers[name] ~= nil and not is_replicated() then
+        notify(observers[name], previous, row)
+    end
+end
 
 -- Tarantool 2.6: a transaction cannot yield. Triggers belong to a space, so they must be set again when it is created.
 local function set_on_replace(name, on_change)
+    observers[name] = on_change
     local space = box.space[name]
     if space == nil then
         return
     end
     for _, known in ipairs(space:on_replace()) do
-        if known == attached[name] then
+        if known == on_replace then
             space:on_replace(nil, known)
         end
     end
-    attached[name] = on_change and space:on_replace(function(previous, row)
-        if not is_replicated() then
-            notify(on_change, previous, row)
-        end
-    end)
+    if on_change ~= nil then
+        space:on_replace(on_replace)
+    end
 end
 
-return {set = has_events and set_before_commit or set_on_replace}
+-- Tarantool 2.6 has it only in its C API.
+ffi.cdef('int64_t box_txn_id(void);')
+
+return {
+    set = has_events and set_before_commit or set_on_replace,
+    transaction_id = function() return tonumber(ffi.C.box_txn_id()) end,
+}

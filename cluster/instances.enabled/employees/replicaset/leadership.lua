@@ -176,9 +176,9 @@ function leadership.commit(timeout)
 end
 
 -- For the open transaction of any client: the reads below return its rows only when a majority holds them. Calls back when
--- they can be read. An error in the callback ends the process.
-function leadership.on_commit(callback)
-    engine.on_commit(callback)
+-- they can be read. An error in the callback ends the process. `has_rows()` is false after the rows were undone.
+function leadership.on_commit(callback, has_rows)
+    engine.on_commit(callback, has_rows)
 end
 
 -- Returns true when a majority holds all rows that are visible here. On false, a result that was read here must not be

@@ -18,8 +18,8 @@ local has_waiters = fiber.cond()
 -- Numbers of writes to the log. Rows enter it in the order in which the writes have begun.
 local begun, written, failed = 0, 0, 0
 local has_ended = fiber.cond()
--- The number of reads that have looked at `begun`.
-local reads = 0
+-- {[{has_rows, is_counted}] = true}: open transactions that are not in `begun`.
+local watched = {}
 
 -- Runs a function that writes to the log. Counted because a leader that was frozen can resume with rows that are not in
 -- its log yet.
@@ -38,27 +38,34 @@ function commitment.write_through(fn, ...)
     return result
 end
 
--- Counts a transaction that another client may commit without write_through(). If no read has seen it, it is forgotten at
--- its end: it may have ended without the log, and so before earlier ones.
-function commitment.count_open_transaction()
-    local reads_before = reads
-    local function finish(has_failed)
-        if reads == reads_before then
-            begun = begun - 1
-        elseif has_failed then
-            failed = failed + 1
-        else
-            written = written + 1
+-- Watches a transaction that another client may commit without write_through(). `has_rows()` is true while its rows are visible.
+function commitment.watch_open_transaction(has_rows)
+    local transaction = {has_rows = has_rows, is_counted = false}
+    local function finish(written_now, failed_now)
+        watched[transaction] = nil
+        if transaction.is_counted then
+            written, failed = written + written_now, failed + failed_now
+            has_ended:broadcast()
         end
-        has_ended:broadcast()
     end
-    begun = begun + 1
-    box.on_commit(function() finish(false) end)
-    box.on_rollback(function() finish(true) end)
+    watched[transaction] = true
+    box.on_commit(function() finish(1, 0) end)
+    box.on_rollback(function() finish(0, 1) end)
+end
+
+-- The transaction of another fiber has rows only while it waits for the log. Any other yield has undone them, but it can
+-- stay open for any time.
+local function count_watched()
+    for transaction in pairs(watched) do
+        watched[transaction] = nil
+        transaction.is_counted = transaction.has_rows()
+        begun = begun + (transaction.is_counted and 1 or 0)
+    end
 end
 
 -- Returns when no write is in progress; the node is read-only, so none will begin. Only the disk limits this wait.
 function commitment.wait_until_written()
+    count_watched()
     while written + failed < begun do
         has_ended:wait()
         fiber.testcancel()
@@ -67,6 +74,7 @@ end
 
 -- True if no write is in progress or waits for a majority.
 function commitment.is_idle()
+    count_watched()
     return written + failed == begun and next(waiting) == nil
 end
 
@@ -128,7 +136,7 @@ end
 -- Waits until a majority holds every row that is visible here now. A row is visible before it is in the log, so writes
 -- in progress are waited for first. Returns false if that is not known by the deadline, or one of them was rolled back.
 function commitment.wait_until_reads_commit(deadline)
-    reads = reads + 1
+    count_watched()
     local last, failures = begun, failed
     while written + failed < last and failed == failures and clock.monotonic() < deadline do
         has_ended:wait(math.max(0, deadline - clock.monotonic()))

@@ -189,8 +189,8 @@ function engine.commit(timeout)
 end
 
 -- The rows are visible at once, and reads wait for the majority.
-function engine.on_commit(callback)
-    commitment.count_open_transaction()
+function engine.on_commit(callback, has_rows)
+    commitment.watch_open_transaction(has_rows)
     callback()
 end
 
