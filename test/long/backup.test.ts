@@ -2,6 +2,8 @@ import { copyFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { waitFor } from '../../tools/testkit/wait-for.js';
+import type { List } from '../../tools/testkit/check-changes.js';
+import { employees, follow, waitForList } from '../support/changes.js';
 import { TestCluster, useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { employeesOn, waitForReplication } from '../support/replication.js';
@@ -29,6 +31,8 @@ async function hireOnce(gateway: TestGateway): Promise<unknown> {
 }
 
 let hired: unknown;
+let listBeforeBackup: List;
+let listAfterBackup: List;
 
 async function open(of: TestCluster): Promise<TestGateway> {
   const gateway = await startGateway(of);
@@ -48,6 +52,7 @@ test('a cluster restored from a follower’s backup has every employee that the 
   const gateway = await open(cluster());
   hired = await hireOnce(gateway);
   const { url } = gateway;
+  listBeforeBackup = await waitForList(url, employees);
   const writers = new Writers('Before and after', [url]);
   await writers.waitForProgress();
   const leader = await cluster().waitForLeader();
@@ -64,6 +69,7 @@ test('a cluster restored from a follower’s backup has every employee that the 
   await copyFile(snapshot, join(restored.dataDirectory(source), basename(snapshot)));
   await cluster().evaluate(source, 'box.backup.stop()');
   await writers.stop();
+  listAfterBackup = await waitForList(url, employees);
 
   // The other nodes have no data yet, so there is no majority.
   restored.setEnvironment(source, { TT_REPLICATION_SYNCHRO_QUORUM: '1' });
@@ -99,4 +105,13 @@ test('the restored cluster survives the loss of its leader and keeps idempotency
   await writers.stop();
   await waitForReplication(restored);
   await writers.expectAllThere(restored.names, url);
+});
+
+test('a cursor of changes is valid only if the backup has its change, even when its number is used again', async () => {
+  if (restored === null) throw new Error('Nothing was restored');
+  const gateway = await open(restored);
+  const raise = `box.begin() for _ = 1, ... do box.space.employees:update(1, {{'+', 4, 1}}) end box.commit()`;
+  await restored.evaluate(await restored.waitForLeader(), raise, listAfterBackup.rows.length);
+  await (await follow([gateway], employees, listAfterBackup)).expectFailure('CURSOR_EXPIRED');
+  await (await follow([gateway], employees, listBeforeBackup)).expectComplete();
 });

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { employees, follow, waitForList } from '../support/changes.js';
 import { useCluster, withSettings } from '../support/cluster.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';
 
@@ -81,6 +82,8 @@ test('a write for which the node has no memory is rejected as OVERLOADED', async
      end`,
   );
   await expect(add()).rejects.toMatchObject(refusal);
+  const engineers = { ...employees, filter: '{position: {eq: "Engineer"}}' };
+  const list = await waitForList(gateway.url, engineers);
   await cluster().evaluate(
     name,
     `for _, row in box.space.employees.index.position:pairs('Filler') do
@@ -89,5 +92,9 @@ test('a write for which the node has no memory is rejected as OVERLOADED', async
      end
      collectgarbage()`,
   );
+  // The log had no memory for these removals.
+  await (await follow([gateway], engineers, list)).expectFailure('CURSOR_EXPIRED');
+  const live = await follow([gateway], engineers);
   await add();
+  expect(await live.expectComplete()).toHaveLength(1);
 });
