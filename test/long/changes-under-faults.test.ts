@@ -13,8 +13,9 @@ let first: GatewayProcess;
 let second: GatewayProcess;
 let leader: string;
 
+const start = () => GatewayProcess.start(cluster().gatewayDefinition.path, { WORKERS: '2' });
+
 beforeAll(async () => {
-  const start = () => GatewayProcess.start(cluster().gatewayDefinition.path, { WORKERS: '2' });
   [first, second] = await Promise.all([start(), start()]);
 });
 beforeEach(async () => {

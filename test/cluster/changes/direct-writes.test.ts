@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { follow, onLeader, summaryOf, textsOf, withTextSpaces } from '../../support/changes.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
@@ -72,8 +72,8 @@ test('a transaction that is left open, as in a console, delays neither lists nor
     local console = fiber.create(function() box.begin() notes:insert({1, 'open'}) fiber.sleep(60) end)
     notes:insert({2, 'committed'})
     return console:id()`);
-  const changes = await live.expectComplete().finally(() => run(`fiber.kill(${Number(id)})`));
-  expect(summaryOf(changes)).toBe('ADDED 2');
+  onTestFinished(async () => void (await run(`fiber.kill(${Number(id)})`)));
+  expect(summaryOf(await live.expectComplete())).toBe('ADDED 2');
 });
 
 test('100 writers on few rows, with conflicts and rollbacks: an event for each commit', async () => {

@@ -95,7 +95,8 @@ test('the log can be emptied by hand', async () => {
 test('a subscription to a dropped space ends', async () => {
   const live = await followNotes();
   await run('notes:drop()');
-  await live.expectFailure('CURSOR_EXPIRED').finally(restart);
+  await live.expectFailure('CURSOR_EXPIRED');
+  await restart();
   await followNotes();
 });
 
