@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { assertObjectType, validateSchema } from 'graphql';
 import { beforeEach, expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
