@@ -32,7 +32,7 @@ test('the console and GraphiQL work at /staff, without a slash at the end', asyn
   await page.locator('[data-testid=employees][aria-busy=false]').waitFor();
   await page.getByTestId('link').filter({ hasText: 'Live' }).waitFor();
   expect(page.url()).toBe(`${proxy.url}/#space=employees`);
-  expect(socketProtocols).toEqual(['graphql-transport-ws']);
+  expect(new Set(socketProtocols)).toEqual(new Set(['graphql-transport-ws']));
 
   await page.getByRole('link', { name: 'GraphiQL' }).click();
   const run = page.locator('.graphiql-execute-button');

@@ -109,7 +109,7 @@ test('10,000 changes and an expired cursor cost at most three reads a second', a
     await write(`for id = 1, 100 do put(id, 'Step ${step} ' .. id) end`);
   await untilName(page, 'Step 100 1');
   await evaluate('box.space.employees:truncate()');
-  await page.getByText('No employees yet').waitFor();
+  await page.getByText('0 employees', { exact: true }).waitFor();
   await write(`put(1, 'Again')`);
   await untilName(page, 'Again');
   await untilFeed(page, 'Live');

@@ -1,4 +1,5 @@
 import { writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
@@ -12,6 +13,7 @@ const cluster = useCluster();
 const open = useBrowser();
 let gateway: TestGateway;
 beforeAll(async () => {
+  await writeFile(join(dirname(cluster().definition.path), 'package.json'), '{"name": "Employee gateway"}');
   gateway = await startGateway(cluster());
 });
 afterAll(() => gateway.stop());

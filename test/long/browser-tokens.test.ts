@@ -98,7 +98,8 @@ test('after the token expires, the console asks for another one and does not rec
   expect(await stored(page)).not.toContain(expiring);
   await use(page, await issuer.token());
   await untilLive(page);
-  expect(sockets).toHaveLength(2);
+  // Each token has one for the cluster, and one for the rows.
+  await expect.poll(() => sockets, { timeout: 10_000 }).toHaveLength(4);
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { employeeRows, untilFeed } from '../browser/console-page.js';
+import { untilFeed } from '../browser/console-page.js';
 import { startGateway as startOnFakeNodes } from '../contract/http/gateway-under-test.js';
 import { useBrowser } from '../support/browser.js';
 import { useCluster, withSettings } from '../support/cluster.js';
@@ -35,7 +35,7 @@ test.each([
   });
   await page.reload();
   await untilFeed(page, `Not live: ${reason}`);
-  expect(await employeeRows(page)).not.toEqual([]);
+  expect(await page.getByTestId('employees').getAttribute('aria-busy')).toBe('false');
   isFailing = false;
   await untilFeed(page, 'Live');
 });

@@ -60,7 +60,7 @@ const showAll = (label: string) => (
 );
 
 /** Says why the list has one row, or none. */
-function Explanation({ space, address: { id, filter }, records: { page, isLoading } }: List) {
+function Explanation({ space, address: { id, filter }, records: { page, rows, isLoading } }: List) {
   if (page === null || isLoading) return null;
   const [one, many] = [wordsOf(space.one), wordsOf(space.many)];
   if (id !== '') {
@@ -71,7 +71,7 @@ function Explanation({ space, address: { id, filter }, records: { page, isLoadin
       </p>
     );
   }
-  if (page.nodes.length > 0) return null;
+  if (rows.length > 0) return null;
   if (page.totalCount > 0) return <p class="empty">No {many} are left on this page.</p>;
   if (Object.keys(filter).length === 0) return <p class="empty">No {many} yet. Add the first one.</p>;
   return (
