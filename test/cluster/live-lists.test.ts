@@ -82,14 +82,14 @@ test('the live lists of docs/clients.md equal the database after failovers, a ga
   await onLeader(addThreePages);
   const clients = startRecipes(url);
 
+  async function waitForEvents(): Promise<void> {
+    for (const { cursors } of clients) {
+      const enough = cursors.length + 10;
+      await waitFor('events arrive', () => cursors.length >= enough);
+    }
+  }
   async function survive(fault: () => Promise<unknown>): Promise<void> {
-    const resumed = fault().then(async () => {
-      for (const { cursors } of clients) {
-        const enough = cursors.length + 10;
-        await waitFor('events arrive', () => cursors.length >= enough);
-      }
-    });
-    await writeDuring(url, resumed);
+    await writeDuring(url, fault().then(waitForEvents));
     const stored = await onLeader(
       `return box.space.employees:pairs():map(function(row) return row[1] .. ' ' .. row[2] end):totable()`,
     );

@@ -82,3 +82,9 @@ export const TransferLeadership: Operation<object, { readonly to: string }> = {
 };
 
 export const Ping: Operation<object, object> = { name: 'Ping', text: 'query Ping { __typename }' };
+
+/** A subscription as a transport sends it. */
+export interface Subscription {
+  readonly query: string;
+  readonly variables?: Record<string, unknown>;
+}

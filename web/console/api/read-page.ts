@@ -1,9 +1,9 @@
 import type { SpaceDescription } from '../../spaces.js';
 import type { Address } from '../state/address.js';
 import { readOptionsOf, variablesOf } from '../state/list-request.js';
+import type { Subscription } from './operations.js';
 import { query } from './query.js';
 import { changesSubscription, listOperation, type Page, rowOperation } from './records.js';
-import type { Subscription } from './transports.js';
 
 export interface PageRequest {
   /** All that the user may read. */

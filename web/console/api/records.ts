@@ -1,6 +1,5 @@
 import type { RelationDescription, SpaceDescription } from '../../spaces.js';
-import type { Operation } from './operations.js';
-import type { Subscription } from './transports.js';
+import type { Operation, Subscription } from './operations.js';
 
 export type Value = string | number | boolean | null;
 

@@ -1,13 +1,9 @@
 import { createClient } from 'graphql-ws';
 import { authorizationHeader, isTokenRejection } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';
+import type { Subscription } from './operations.js';
 import { endpoint } from './query.js';
 import type { GraphQLResponse } from './response.js';
-
-export interface Subscription {
-  readonly query: string;
-  readonly variables?: Record<string, unknown>;
-}
 
 /** The responses of a subscription on one connection. Ends or throws when that closes, or when the signal aborts. */
 export type Transport = <Result>(
