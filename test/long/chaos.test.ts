@@ -37,6 +37,9 @@ test('30 s of kills, freezes, partitions and lost replies: every check passes', 
   expect(new Set(run.faults.map(({ planned }) => planned.kind))).toEqual(new Set(kinds));
   expect(run.elections).toBeGreaterThan(1);
   expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
+  expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);
+  const filtered = run.feed?.lists.find(({ name }) => name === 'filtered subscriber');
+  expect(filtered?.subscriber.changes.map(({ kind }) => kind)).toContain('REMOVED');
   expect([...run.api.responses.byCode.keys()]).toEqual(
     expect.arrayContaining(['DEPARTMENT_IN_USE', 'DEPARTMENT_NOT_FOUND']),
   );

@@ -8,6 +8,9 @@ export interface Batch {
   readonly outcome: Outcome;
 }
 
+export const namesInBatch = ({ name, size }: Pick<Batch, 'name' | 'size'>): readonly string[] =>
+  Array.from({ length: size }, (_, index) => `${name}, ${index + 1} of ${size}`);
+
 /** The number of employees of a batch that one read returned. */
 export interface BatchRead {
   readonly name: string;

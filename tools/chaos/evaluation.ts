@@ -2,6 +2,7 @@ import { checkAdds } from '../testkit/check-adds.js';
 import type { Outcome } from '../testkit/history.js';
 import { type BatchRead, checkBatches } from './check-batches.js';
 import { checkCounters } from './check-counters.js';
+import { type FeedHistory, checkFeed } from './check-feed.js';
 import { checkReferences } from './check-references.js';
 import { checkSubscribers } from './check-subscribers.js';
 import type { Action } from './clients/client-context.js';
@@ -31,6 +32,7 @@ export function evaluate(run: Run): readonly Check[] {
     ...(finalState.kind === 'read'
       ? checkFinalState(run, finalState)
       : [{ name: 'final state', basis: 'rows of each node', problems: [finalState.problem] }]),
+    ...(run.feed === null ? [] : [checkLiveLists(run, run.feed)]),
     checkOrder(run),
     checkResponses(run),
     checkAccounting(run),
@@ -101,6 +103,17 @@ function checkFinalState(
       problems,
     },
   ];
+}
+
+function checkLiveLists({ history }: Run, feed: FeedHistory): Check {
+  const subscribers = feed.lists.map(({ subscriber }) => subscriber);
+  const events = subscribers.reduce((sum, { changes }) => sum + changes.length, 0);
+  const reconnects = subscribers.reduce((sum, each) => sum + each.reconnects, 0);
+  return {
+    name: 'changes',
+    basis: `${subscribers[0]?.changes.length} changes, as ${events} events at ${subscribers.length} subscribers with ${reconnects} reconnects`,
+    problems: checkFeed(feed, history.operations),
+  };
 }
 
 /** The drill leaves a majority: no request may fail then. */

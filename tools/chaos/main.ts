@@ -91,7 +91,7 @@ async function createDirectory(wanted: string | null): Promise<string> {
 
 async function writeEvidence(
   directory: string,
-  { history, faults }: Run,
+  { history, faults, feed }: Run,
   checks: readonly Check[],
 ): Promise<void> {
   const write = (name: string, lines: Iterable<string>) =>
@@ -101,5 +101,9 @@ async function writeEvidence(
     'faults.jsonl',
     faults.map((fault) => JSON.stringify(fault)),
   );
+  for (const { name, subscriber } of feed?.lists ?? []) {
+    const lines = subscriber.changes.map((change) => JSON.stringify(change));
+    await write(`${name.replaceAll(' ', '-')}.jsonl`, lines);
+  }
   await write('checks.json', [JSON.stringify(checks, null, 2)]);
 }

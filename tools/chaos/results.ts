@@ -34,6 +34,7 @@ export function summarize(run: Run, checks: readonly Check[]) {
     elections: run.elections,
     operations: run.history.operations.length,
     acknowledgedWrites: acknowledgedAt.length,
+    checkedChanges: run.feed?.lists[0]?.subscriber.changes.length ?? 0,
     failedRequests: responses.failed,
     /** Number of requests by the code of their response; `ok` without an error. */
     responses: Object.fromEntries(responses.byCode),

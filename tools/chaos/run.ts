@@ -11,6 +11,7 @@ import { History } from '../testkit/history.js';
 import { SeededRandom } from '../testkit/random.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './clients/client-context.js';
+import { LiveLists } from './clients/live-lists.js';
 import { type DrillPlan, type RunContext, type TimelineEvent, runDrill } from './drill.js';
 import { readFinalState, removeRows } from './final-state.js';
 import { Injector } from './injector.js';
@@ -55,12 +56,16 @@ export async function runFaults(options: RunOptions) {
         remainingRows = await removeRows(served.createApi(), () => cluster.leader());
       });
     }
+    // A running cluster may record no changes, or have other writers.
+    const liveLists = cluster.directory === null ? null : await LiveLists.start(served.url);
+    releases.push(async () => liveLists?.stop());
     const load = await startLoad(options, served, releases);
     const injected = await injectFaults(options, load);
     const recovered = await recover(target, load);
+    const feed = (await liveLists?.finish(served.createApi())) ?? null;
     await releases.releaseAll();
     const { history, clients, api } = load;
-    return { mode: plan.mode, history, clients, api, ...injected, ...recovered, remainingRows };
+    return { mode: plan.mode, history, clients, api, ...injected, ...recovered, feed, remainingRows };
   } finally {
     await releases.releaseAll();
   }
@@ -78,7 +83,7 @@ async function startGateway({ target: { configuration }, directory }: RunOptions
   const client = new GraphQLClient(url);
   const prefix = `Chaos ${randomBytes(3).toString('hex')} `;
   releases.push(() => client.stop());
-  return { gateway, client, createApi: () => new EmployeesApi(client, requestTimeoutMs, prefix) };
+  return { gateway, url, client, createApi: () => new EmployeesApi(client, requestTimeoutMs, prefix) };
 }
 
 async function startLoad({ plan, target }: RunOptions, served: Served, releases: DisposeStack) {

@@ -50,7 +50,7 @@ export function checkChanges(history: ChangeHistory): readonly string[] {
   return [checkOrder, checkShapes, checkReplay, checkWrites].flatMap((check) => [...check(history)]);
 }
 
-const numberOf = (cursor: string): number => Number(Object(decodeList(cursor)[1])[0]);
+export const numberOf = (cursor: string): number => Number(Object(decodeList(cursor)[1])[0]);
 const show = (value: unknown): string => JSON.stringify(value ?? null).slice(0, 200);
 const nameOf = ({ cursor, kind, id }: Change): string => `change ${numberOf(cursor)} (${kind} ${id})`;
 

@@ -61,7 +61,7 @@ interface Responses {
 export class EmployeesApi {
   readonly #client: GraphQLClient;
   readonly #requestTimeoutMs: number;
-  readonly #prefix: string;
+  readonly prefix: string;
   readonly #byCode = new Map<string, number>();
   readonly #unexpected: string[] = [];
   readonly #acknowledgedAt: number[] = [];
@@ -70,7 +70,7 @@ export class EmployeesApi {
   constructor(client: GraphQLClient, requestTimeoutMs: number, prefix = '') {
     this.#client = client;
     this.#requestTimeoutMs = requestTimeoutMs;
-    this.#prefix = prefix;
+    this.prefix = prefix;
   }
 
   get responses(): Responses {
@@ -143,7 +143,7 @@ export class EmployeesApi {
   async countOf(position: string, read: ReadOptions): Promise<number | null> {
     const query =
       'query ($position: String!, $read: ReadOptions) { result: employees(first: 200, filter: {position: {eq: $position}}, read: $read) { nodes { id } } }';
-    const result = await this.#send(query, { position: this.#prefix + position, read });
+    const result = await this.#send(query, { position: this.prefix + position, read });
     return result.kind === 'data' ? listOf(fieldsOf(result.data['result'])['nodes']).length : null;
   }
 
@@ -151,7 +151,7 @@ export class EmployeesApi {
   async allOn(node: string, filter?: RowFilter): Promise<readonly StoredEmployee[]> {
     const query =
       'query ($after: String, $filter: EmployeeFilter, $read: ReadOptions) { result: employees(first: 200, after: $after, filter: $filter, read: $read) { nodes { id name position salary } pageInfo { endCursor } } }';
-    const selected = filter ?? (this.#prefix === '' ? {} : { name: { startsWith: this.#prefix } });
+    const selected = filter ?? (this.prefix === '' ? {} : { name: { startsWith: this.prefix } });
     const rows: StoredEmployee[] = [];
     for (let after: unknown = null; ;) {
       const result = await this.#send(query, { after, filter: selected, read: { node } });
@@ -189,12 +189,12 @@ export class EmployeesApi {
   }
 
   #toStored({ name, position, salary }: EmployeeRow): EmployeeRow {
-    return { name: this.#prefix + name, position: this.#prefix + position, salary };
+    return { name: this.prefix + name, position: this.prefix + position, salary };
   }
 
   #withoutPrefix(value: unknown): string {
     const text = String(value);
-    return text.startsWith(this.#prefix) ? text.slice(this.#prefix.length) : text;
+    return text.startsWith(this.prefix) ? text.slice(this.prefix.length) : text;
   }
 
   /** `returned` selects one field; `ok` has its value, or null for several rows. */

@@ -49,6 +49,12 @@ describe('The evaluation of a run', () => {
     ['a request gets an unexpected code', { errors: ['X'] }, { mode: 'chaos' }, { responses: ['X: '] }],
     ['the cluster rejects a request', { errors: ['EMPLOYEE_CHANGED'] }, {}, {}],
     ['a node exits by itself', {}, { deaths: ['a ended with 1'] }, { 'node errors': ['a ended with 1'] }],
+    [
+      'acknowledged writes have no events',
+      {},
+      { feed: { prefix: '', lists: [], finalRows: [], problems: [] } },
+      { changes: ['"one" (ok) has 0 events', '"two" (ok) has 0 events'] },
+    ],
     ['no leader is elected', {}, { problems: ['no new leader'] }, { failover: ['no new leader'] }],
     [
       'the nodes cannot be read',

@@ -122,6 +122,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
       requests: { refused: 0, accepted: 2, completed: 2, failed: 0, expired: 0, cancelled: 0, inFlight: 0 },
       buffer: none,
     },
+    feed: null,
     elections: 1,
     deaths: [],
     logErrors: { lines: [], repairs: 0 },

@@ -1,4 +1,4 @@
-import type { BatchRead } from '../check-batches.js';
+import { type BatchRead, namesInBatch } from '../check-batches.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
 import type { ClientContext } from './client-context.js';
 
@@ -22,11 +22,7 @@ export class Batches {
       // Also the position of its employees, which the reader filters by.
       const name = `Batch ${(this.#count += 1)}`;
       const size = 2 + Math.floor(random() * 6);
-      const rows = Array.from({ length: size }, (_, index) => ({
-        name: `${name}, ${index + 1} of ${size}`,
-        position: name,
-        salary: 1,
-      }));
+      const rows = namesInBatch({ name, size }).map((each) => ({ name: each, position: name, salary: 1 }));
       const complete = history.begin(client, { workload: 'batch', name, size });
       complete(await api.addAll(rows));
     });
