@@ -39,3 +39,14 @@ test('npm run bench gets correct responses from every server under every workloa
   expect(run.output).toMatch(/: point read \d+\.\d\d, .*\. [\d,]+ responses, all correct\n$/);
   expect((await readdir(place.directory)).filter((name) => name.startsWith('bench-'))).toEqual([]);
 });
+
+test('npm run bench -- --changes reports the cost for writes, the latency and the fan-out', async () => {
+  const run = bench('--changes', '--subscribers', '20', '--rounds', '1', '--seconds', '0.05');
+  expect(await run.exit(), run.output).toBe(0);
+  for (const variant of ['changes: false', 'full log', 'full log, 1 subscriber'])
+    expect(run.output).toMatch(
+      new RegExp(String.raw`^${variant} +[\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+$`, 'm'),
+    );
+  expect(run.output).toMatch(/50 changes: p50 [\d.]+ ms, p99 [\d.]+ ms/);
+  expect(run.output).toMatch(/^1 +\d+ ms .+ [\d.]+\n20 +\d+ ms .+ [\d.]+$/m);
+});

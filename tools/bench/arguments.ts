@@ -3,8 +3,11 @@ import { readInteger, readOptions, readPositiveNumber } from '../command-options
 import type { ComparePlan } from './compare.js';
 import type { FanOutPlan } from './fan-out.js';
 
+export type ChangesPlan = ComparePlan & FanOutPlan;
+
 export type BenchArguments =
-  | ({ readonly kind: 'compare' } & ComparePlan)
+  | ({ readonly kind: 'compare'; readonly changes: ChangesPlan | null } & ComparePlan)
+  | ({ readonly kind: 'changes' } & ChangesPlan)
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
   | { readonly kind: 'soak'; readonly minutes: number }
   | { readonly kind: 'help' };
@@ -14,15 +17,18 @@ const full = { rounds: 15, seconds: 0.5, warmUpFactor: 10 };
 const quick = { rounds: 3, seconds: 0.25, warmUpFactor: 2 };
 
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
+       npm run bench -- --changes [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
        npm run bench -- --soak [--minutes N]
 
 Compares this gateway with other servers on one cluster of three private nodes with 10,000
 employees. Requests have the headers of common GraphQL clients; every response is checked.
+Then measures the change feed: its cost for writes, its latency, and many subscribers.
 
-  --quick         ${quick.rounds} rounds of ${quick.seconds} s, in less than a minute
+  --quick         ${quick.rounds} rounds of ${quick.seconds} s without the change feed, in less than a minute
   --rounds N      up to 100 (default ${full.rounds}); each server runs once per round and workload
   --seconds S     duration of each run, up to 60 (default ${full.seconds})
+  --changes       measures only the change feed
   --fan-out       measures how fast subscribers receive a change of leader instead
   --subscribers N up to 20,000 (default 10,000)
   --soak          runs a long load instead; fails if the heap of the gateway grows
@@ -35,6 +41,7 @@ TARANTOOL names the binary for the nodes. Exit code: 0 if all responses are corr
 /** Options that are valid in each mode. */
 const optionsByMode = {
   compare: ['rounds', 'seconds'],
+  changes: ['subscribers', 'rounds', 'seconds'],
   'fan-out': ['subscribers', 'rounds'],
   soak: ['minutes'],
 };
@@ -42,7 +49,8 @@ const optionsByMode = {
 /** @throws ConfigError with every problem in it */
 export function parseArguments(args: readonly string[]): BenchArguments {
   const problems: string[] = [];
-  const mode = args.includes('--fan-out') ? 'fan-out' : args.includes('--soak') ? 'soak' : 'compare';
+  const mode =
+    (['fan-out', 'soak', 'changes'] as const).find((name) => args.includes(`--${name}`)) ?? 'compare';
   const isQuick = mode === 'compare' && args.includes('--quick');
   const flags = [`--${mode}`, ...(isQuick ? ['--quick'] : [])];
   const rest = args.filter((arg) => !flags.includes(arg));
@@ -60,5 +68,9 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (mode === 'soak') return { kind: mode, minutes };
   if (mode === 'fan-out') return { kind: mode, subscribers, rounds };
   const measureMs = seconds * 1_000;
-  return { kind: mode, rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
+  const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
+  const changes = { ...plan, subscribers };
+  return mode === 'changes'
+    ? { kind: mode, ...changes }
+    : { kind: mode, ...plan, changes: isQuick ? null : changes };
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
+import { encodeList } from '../../src/records/cursor.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { employeeCount, employees, firstNewId } from './dataset.js';
@@ -17,6 +18,14 @@ const writeTimeoutMs = 30_000;
 /** In seconds: long enough that no election starts because the machine is overloaded. */
 const replicationTimeout = 2;
 
+const changesPerCall = 1_000;
+/** Uses ids below those of the employees. */
+const addAndRemove = `local space, rows = box.space.employees, ...
+  box.atomic(function() for id = 1, rows do space:insert({id, 'New Employee', 'Newcomer', 4000}) end end)
+  box.atomic(function() for id = 1, rows do space:delete(id) end end)`;
+const newestPositions = `return box.space['records.changes']:pairs('employees', {iterator = 'REQ'})
+  :take(...):map(function(entry) return {entry[2], entry[3]} end):totable()`;
+
 /** Three nodes with the same employees on every run. */
 export class BenchCluster {
   readonly #cluster: PrivateCluster;
@@ -27,13 +36,18 @@ export class BenchCluster {
     this.#leader = leader;
   }
 
-  /** Resolves when the employees are stored; data and logs are below `directory`. */
-  static async start(tarantool: TarantoolBinary, directory: string): Promise<BenchCluster> {
+  /** Resolves when the employees are stored; data and logs are below `directory`. `settings` are for `roles.records`. */
+  static async start(
+    tarantool: TarantoolBinary,
+    directory: string,
+    settings: object = {},
+  ): Promise<BenchCluster> {
     const cluster = await PrivateCluster.start({
       tarantool,
       directory: join(directory, 'cluster'),
       adjust: (config) => {
         config['replication'] = { ...Object(config['replication']), timeout: replicationTimeout };
+        Object.assign(Object(config['roles_cfg'])['roles.records'], settings);
       },
     });
     try {
@@ -58,6 +72,31 @@ export class BenchCluster {
     if (node === undefined) throw new Error(`There is no node ${this.#leader}`);
     const user = 'gateway';
     return { host: node.host, port: node.port, user, password: users.get(user) ?? '' };
+  }
+
+  get tarantool(): TarantoolBinary {
+    return this.#cluster.tarantool;
+  }
+
+  get leaderPid(): number {
+    return this.#cluster.process(this.#leader).pid;
+  }
+
+  /** Calls that the leader has received since its start. */
+  async countCalls(): Promise<number> {
+    return Number(await this.#cluster.evaluate(this.#leader, 'return box.stat().CALL.total'));
+  }
+
+  /** Makes at least `count` changes that leave the employees as they are. */
+  async addChanges(count: number): Promise<void> {
+    for (let added = 0; added < count; added += changesPerCall)
+      await this.#cluster.evaluate(this.#leader, addAndRemove, changesPerCall / 2);
+  }
+
+  /** The cursors of the newest changes, newest first. */
+  async readCursors(count: number): Promise<readonly string[]> {
+    const positions = await this.#cluster.evaluate(this.#leader, newestPositions, count);
+    return [positions].flat().map((position) => encodeList(['employees', position]));
   }
 
   stop(): Promise<void> {

@@ -2,10 +2,15 @@ import type { Terminal } from '../../src/terminal.js';
 import type { BenchTarget, LoadLimits } from './bench-targets.js';
 import { readUsage } from './process-usage.js';
 import { type Measurement, measure } from './results.js';
-import { workloads } from './workloads.js';
+import type { Workload } from './workloads.js';
 
 /** Hot code is compiled by then. */
 const warmUpResponses = 4_000;
+
+export interface Output {
+  readonly terminal: Terminal;
+  readonly signal: AbortSignal;
+}
 
 export interface ComparePlan {
   readonly rounds: number;
@@ -21,11 +26,11 @@ export interface ComparePlan {
  */
 export async function compare(
   targets: readonly BenchTarget[],
-  { rounds, measureMs, warmUpMs }: ComparePlan,
-  { terminal, signal }: { readonly terminal: Terminal; readonly signal: AbortSignal },
+  { rounds, measureMs, warmUpMs, workloads }: ComparePlan & { readonly workloads: readonly Workload[] },
+  { terminal, signal }: Output,
 ): Promise<readonly Measurement[]> {
   let phase = '';
-  const run = (target: BenchTarget, workload: (typeof workloads)[number], limits: LoadLimits) => {
+  const run = (target: BenchTarget, workload: Workload, limits: LoadLimits) => {
     signal.throwIfAborted();
     return target.run(workload, limits);
   };

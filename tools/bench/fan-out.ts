@@ -1,15 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Terminal } from '../../src/terminal.js';
 import { GraphQLClient, type GraphQLResult } from '../testkit/graphql-client.js';
 import { percentile } from '../testkit/percentile.js';
 import { type TargetOptions, startGateway } from './bench-targets.js';
+import type { Output } from './compare.js';
 import { readUsage } from './process-usage.js';
 import { type Spread, spreadOf } from './results.js';
-import { SubscriberProcess } from './subscribers.js';
+import { type Subscribers, startSubscribers } from './subscribers.js';
 
 export interface FanOutPlan {
   readonly subscribers: number;
-  /** Number of leadership transfers. */
+  /** Number of leadership transfers, or of changes. */
   readonly rounds: number;
 }
 
@@ -28,7 +28,6 @@ export interface FanOutResults {
   readonly queryMs: Spread;
 }
 
-const processCount = 4;
 /** Includes one keep-alive on all connections, which are sent every 12 s. */
 const idleMs = 13_000;
 const query = `subscription {
@@ -43,26 +42,21 @@ const query = `subscription {
 export async function measureFanOut(
   options: TargetOptions,
   { subscribers, rounds }: FanOutPlan,
-  { terminal, signal }: { readonly terminal: Terminal; readonly signal: AbortSignal },
+  { terminal, signal }: Output,
 ): Promise<FanOutResults> {
   const { pid, url } = await startGateway(options);
   const idleWithout = await terminal.during('Measuring the idle gateway', measureIdleShare(pid));
   const before = await readUsage(pid);
-  const processes: SubscriberProcess[] = [];
-  const starting = Array.from({ length: processCount }, async (_, index) => {
-    const count = Math.floor((subscribers + index) / processCount);
-    const started = await SubscriberProcess.start({ url, count, query });
-    options.releases.push(() => started.stop());
-    processes.push(started);
-  });
-  await terminal.during(`Opening ${subscribers} subscriptions`, Promise.all(starting));
+  const requests = Array.from({ length: subscribers }, () => ({ query }));
+  const starting = startSubscribers({ url, requests }, options.releases);
+  const all = await terminal.during(`Opening ${subscribers} subscriptions`, starting);
   signal.throwIfAborted();
   const idleWith = await terminal.during('Measuring the idle gateway', measureIdleShare(pid));
   const { residentBytes } = await readUsage(pid);
   const transfers: Awaited<ReturnType<typeof transferLeadership>>[] = [];
   for (let round = 1; round <= rounds; round += 1) {
     signal.throwIfAborted();
-    const transfer = transferLeadership(pid, url, processes);
+    const transfer = transferLeadership(pid, url, all);
     transfers.push(await terminal.during(`Transfer ${round} of ${rounds}`, transfer));
   }
   return {
@@ -89,7 +83,7 @@ async function measureIdleShare(pid: number): Promise<number> {
 const settleMs = 1_000;
 const queryIntervalMs = 10;
 
-async function transferLeadership(pid: number, url: string, processes: readonly SubscriberProcess[]) {
+async function transferLeadership(pid: number, url: string, subscribers: Subscribers) {
   const client = new GraphQLClient(url);
   const topology = valueOf(await client.ask({ query: '{ topology { leader { name } nodes { name } } }' }));
   const names = [topology['nodes']].flat().map((node) => Object(node).name);
@@ -100,11 +94,10 @@ async function transferLeadership(pid: number, url: string, processes: readonly 
   const measuring = measureLongestQuery(client, ended.signal);
   const transfer = 'mutation Transfer($to: String!) { transferLeadership(to: $to) { term } }';
   const { term } = valueOf(await client.ask({ query: transfer, variables: { to } }));
-  const received = await Promise.all(processes.map((each) => each.waitForElection(Number(term))));
+  const delaysMs = await subscribers.waitForDelays(Number(term));
   ended.abort();
   const queryMs = await measuring;
   const { cpuMs } = await readUsage(pid);
-  const delaysMs = received.flatMap((each) => [...each.delaysMs]);
   return {
     lastMs: percentile(delaysMs, 1),
     medianMs: percentile(delaysMs, 0.5),

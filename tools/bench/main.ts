@@ -6,16 +6,26 @@ import { findTarantool } from '../../src/local/tarantool-binary.js';
 import { DisposeStack } from '../../src/dispose-stack.js';
 import { readOrReport, runCommand } from '../../src/cli/run-command.js';
 import { openTerminal } from '../../src/terminal.js';
-import { type BenchArguments, parseArguments, usage } from './arguments.js';
+import { type BenchArguments, type ChangesPlan, parseArguments, usage } from './arguments.js';
 import { BenchCluster } from './bench-cluster.js';
 import { LoadError, type TargetOptions, baselineName, startTargets } from './bench-targets.js';
+import { measureDelivery } from './changes/delivery.js';
+import { measureWriteCost } from './changes/write-cost.js';
 import { clients } from './clients.js';
-import { compare } from './compare.js';
+import { type ComparePlan, type Output, compare } from './compare.js';
 import { describeEnvironment } from './environment.js';
 import { measureFanOut } from './fan-out.js';
-import { renderFanOut, renderResults, renderSoak, renderSummary } from './report.js';
+import {
+  renderDelivery,
+  renderFanOut,
+  renderResults,
+  renderSoak,
+  renderSummary,
+  renderWriteCost,
+} from './report.js';
 import { summarize } from './results.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
+import { workloads } from './workloads.js';
 
 /** The exit code of a command that Ctrl-C has ended. */
 const interrupted = 130;
@@ -60,15 +70,13 @@ await runCommand(async ({ signal }) => {
   }
 });
 
-type Output = Parameters<typeof compare>[2];
-
 /** Resolves to the report. */
 async function measure(
   plan: Exclude<BenchArguments, { kind: 'help' }>,
   options: TargetOptions,
   output: Output,
 ): Promise<string> {
-  const { terminal } = output;
+  if (plan.kind === 'changes') return measureChanges(plan, options, output);
   if (plan.kind === 'fan-out') return renderFanOut(await measureFanOut(options, plan, output));
   if (plan.kind === 'soak') {
     const results = await soak(options, plan.minutes * 60_000, output);
@@ -76,9 +84,26 @@ async function measure(
     if (growthOf(results) > maxGrowth) throw new LoadError(`the heap of the gateway grows${report}`);
     return report;
   }
+  const report = await runPart(options, (own) => compareServers(plan, own, output));
+  return plan.changes === null ? report : `${report}\n${await measureChanges(plan.changes, options, output)}`;
+}
+
+/** Stops the processes of a part at its end, so that they do not affect the next one. */
+async function runPart<T>(options: TargetOptions, part: (own: TargetOptions) => Promise<T>): Promise<T> {
+  const releases = new DisposeStack();
+  return part({ ...options, releases }).finally(() => releases.releaseAll());
+}
+
+async function measureChanges(plan: ChangesPlan, options: TargetOptions, output: Output): Promise<string> {
+  const costs = await runPart(options, (own) => measureWriteCost(own, plan, output));
+  return `${renderWriteCost(costs)}\n${renderDelivery(await measureDelivery(options, plan, output))}`;
+}
+
+async function compareServers(plan: ComparePlan, options: TargetOptions, output: Output): Promise<string> {
+  const { terminal } = output;
   const names = clients.map(({ name }) => name).join(', ');
   terminal.say(`Requests have the headers of ${names}, in turn`);
   const targets = await terminal.during('Starting the servers', startTargets(options));
-  const results = summarize(await compare(targets, plan, output), baselineName);
+  const results = summarize(await compare(targets, { ...plan, workloads }, output), baselineName);
   return `${renderResults(results, terminal.paint)}\n\n${renderSummary(results)}`;
 }

@@ -1,5 +1,9 @@
 import { type Paint, alignColumns } from '../../src/terminal.js';
+import { percentile } from '../testkit/percentile.js';
 import { baselineName, gatewayName } from './bench-targets.js';
+import { type DeliveryResults, cursorCount } from './changes/delivery.js';
+import { probeFilters } from './changes/probes.js';
+import type { WriteCost } from './changes/write-cost.js';
 import type { FanOutResults } from './fan-out.js';
 import type { Results, Spread } from './results.js';
 import { type SoakResults, growthOf } from './soak.js';
@@ -15,7 +19,7 @@ export function renderResults(results: readonly Results[], paint: Paint): string
         ...own.map(({ target, perSecond, ratio, p50Ms, p99Ms, cpuMicros }) => [
           target,
           format(perSecond),
-          `${ratio.median.toFixed(2)} (${ratio.low.toFixed(2)} to ${ratio.high.toFixed(2)})`,
+          formatRatio(ratio),
           p50Ms.toFixed(1),
           p99Ms.toFixed(1),
           cpuMicros.toFixed(0),
@@ -50,6 +54,38 @@ export function renderFanOut(results: FanOutResults): string {
   ].join('\n');
 }
 
+export function renderWriteCost(costs: readonly WriteCost[]): string {
+  const table = alignColumns([
+    ['change feed', 'writes/s', 'relative', 'leader CPU µs', 'gateway CPU µs'],
+    ...costs.map(({ target, perSecond, ratio, leaderCpuMicros, cpuMicros }) => [
+      target,
+      format(perSecond),
+      formatRatio(ratio),
+      format(leaderCpuMicros),
+      format(cpuMicros),
+    ]),
+  ]);
+  return ['', ...table].join('\n');
+}
+
+export function renderDelivery({ latenciesMs, audiences }: DeliveryResults): string {
+  const [p50, p99] = [0.5, 0.99].map((share) => percentile(latenciesMs, share).toFixed(2));
+  return [
+    '',
+    `Write on the leader to one subscriber, ${format(latenciesMs.length)} changes: p50 ${p50} ms, p99 ${p99} ms`,
+    '',
+    `One change per second; subscribers have up to ${format(cursorCount)} cursors and ${probeFilters.length} filters`,
+    ...alignColumns([
+      ['subscribers', 'write to last subscriber', 'calls/s on the leader'],
+      ...audiences.map((each) => [
+        format(each.subscribers),
+        formatMs(each.lastMs),
+        each.callsPerSecond.toFixed(1),
+      ]),
+    ]),
+  ].join('\n');
+}
+
 export function renderSoak(results: SoakResults): string {
   const heaps = results.minHeapBytes.map((bytes) => (bytes / 2 ** 20).toFixed(1));
   return [
@@ -63,6 +99,9 @@ export function renderSoak(results: SoakResults): string {
 
 const formatMs = ({ low, median, high }: Spread): string =>
   `${median.toFixed(0)} ms (${low.toFixed(0)} to ${high.toFixed(0)})`;
+
+const formatRatio = ({ low, median, high }: Spread): string =>
+  `${median.toFixed(2)} (${low.toFixed(2)} to ${high.toFixed(2)})`;
 
 const formatShare = (share: number): string => `${(share * 100).toFixed(1)} %`;
 

@@ -1,6 +1,6 @@
-import type { Terminal } from '../../src/terminal.js';
 import { findFreePorts } from '../testkit/free-ports.js';
 import { type TargetOptions, startGateway } from './bench-targets.js';
+import type { Output } from './compare.js';
 import { type Spread, spreadOf } from './results.js';
 import { workloads } from './workloads.js';
 
@@ -29,7 +29,7 @@ export function growthOf({ minHeapBytes }: Pick<SoakResults, 'minHeapBytes'>): n
 export async function soak(
   options: TargetOptions,
   durationMs: number,
-  { terminal, signal }: { readonly terminal: Terminal; readonly signal: AbortSignal },
+  { terminal, signal }: Output,
 ): Promise<SoakResults> {
   const [port = 0] = await findFreePorts(1);
   const address = `127.0.0.1:${port}`;

@@ -1,84 +1,91 @@
-import { once } from 'node:events';
-import { type ClientRequest, request } from 'node:http';
+import { request } from 'node:http';
 import { WebSocket } from 'ws';
-import type { ReceivedElection, SubscriberOptions } from './subscribers.js';
+import { decodeList } from '../../src/records/cursor.js';
+import { probe } from './changes/probes.js';
+import type { ReceivedEvent, SubscriberOptions } from './subscribers.js';
 
 /** Connections that are opened at once: the backlog of a server is short. */
 const openedAtOnce = 50;
 
-/** Opens one subscription; resolves at its first event. `onEvent` gets the others. */
-type Open = (options: SubscriberOptions, onEvent: (data: unknown) => void) => Promise<void>;
+/** Opens one subscription. */
+type Open = (
+  url: string,
+  body: object,
+  onResult: (result: { data?: unknown; errors?: unknown }) => void,
+) => void;
 
-const openSocket: Open = ({ url, query }, onEvent) =>
-  new Promise((resolve, reject) => {
-    const socket = new WebSocket(`${url.replace('http', 'ws')}/graphql`, 'graphql-transport-ws', {
-      perMessageDeflate: false,
-    });
-    socket.on('error', reject);
-    socket.on('close', (code) => reject(new Error(`A WebSocket was closed with ${code}`)));
-    socket.on('open', () => socket.send('{"type":"connection_init"}'));
-    let events = 0;
-    socket.on('message', (data: Buffer) => {
-      const text = data.toString();
-      const { type, payload } = JSON.parse(text);
-      if (type === 'connection_ack')
-        socket.send(JSON.stringify({ id: '1', type: 'subscribe', payload: { query } }));
-      if (type === 'error') reject(new Error(text));
-      if (type !== 'next') return;
-      events += 1;
-      if (events === 1) resolve();
-      else onEvent(payload.data);
-    });
+const fail = (problem: unknown): void => void process.send?.({ kind: 'failed', problem: String(problem) });
+
+const openSocket: Open = (url, body, onResult) => {
+  const socket = new WebSocket(`${url.replace('http', 'ws')}/graphql`, 'graphql-transport-ws', {
+    perMessageDeflate: false,
   });
+  socket.on('error', fail);
+  socket.on('close', (code) => fail(`A WebSocket was closed with ${code}`));
+  socket.on('open', () => socket.send('{"type":"connection_init"}'));
+  socket.on('message', (data: Buffer) => {
+    const { type, payload } = JSON.parse(data.toString());
+    if (type === 'connection_ack') socket.send(JSON.stringify({ id: '1', type: 'subscribe', payload: body }));
+    if (type === 'error') onResult({ errors: payload });
+    if (type === 'next') onResult(payload);
+  });
+};
 
-const openStream: Open = async ({ url, query }, onEvent) => {
+const openStream: Open = (url, body, onResult) => {
   const headers = { accept: 'text/event-stream', 'content-type': 'application/json' };
-  const sent: ClientRequest = request(`${url}/graphql/stream`, { method: 'POST', headers, agent: false });
-  sent.end(JSON.stringify({ query }));
-  const [response] = await once(sent, 'response');
-  await new Promise<void>((resolve, reject) => {
+  const sent = request(`${url}/graphql/stream`, { method: 'POST', headers, agent: false }, (response) => {
     let rest = '';
-    let events = 0;
-    response.on('error', reject);
-    response.on('close', () => reject(new Error('An event stream was closed')));
+    response.on('error', fail);
+    response.on('close', () => fail('An event stream was closed'));
     response.setEncoding('utf8').on('data', (chunk: string) => {
       const parts = `${rest}${chunk}`.split('\n\n');
       rest = parts.pop() ?? '';
       for (const part of parts) {
         const text = /^event: next\ndata: (.*)$/.exec(part)?.[1];
-        if (text === undefined) continue;
-        events += 1;
-        if (events === 1) resolve();
-        else onEvent(JSON.parse(text).data);
+        if (text !== undefined) onResult(JSON.parse(text));
       }
     });
   });
+  sent.on('error', fail).end(JSON.stringify(body));
 };
 
-async function subscribe(options: SubscriberOptions): Promise<void> {
-  const { count } = options;
-  const delaysByTerm = new Map<number, number[]>();
-  const receive = (data: unknown): void => {
-    const [change]: unknown[] = Object.values(Object(data));
-    const { kind, term, at }: Readonly<Record<string, unknown>> = Object(change);
-    if (kind !== 'ELECTED') return;
-    const delays = delaysByTerm.get(Number(term)) ?? [];
-    delaysByTerm.set(Number(term), delays);
-    delays.push(performance.timeOrigin + performance.now() - Date.parse(String(at)));
-    if (delays.length < count) return;
-    process.send?.({ term: Number(term), delaysMs: Float64Array.from(delays) } satisfies ReceivedElection);
-  };
-  for (let opened = 0; opened < count; opened += openedAtOnce) {
-    const some = Array.from({ length: Math.min(openedAtOnce, count - opened) }, (_, index) =>
-      (index % 2 === 0 ? openSocket : openStream)(options, receive),
-    );
-    await Promise.all(some);
-  }
+/** The key and the time of an election or a probe; null for other events. */
+function parseEvent(data: unknown): { key: number; atMs: number } | null {
+  const { kind, term, at, id, cursor, employee } = Object(Object.values(Object(data))[0]);
+  if (kind === 'ELECTED') return { key: Number(term), atMs: Date.parse(at) };
+  if (employee?.name !== probe.name) return null;
+  // Unlike `at`, the cursor has microseconds. They are from before the commit, so the delay includes the replication.
+  return { key: Number(id), atMs: Object(decodeList(cursor)[1])[1] / 1_000 };
+}
+
+const delaysByKey = new Map<number, number[]>();
+
+function record(data: unknown, subscribers: number): void {
+  const event = parseEvent(data);
+  if (event === null) return;
+  const delays = delaysByKey.get(event.key) ?? [];
+  delaysByKey.set(event.key, delays);
+  delays.push(performance.timeOrigin + performance.now() - event.atMs);
+  if (delays.length < subscribers) return;
+  process.send?.({ key: event.key, delaysMs: Float64Array.from(delays) } satisfies ReceivedEvent);
+}
+
+async function subscribe({ url, requests }: SubscriberOptions): Promise<void> {
+  const open = (body: object, index: number) =>
+    new Promise<void>((resolve) => {
+      let events = 0;
+      (index % 2 === 0 ? openSocket : openStream)(url, body, ({ data, errors }) => {
+        events += 1;
+        if (errors !== undefined) fail(JSON.stringify(errors));
+        else if (events === 1) resolve();
+        else record(data, requests.length);
+      });
+    });
+  for (let opened = 0; opened < requests.length; opened += openedAtOnce)
+    await Promise.all(requests.slice(opened, opened + openedAtOnce).map(open));
   process.send?.({ kind: 'open' });
 }
 
-process.on('message', (options: SubscriberOptions) => {
-  subscribe(options).catch((error: unknown) => process.send?.({ kind: 'failed', problem: String(error) }));
-});
+process.on('message', (options: SubscriberOptions) => void subscribe(options).catch(fail));
 // The parent process has exited.
 process.once('disconnect', () => process.exit());

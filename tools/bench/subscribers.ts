@@ -1,47 +1,80 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import type { DisposeStack } from '../../src/dispose-stack.js';
 import { packageRoot } from '../../src/package-root.js';
+import { waitFor } from '../testkit/wait-for.js';
 
 export interface SubscriberOptions {
   readonly url: string;
-  readonly count: number;
-  readonly query: string;
+  /** One for each subscriber. */
+  readonly requests: readonly { readonly query: string; readonly variables?: object }[];
 }
 
-/** Sent when all subscribers of a process have received an election. */
-export interface ReceivedElection {
-  readonly term: number;
-  /** Since the gateway observed the election; one for each subscriber. */
+/** Sent when all subscribers of a process have received an event. */
+export interface ReceivedEvent {
+  /** The term of an election, or the id of a probe. */
+  readonly key: number;
+  /** Since the gateway observed the election, or the leader began the write; one for each subscriber. */
   readonly delaysMs: Float64Array;
 }
 
-/** A process with many subscriptions, half of them over WebSockets, half over event streams. */
-export class SubscriberProcess {
+export interface Subscribers {
+  readonly count: number;
+  /** Resolves when all have received the event with this key. Rejects if one has failed, or after a time limit. */
+  waitForDelays(key: number): Promise<readonly number[]>;
+  stop(): Promise<void>;
+}
+
+const maxProcesses = 4;
+/** Enough to open 20,000 subscriptions on a busy machine. */
+const timeoutMs = 180_000;
+
+/** Half of them use WebSockets, half event streams. Resolves when each has received its first event, which is not timed. */
+export async function startSubscribers(
+  { url, requests }: SubscriberOptions,
+  releases: DisposeStack,
+): Promise<Subscribers> {
+  const processes = Array.from({ length: Math.min(maxProcesses, requests.length) }, (_, own) =>
+    SubscriberProcess.start({
+      url,
+      requests: requests.filter((_request, index) => index % maxProcesses === own),
+    }),
+  );
+  const stop = async () => void (await Promise.all(processes.map((each) => each.stop())));
+  releases.push(stop);
+  await Promise.all(processes.map((each) => each.waitUntilOpen()));
+  const waitForDelays = async (key: number) =>
+    (await Promise.all(processes.map((each) => each.waitForDelays(key)))).flat();
+  return { count: requests.length, waitForDelays, stop };
+}
+
+class SubscriberProcess {
   readonly #child: ChildProcess;
-  readonly #elections = new Map<number, ReceivedElection>();
+  readonly #delaysByKey = new Map<number, Float64Array>();
   #isOpen = false;
   #problem: string | null = null;
-  #notify: () => void = () => {};
 
   private constructor(child: ChildProcess) {
     this.#child = child;
     child.on('message', (message: unknown) => this.#receive(Object(message)));
-    child.once('exit', (code) => this.#fail(`it exited with ${String(code)}`));
+    child.once('exit', (code) => (this.#problem ??= `it exited with ${String(code)}`));
   }
 
-  /** Resolves when each subscriber has received its first event. */
-  static async start(options: SubscriberOptions): Promise<SubscriberProcess> {
+  static start(options: SubscriberOptions): SubscriberProcess {
     const script = join(packageRoot, 'dist/tools/bench/subscriber-process.js');
-    const subscribers = new SubscriberProcess(fork(script, { serialization: 'advanced' }));
-    subscribers.#child.send(options);
-    await subscribers.#waitFor(() => subscribers.#isOpen || null);
-    return subscribers;
+    const child = fork(script, { serialization: 'advanced' });
+    child.send(options);
+    return new SubscriberProcess(child);
   }
 
-  /** Resolves when all subscribers have received the leader of this term. */
-  waitForElection(term: number): Promise<ReceivedElection> {
-    return this.#waitFor(() => this.#elections.get(term) ?? null);
+  waitUntilOpen(): Promise<void> {
+    return this.#waitFor('all subscriptions are open', () => this.#isOpen);
+  }
+
+  async waitForDelays(key: number): Promise<readonly number[]> {
+    await this.#waitFor('all subscribers have the event', () => this.#delaysByKey.has(key));
+    return [...(this.#delaysByKey.get(key) ?? [])];
   }
 
   async stop(): Promise<void> {
@@ -51,27 +84,14 @@ export class SubscriberProcess {
     await exit;
   }
 
-  #receive({ kind, problem, term, delaysMs }: Readonly<Record<string, unknown>>): void {
+  #receive({ kind, problem, key, delaysMs }: Readonly<Record<string, unknown>>): void {
     if (kind === 'open') this.#isOpen = true;
-    if (kind === 'failed') this.#fail(String(problem));
-    if (typeof term === 'number' && delaysMs instanceof Float64Array)
-      this.#elections.set(term, { term, delaysMs });
-    this.#notify();
+    if (kind === 'failed') this.#problem ??= String(problem);
+    if (typeof key === 'number' && delaysMs instanceof Float64Array) this.#delaysByKey.set(key, delaysMs);
   }
 
-  #fail(problem: string): void {
-    this.#problem ??= problem;
-    this.#notify();
-  }
-
-  async #waitFor<T>(find: () => T | null): Promise<T> {
-    for (;;) {
-      const found = find();
-      if (found !== null) return found;
-      if (this.#problem !== null) throw new Error(`A subscriber process failed: ${this.#problem}`);
-      await new Promise<void>((resolve) => {
-        this.#notify = resolve;
-      });
-    }
+  async #waitFor(what: string, isMet: () => boolean): Promise<void> {
+    await waitFor(what, () => this.#problem !== null || isMet(), { timeoutMs });
+    if (this.#problem !== null) throw new Error(`A subscriber process failed: ${this.#problem}`);
   }
 }

@@ -16,6 +16,8 @@ const pointQuery = `query PointRead($id: ID!) { employee(id: $id) ${fields} }`;
 const listQuery = `query List($first: Int!) { employees(first: $first) { nodes ${fields} } }`;
 const addMutation = `mutation AddEmployee($input: AddEmployeeInput!) { addEmployee(input: $input) { employee ${fields} } }`;
 
+export const mutation: Workload = { name: 'mutation', requests: [addition()] };
+
 /** In the order in which they are measured. */
 export const workloads: readonly [Workload, ...Workload[]] = [
   { name: 'point read', requests: many(pointRead) },
@@ -23,7 +25,7 @@ export const workloads: readonly [Workload, ...Workload[]] = [
   { name: 'list of 200', requests: [list(200)] },
   { name: 'different lists', requests: differentLists() },
   { name: '100 aliases', requests: [manyAliases()] },
-  { name: 'mutation', requests: [addition()] },
+  mutation,
   { name: '90 % reads', requests: many(mixed) },
 ];
 

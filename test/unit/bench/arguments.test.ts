@@ -12,11 +12,16 @@ function problemsOf(...args: readonly string[]): readonly string[] {
   return [];
 }
 
+const full = { rounds: 15, measureMs: 500, warmUpMs: 5_000 };
+
 describe('The arguments of npm run bench', () => {
   test.each([
-    [[], { kind: 'compare', rounds: 15, measureMs: 500, warmUpMs: 5_000 }],
-    [['--quick'], { kind: 'compare', rounds: 3, measureMs: 250, warmUpMs: 500 }],
-    [['--rounds=2', '--seconds', '1'], { kind: 'compare', rounds: 2, measureMs: 1_000, warmUpMs: 10_000 }],
+    [[], { kind: 'compare', ...full, changes: { ...full, subscribers: 10_000 } }],
+    [['--quick'], { kind: 'compare', rounds: 3, measureMs: 250, warmUpMs: 500, changes: null }],
+    [
+      ['--changes', '--rounds=2', '--seconds', '1', '--subscribers=9'],
+      { kind: 'changes', rounds: 2, measureMs: 1_000, warmUpMs: 10_000, subscribers: 9 },
+    ],
     [['--fan-out'], { kind: 'fan-out', subscribers: 10_000, rounds: 5 }],
     [
       ['--fan-out', '--subscribers', '300', '--rounds', '1'],
