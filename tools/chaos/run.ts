@@ -9,6 +9,7 @@ import { EmployeesApi } from '../testkit/employees-api.js';
 import { GraphQLClient } from '../testkit/graphql-client.js';
 import { History } from '../testkit/history.js';
 import { SeededRandom } from '../testkit/random.js';
+import { waitFor } from '../testkit/wait-for.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './clients/client-context.js';
 import { LiveLists } from './clients/live-lists.js';
@@ -63,9 +64,10 @@ export async function runFaults(options: RunOptions) {
     const injected = await injectFaults(options, load);
     const recovered = await recover(target, load);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
+    const counts = await readFinalCounts(served);
     await releases.releaseAll();
     const { history, clients, api } = load;
-    return { mode: plan.mode, history, clients, api, ...injected, ...recovered, feed, remainingRows };
+    return { mode: plan.mode, history, clients, api, ...injected, ...recovered, feed, counts, remainingRows };
   } finally {
     await releases.releaseAll();
   }
@@ -163,12 +165,19 @@ async function recover({ cluster, configuration }: Target, load: Load) {
     endedAt,
     requestTimeoutMs,
     finalState,
-    counts: gateway.counts,
     /** Nodes that exited without a signal from the run. */
     deaths: cluster.deaths,
     logErrors: await findLogErrors(cluster.directory, cluster.names),
     elections: gateway.observer.history.filter(({ kind }) => kind === 'ELECTED').length,
   };
+}
+
+/** A read that waits for changes outlasts its last subscriber. The checks report a request that does not end. */
+async function readFinalCounts({ gateway }: Served) {
+  await waitFor('all requests have ended', () => gateway.counts.requests.inFlight === 0).catch(
+    () => undefined,
+  );
+  return gateway.counts;
 }
 
 /** Injects the faults of a seed at their times. */

@@ -52,6 +52,7 @@ export class LiveLists {
     await this.#running;
     const report = (error: unknown) => void this.#problems.push(String(error));
     await this.#drain(api).catch(report);
+    await this.stop();
     const final = await this.#load().catch(report);
     return { prefix: api.prefix, lists: this.#lists, finalRows: final?.rows ?? [], problems: this.#problems };
   }
