@@ -91,7 +91,11 @@ async function measure(
 /** Stops the processes of a part at its end, so that they do not affect the next one. */
 async function runPart<T>(options: TargetOptions, part: (own: TargetOptions) => Promise<T>): Promise<T> {
   const releases = new DisposeStack();
-  return part({ ...options, releases }).finally(() => releases.releaseAll());
+  try {
+    return await part({ ...options, releases });
+  } finally {
+    await releases.releaseAll();
+  }
 }
 
 async function measureChanges(plan: ChangesPlan, options: TargetOptions, output: Output): Promise<string> {
