@@ -74,13 +74,13 @@ function log.names()
 end
 
 -- Adds an entry in the open transaction, which must commit without a yield. Returns its number.
-local function append(name, kind, ...)
+local function append(name, kind, first, second)
     local term = leadership.term()
     if term ~= numbers_term then
         numbers, numbers_term = {}, term
     end
     numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
-    grown_bytes = grown_bytes + box.space[log.NAME]:insert({name, numbers[name], fiber.time64(), kind, ...}):bsize()
+    grown_bytes = grown_bytes + box.space[log.NAME]:insert({name, numbers[name], fiber.time64(), kind, first, second}):bsize()
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0
         log.has_grown:signal()

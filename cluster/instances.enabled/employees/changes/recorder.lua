@@ -20,9 +20,28 @@ function recorder.is_recorded(name)
     return wanted[name] ~= nil and (space == nil or (space.engine == 'memtx' and not space.is_local and not space.temporary))
 end
 
+-- The last transaction of recorder.begin(): {id, and the condition of each space that it has changed}.
+local own = {}
+
+-- Begins a transaction that will not yield before recorder.commit(), which gets the result. Recording it is cheaper than
+-- recording one of another client.
+function recorder.begin()
+    box.begin()
+    own = {id = triggers.transaction_id()}
+    return own
+end
+
+-- Like leadership.commit().
+function recorder.commit(transaction, timeout)
+    leadership.commit(timeout)
+    for _, changed in ipairs(transaction) do
+        changed:broadcast()
+    end
+end
+
 -- Once per transaction and space: Tarantool 2.6 searches all triggers of a transaction for each new one.
-local function wake_readers_on_commit(name, number)
-    local space, transaction = wanted[name], triggers.transaction_id()
+local function wake_readers_on_commit(name, number, transaction)
+    local space = wanted[name]
     if space.latest == nil or space.latest.transaction ~= transaction then
         local entries = {transaction = transaction, first = number}
         space.latest = entries
@@ -33,9 +52,15 @@ local function wake_readers_on_commit(name, number)
     space.latest.last = number
 end
 
-local function record(name, append, ...)
-    if recorder.is_recorded(name) and log.index() ~= nil then
-        wake_readers_on_commit(name, append(name, ...))
+local function record(name, append, previous, row)
+    if not recorder.is_recorded(name) or log.index() == nil then
+        return
+    end
+    local number, transaction = append(name, previous, row), triggers.transaction_id()
+    if transaction == own.id then
+        own[#own + 1] = wanted[name].changed
+    else
+        wake_readers_on_commit(name, number, transaction)
     end
 end
 

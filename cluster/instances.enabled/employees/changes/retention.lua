@@ -4,6 +4,7 @@ local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
 local recorder = require('changes.recorder')
+local triggers = require('changes.triggers')
 
 local retention = {}
 
@@ -107,6 +108,7 @@ local function sweep()
     local keys = expired()
     if #keys > 0 then
         box.begin()
+        triggers.skip_transaction()
         for _, key in ipairs(keys) do
             box.space[log.NAME]:delete(key)
         end

@@ -19,15 +19,24 @@ local function notify(on_change, previous, row)
     end
 end
 
+-- Tarantool 2.6 has it only in its C API.
+ffi.cdef('int64_t box_txn_id(void);')
+
+local function transaction_id()
+    return tonumber(ffi.C.box_txn_id())
+end
+
 local function is_replicated()
     return box.session.type() == 'applier'
 end
 
 -- {name -> on_change}
 local observers = {}
+-- The id of a transaction.
+local skipped
 
 local function before_commit(statements)
-    if is_replicated() then
+    if is_replicated() or transaction_id() == skipped then
         return
     end
     for _, previous, row, space_id in statements() do
@@ -80,10 +89,9 @@ local function set_on_replace(name, on_change)
     end
 end
 
--- Tarantool 2.6 has it only in its C API.
-ffi.cdef('int64_t box_txn_id(void);')
-
 return {
     set = has_events and set_before_commit or set_on_replace,
-    transaction_id = function() return tonumber(ffi.C.box_txn_id()) end,
+    transaction_id = transaction_id,
+    -- Saves the examination of the open transaction, which changes no observed space.
+    skip_transaction = function() skipped = transaction_id() end,
 }

@@ -7,6 +7,7 @@ local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
+local triggers = require('changes.triggers')
 
 local outcomes = {
     -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers
@@ -191,6 +192,7 @@ local function sweep()
         return false
     end
     box.begin()
+    triggers.skip_transaction()
     for _, id in ipairs(ids) do
         requests:delete(id)
     end

@@ -8,6 +8,7 @@ local json = require('json')
 local leadership = require('replicaset.leadership')
 local operations = require('records.operations')
 local outcomes = require('records.outcomes')
+local recorder = require('changes.recorder')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
 
@@ -156,14 +157,14 @@ local function attempt(request_id, fingerprint, apply_operation, expires_at)
     local applied_at = outcomes.next_applied_at()
     local time_left = math.max(0, expires_at - clock.monotonic())
     local stage = 'request'
-    box.begin()
+    local transaction = recorder.begin()
     local done, reply = pcall(function()
         -- Inserted first, so that a concurrent attempt at the same request fails here.
         requests:insert({request_id, fingerprint, {}, applied_at, applied_at + math.floor(1000 * time_left)})
         stage = 'row'
         local outcome = apply(request_id, apply_operation, applied_at)
         stage = 'commit'
-        leadership.commit(time_left)
+        recorder.commit(transaction, time_left)
         return outcome
     end)
     if done then
