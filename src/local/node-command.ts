@@ -20,7 +20,7 @@ interface NodePlace {
   readonly name: string;
   readonly configPath: string;
   readonly dataDir: string;
-  /** If `configPath` is a copy: the folder of the original, where Tarantool 3 would also look for Lua modules. */
+  /** If `configPath` is a copy: the folder of the original, with its migrations and Lua modules. */
   readonly project?: string | undefined;
   /** The directory of the Tarantool application; {@link ownApplication} by default. */
   readonly application?: string;
@@ -47,7 +47,10 @@ export function nodeCommand(
     cwd: application,
     environment: {
       ...forNodes(environment),
-      ...(project !== undefined && { LUA_PATH: luaPathOf(project, environment) }),
+      ...(project !== undefined && {
+        LUA_PATH: luaPathOf(project, environment),
+        RECORDS_MIGRATIONS_DIR: join(project, 'migrations'),
+      }),
       TT_WAL_DIR: directory,
       TT_SNAPSHOT_DIR: directory,
       TT_VINYL_DIR: directory,
@@ -73,10 +76,12 @@ function forNodes(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   );
 }
 
-/** The path of a unix socket has at most 107 bytes (unix(7)). */
+/** At most 107 bytes (unix(7)), and only characters of a URI, as which Tarantool parses it. */
+const isSocketPath = (path: string): boolean => /^[\w/.~!$&'()*+,;=@-]{1,107}$/.test(path);
+
+/** In the directory of the node, if its path allows that. */
 export function consoleSocket(directory: string): string {
-  const path = join(directory, 'control.sock');
-  if (Buffer.byteLength(path) <= 107) return path;
   const digest = createHash('sha256').update(directory).digest('hex').slice(0, 16);
-  return join(tmpdir(), `tarantool-${digest}.sock`);
+  const name = `tarantool-${digest}.sock`;
+  return [join(directory, 'control.sock'), join(tmpdir(), name)].find(isSocketPath) ?? join('/tmp', name);
 }

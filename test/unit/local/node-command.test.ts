@@ -44,6 +44,14 @@ describe('the command of a node', () => {
     expect(JSON.stringify(nodeCommand(tarantool3, place, secret))).not.toContain('hidden');
   });
 
+  test.each(['my shop', 'bücher', 'c#', 'a:b', '[old]'])(
+    'keeps the console socket out of the folder %s',
+    (folder) => {
+      const { environment } = nodeCommand(tarantool3, { ...place, dataDir: `/srv/${folder}` }, {});
+      expect(environment['TT_CONSOLE_SOCKET']).toMatch(/\/tarantool-\w+\.sock$/);
+    },
+  );
+
   test('uses another path for each console socket whose path would be too long', () => {
     const deep = { ...place, dataDir: `/srv/${'d'.repeat(100)}` };
     const socket = nodeCommand(tarantool3, deep, {}).environment['TT_CONSOLE_SOCKET'] ?? '';

@@ -2,27 +2,42 @@
 -- returns a function that the leader runs. The function must be idempotent: it runs again if the leader fails midway.
 -- It may only add, because nodes and gateways of the previous version keep running. docs/operations.md has an example.
 local fio = require('fio')
+local files = require('replicaset.files')
 
-local DIRECTORY = fio.pathjoin(fio.dirname(fio.abspath(debug.getinfo(1, 'S').source:sub(2))), 'migrations')
+local DIRECTORIES = {
+    -- Of the project. `start` sets the variable, because its nodes have another working directory.
+    fio.abspath(os.getenv('RECORDS_MIGRATIONS_DIR') or 'migrations'),
+    -- Of a copy of the application, as in version 0.3.0.
+    fio.pathjoin(fio.dirname(fio.abspath(debug.getinfo(1, 'S').source:sub(2))), 'migrations'),
+}
 -- The version that schema.lua creates.
 local FIRST_VERSION = 1
 
 local migrations = {}
 
+local function find_all()
+    local paths = {}
+    for _, directory in ipairs(DIRECTORIES) do
+        for _, path in ipairs(files.find(directory, '*.lua')) do
+            table.insert(paths, path)
+        end
+    end
+    table.sort(paths, function(a, b) return fio.basename(a) < fio.basename(b) end)
+    return paths
+end
+
 -- Returns {version, name, run} of each migration, in order. Raises an error that names an invalid file.
 local function load_all()
-    local paths = fio.glob(fio.pathjoin(DIRECTORY, '*.lua'))
-    table.sort(paths)
     local all = {}
-    for i, path in ipairs(paths) do
+    for i, path in ipairs(find_all()) do
         local file = fio.basename(path, '.lua')
         local expected = FIRST_VERSION + i
         if tonumber(file:match('^(%d%d%d%d)_[%w_]+$')) ~= expected then
-            error(('records/migrations: %s.lua stands where %04d_<name>.lua is expected'):format(file, expected), 0)
+            error(('%s: the next migration must be named %04d_<name>.lua'):format(path, expected), 0)
         end
-        local run = require('records.migrations.' .. file)
+        local run = dofile(path)
         if type(run) ~= 'function' then
-            error(('records/migrations: %s.lua returns no function'):format(file), 0)
+            error(('%s: must return a function'):format(path), 0)
         end
         table.insert(all, {version = expected, name = file, run = run})
     end

@@ -175,8 +175,9 @@ function config.load(path, name)
         snapshot_dir = directory('TT_SNAPSHOT_DIR', name),
         vinyl_dir = directory('TT_VINYL_DIR', name),
         pid_file = os.getenv('TT_PROCESS_PID_FILE') or fio.abspath(fio.pathjoin('var/run', name, 'tarantool.pid')),
+        -- Relative: Tarantool parses it as a URI, which the name of the working directory may not fit.
         console_socket = os.getenv('TT_CONSOLE_SOCKET')
-            or fio.abspath(fio.pathjoin('var/run', name, 'tarantool.control')),
+            or fio.pathjoin('./var/run', name, 'tarantool.control'),
     }
 end
 

@@ -1,5 +1,6 @@
 -- Recovery from a log that is not a prefix of the leader's, and from other states that Tarantool 2.6 cannot leave.
 local fio = require('fio')
+local files = require('replicaset.files')
 local process = require('replicaset.process')
 
 local restart = {}
@@ -16,7 +17,7 @@ function restart.discard_data(configuration)
     fio.mkdir(discarded)
     for _, directory in ipairs({configuration.wal_dir, configuration.snapshot_dir}) do
         for _, pattern in ipairs({'*.xlog', '*.snap', '*.inprogress', '*.vylog'}) do
-            for _, path in ipairs(fio.glob(fio.pathjoin(directory, pattern))) do
+            for _, path in ipairs(files.find(directory, pattern)) do
                 fio.rename(path, fio.pathjoin(discarded, fio.basename(path)))
             end
         end

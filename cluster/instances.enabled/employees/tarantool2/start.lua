@@ -18,6 +18,7 @@ local bootstrap = require('replicaset.bootstrap')
 local config = require('tarantool2.config')
 local credentials = require('tarantool2.credentials')
 local election = require('tarantool2.election')
+local files = require('replicaset.files')
 local leadership = require('replicaset.leadership')
 local log_position = require('tarantool2.log_position')
 local members = require('replicaset.members')
@@ -238,7 +239,7 @@ local function start(name, path)
     replace_tarantool_3(configuration)
     election.publish()
     local settings = settings_of(configuration)
-    local has_data = #fio.glob(fio.pathjoin(configuration.snapshot_dir, '*.snap')) > 0
+    local has_data = #files.find(configuration.snapshot_dir, '*.snap') > 0
     if has_data then
         box.cfg(settings)
     else

@@ -5,11 +5,12 @@ local extras = {}
 
 local function has_data(options)
     local fio = require('fio')
+    local files = require('replicaset.files')
     local directory = options.memtx_dir
     if options.work_dir ~= nil and not directory:startswith('/') then
         directory = fio.pathjoin(options.work_dir, directory)
     end
-    return #fio.glob(fio.pathjoin(directory, '*.snap')) > 0
+    return #files.find(directory, '*.snap') > 0
 end
 
 -- Replaces the first box.cfg().
