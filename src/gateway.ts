@@ -20,6 +20,7 @@ import type { LocalNodeControl } from './http/local-nodes.js';
 import { errorCodes } from './graphql/error-codes.js';
 import { recordErrorCodesOf } from './records/errors.js';
 import { logOperations } from './observability/operation-log.js';
+import { ImportedFiles } from './operations/imported-files.js';
 import { loadOperations } from './operations/load.js';
 import { createHttpServer } from './http/server.js';
 import type { createMetrics, Metrics } from './observability/metrics.js';
@@ -39,6 +40,7 @@ export interface Gateway {
    * a rejection, nothing has changed.
    */
   readonly reload: (cluster: ClusterDefinition, reloadNodes: () => Promise<void>) => Promise<void>;
+  readonly importedFiles: ImportedFiles;
   /** Resolves when requests are accepted, which can be before there is a leader. Rejects with OperatorError and cleans up. */
   start(): Promise<{ readonly url: string }>;
   /** Finishes the requests in flight, then closes the connections to the nodes. Returns the same promise on every call. */
@@ -64,7 +66,8 @@ export async function createGateway(
   const tracesUrl = tracesUrlOf(settings);
   const isLocal = accessModeOf(settings) === 'loopback-only';
   const clock = systemClock;
-  const operations = await loadOperations(cluster);
+  const importedFiles = new ImportedFiles();
+  const operations = await loadOperations(cluster, importedFiles);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
   const replicaSet = openReplicaSet({ ...settings, ...login, nodes: cluster.nodes, clock, log: logger });
   const metrics =
@@ -122,8 +125,12 @@ export async function createGateway(
       return replicaSet.counts;
     },
     readConfigAgain: () => configWatcher.checkNow(),
+    importedFiles,
     reload: async (next, reloadNodes) => {
-      await server.api.replace({ spaces: next.spaces, operations: await loadOperations(next) }, reloadNodes);
+      await server.api.replace(
+        { spaces: next.spaces, operations: await loadOperations(next, importedFiles) },
+        reloadNodes,
+      );
       metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
     },
     start: async () => {

@@ -22,7 +22,7 @@ export async function init(): Promise<number> {
     await create(exampleOperation, await readFile(join(packageRoot, 'examples', exampleOperation), 'utf8'));
   if (existsSync('operations') && !existsSync('operations/spaces.d.ts')) {
     await writeSpaceTypes(await readClusterConfig(resolve('config.yaml')));
-    say('Wrote operations/spaces.d.ts, the types of the spaces for editors');
+    say('Wrote operations/spaces.d.ts, the types of the spaces for editors and `tsc -p operations`');
   }
   if (!(await create('.gitignore', gitignore))) say('      It should list .data/, the data of the nodes');
   say('\nNext: npx employee-gateway start');

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClusterServiceFactory, launch } from '../local/launch.js';
+import { describeLoggedError } from '../local/messages.js';
 import type { Space } from '../records/space.js';
 import { problemsOfRequest } from '../replicaset/declaration-problems.js';
 import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
@@ -9,19 +10,22 @@ import type { Shutdown } from './run-command.js';
 /** The gateway, in this process. Its code takes half a second to load, so it is loaded while the nodes start. */
 const gatewayFactory: ClusterServiceFactory = {
   listensOn: ({ host, port }) => ({ host, port }),
-  open: async (configuration, localNodes) => {
+  open: async (configuration, localNodes, terminal) => {
     const [{ createGateway }, { openLogFile }] = await Promise.all([
       import('../gateway.js'),
       import('../observability/log.js'),
     ]);
     const { settings, cluster } = configuration;
-    const { logger, output } = openLogFile(join(settings.dataDir, 'gateway.log'), settings);
+    const logPath = join(settings.dataDir, 'gateway.log');
+    const { logger, output } = openLogFile(logPath, settings, (line) =>
+      terminal.say(terminal.paint('yellow', describeLoggedError(line, logPath))),
+    );
     const gateway = await createGateway(configuration, logger, { localNodes, logOutput: output });
     const url = withConnectableHost((await gateway.start()).url);
     return {
       observer: gateway.observer,
       url,
-      reload: gateway.reload,
+      gateway,
       ready: (signal) =>
         waitForFirstResponse(url, { spaces: cluster.spaces, observer: gateway.observer, signal }),
       stop: () => gateway.stop(),

@@ -5,8 +5,9 @@ import type { Address } from '../address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import type { Settings } from '../config/settings.js';
 import { DisposeStack } from '../dispose-stack.js';
-import type { Gateway } from '../gateway.js';
+import { messageOf } from '../errors.js';
 import type { LocalNodeControl } from '../http/local-nodes.js';
+import { writeSpaceTypes } from '../operations/space-types.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import { type Terminal, openTerminal } from '../terminal.js';
@@ -26,7 +27,7 @@ import { NodeControl } from './node-control.js';
 import { secondsSinceCommand } from './npm-parent.js';
 import { checkLogin } from './preflight.js';
 import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
-import { ProjectWatcher } from './project-watcher.js';
+import { ProjectWatcher, type ReloadableGateway } from './project-watcher.js';
 import { type TarantoolBinary, findTarantool } from './tarantool-binary.js';
 
 /** A first start takes two or three seconds. */
@@ -42,7 +43,7 @@ interface ClusterService {
   /** The URL of the gateway; null without one. */
   readonly url: string | null;
   /** With it, saved files of the project are applied. */
-  readonly reload?: Gateway['reload'];
+  readonly gateway?: ReloadableGateway;
   /** Resolves when the leader is writable. Rejects with the signal's reason. */
   ready(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
@@ -51,7 +52,11 @@ interface ClusterService {
 export interface ClusterServiceFactory {
   /** Where the service will listen; null for nowhere. */
   readonly listensOn: (settings: Settings) => Address | null;
-  readonly open: (configuration: Configuration, localNodes: LocalNodeControl) => Promise<ClusterService>;
+  readonly open: (
+    configuration: Configuration,
+    localNodes: LocalNodeControl,
+    terminal: Terminal,
+  ) => Promise<ClusterService>;
 }
 
 /** How this process is asked to stop. */
@@ -82,6 +87,9 @@ export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory)
   const plan = { configuration, gateway: factory.listensOn(configuration.settings) };
   const isServer = plan.gateway !== null;
   const warnings = [...configuration.warnings, ...(isServer ? checkAccessMode(configuration) : [])];
+  // Before the start can fail, so that an editor can show the mistake in an operation.
+  if (isServer)
+    await writeSpaceTypes(configuration.cluster).catch((error: unknown) => warnings.push(messageOf(error)));
   for (const warning of warnings) terminal.say(terminal.paint('yellow', warning));
   const tarantool = await findTarantool({
     wanted: configuration.settings.tarantool,
@@ -115,7 +123,11 @@ async function run(context: Launch): Promise<void> {
   const stopFailing = nodes.onLost((node) => void fail(node));
   await nodes.start();
 
-  const service = await factory.open(configuration, new NodeControl(nodes, (line) => terminal.say(line)));
+  const service = await factory.open(
+    configuration,
+    new NodeControl(nodes, (line) => terminal.say(line)),
+    terminal,
+  );
   releases.push(() => service.stop());
   observer = service.observer;
   await waitUntilReady(service, failed.signal, context);
@@ -133,11 +145,11 @@ async function run(context: Launch): Promise<void> {
 }
 
 async function runUntilShutdown(
-  { observer, reload }: ClusterService,
+  { observer, gateway }: ClusterService,
   { configuration, terminal, shutdown: { signal } }: Launch,
 ): Promise<void> {
-  if (reload !== undefined)
-    await new ProjectWatcher({ configuration, observer, reload, terminal, signal }).run();
+  if (gateway !== undefined)
+    await new ProjectWatcher({ configuration, observer, gateway, terminal, signal }).run();
   else if (!signal.aborted) await once(signal, 'abort');
 }
 

@@ -1,4 +1,5 @@
 import { OperatorError } from '../errors.js';
+import type { ErrorLine } from '../observability/log.js';
 import { explainNotWritable, type LeadershipEvent, type ReplicaSetView } from '../replicaset/view.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { type Paint, alignColumns } from '../terminal.js';
@@ -70,7 +71,7 @@ export function describeDeclarationProblems(
   return [
     `Problems of the spaces in ${configPath}; everything else works:`,
     ...problems.map((problem) => `  - ${describeDeclarationProblem(problem)}`),
-    'Correct the rows, and the leader continues by itself; or change the declaration, and start again',
+    'Correct the rows, and the leader continues by itself; or change the declaration',
   ].join('\n');
 }
 
@@ -100,6 +101,13 @@ export async function describeFailedNode({
   const log =
     lines === '' ? ' and logged nothing' : `. Last lines of ${logPath}:\n${lines.replace(/^/gm, '    ')}`;
   return new OperatorError(`${name} ${describeExit(exit)} during the start${log}`, []);
+}
+
+/** With the places in the project's own files, but not those in packages or in Node. */
+export function describeLoggedError({ msg, err }: ErrorLine, logPath: string): string {
+  const lines =
+    err?.stack?.split('\n').filter((line) => !/^ +at .*(?:node_modules\/|node:)/.test(line)) ?? [];
+  return [`${msg} (see ${logPath})`, ...lines].join('\n  ');
 }
 
 /** For a start in which all nodes run, but there is no writable leader in time. */

@@ -14,10 +14,12 @@ import { NodeReloader } from './node-reloader.js';
 /** A save is noticed within two intervals. */
 const intervalMs = 150;
 
+export type ReloadableGateway = Pick<Gateway, 'reload' | 'importedFiles'>;
+
 interface ProjectWatcherOptions {
   readonly configuration: Configuration;
   readonly observer: ReplicaSetObserver;
-  readonly reload: Gateway['reload'];
+  readonly gateway: ReloadableGateway;
   readonly terminal: Terminal;
   /** Of the shutdown. */
   readonly signal: AbortSignal;
@@ -42,12 +44,11 @@ export class ProjectWatcher {
 
   /** Resolves after the signal. */
   async run(): Promise<void> {
-    const { configuration, signal } = this.#options;
-    await this.#writeTypes(configuration.cluster);
-    let last = await readVersion(configuration.cluster.path);
+    const { signal } = this.#options;
+    let last = await readVersion(this.#options);
     let handled = last.changedAt < performance.timeOrigin ? last.id : null;
     while (await delay(intervalMs, true, { signal }).catch(() => false)) {
-      const current = await readVersion(configuration.cluster.path);
+      const current = await readVersion(this.#options);
       if (current.id !== last.id) {
         last = current;
       } else if (current.id !== handled) {
@@ -62,7 +63,7 @@ export class ProjectWatcher {
   }
 
   async #reload(): Promise<void> {
-    const { configuration, reload } = this.#options;
+    const { configuration, gateway } = this.#options;
     const { path } = configuration.cluster;
     const clusterState = this.#clusterState();
     try {
@@ -70,8 +71,8 @@ export class ProjectWatcher {
       const cluster = parseClusterConfig(path, text);
       validateConfiguration(configuration.settings, cluster);
       // First, so that an editor can show the mistake in an operation.
-      await this.#writeTypes(cluster);
-      await reload(cluster, () => this.#nodes.apply(cluster, text));
+      await writeSpaceTypes(cluster).catch((error: unknown) => this.#say('yellow', messageOf(error)));
+      await gateway.reload(cluster, () => this.#nodes.apply(cluster, text));
       this.#refusal = null;
       this.#report(cluster);
     } catch (error) {
@@ -79,10 +80,6 @@ export class ProjectWatcher {
       if (message !== this.#refusal?.message) this.#say('yellow', message);
       this.#refusal = { message, clusterState };
     }
-  }
-
-  async #writeTypes(cluster: ClusterDefinition): Promise<void> {
-    await writeSpaceTypes(cluster).catch((error: unknown) => this.#say('yellow', messageOf(error)));
   }
 
   #report({ path, warnings }: ClusterDefinition): void {
@@ -106,11 +103,22 @@ export class ProjectWatcher {
 const isSource = (path: string): boolean =>
   /(?<!\.d)\.(?:[cm]?[jt]s|json)$/.test(path) && !/(?:^|\/)(?:\.|node_modules\/|tsconfig\.json$)/.test(path);
 
+/** Written at the end of an installation of packages. */
+const packageLists = ['package.json', 'node_modules/.package-lock.json'];
+
 /** `id` changes whenever a file of the project is written, replaced, added or removed. */
-async function readVersion(configPath: string): Promise<{ readonly id: string; readonly changedAt: number }> {
-  const folder = operationsFolderOf({ path: configPath });
+async function readVersion({
+  configuration: { cluster },
+  gateway,
+}: ProjectWatcherOptions): Promise<{ readonly id: string; readonly changedAt: number }> {
+  const folder = operationsFolderOf(cluster);
   const names = await readdir(folder, { recursive: true }).catch(() => []);
-  const paths = [configPath, ...names.filter(isSource).map((name) => join(folder, name))].toSorted();
+  const paths = [
+    cluster.path,
+    ...packageLists.map((name) => join(dirname(cluster.path), name)),
+    ...gateway.importedFiles.findChanged(),
+    ...names.filter(isSource).map((name) => join(folder, name)),
+  ].toSorted();
   const files = await Promise.all(paths.map((path) => stat(path).catch(() => null)));
   return {
     id: files.map((file, index) => [paths[index], file?.ino, file?.size, file?.ctimeMs].join()).join(),

@@ -15,6 +15,11 @@ interface LogSettings {
   readonly logLevel: string;
 }
 
+export interface ErrorLine {
+  readonly msg: string;
+  readonly err?: { readonly stack?: string };
+}
+
 export interface OpenLog {
   readonly logger: Logger;
   readonly output: LogOutput;
@@ -30,11 +35,20 @@ export async function openLog(settings: LogSettings): Promise<OpenLog> {
 /** A larger log file is emptied at the next start, as the logs of the nodes are. */
 const maxFileBytes = 10 * 1024 * 1024;
 
-export function openLogFile(path: string, settings: LogSettings): OpenLog {
+/** `onError` also gets each line of the level `error`. */
+export function openLogFile(
+  path: string,
+  settings: LogSettings,
+  onError?: (line: ErrorLine) => void,
+): OpenLog {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   if (size > maxFileBytes) truncateSync(path);
   const output = new LogOutput(openSync(path, 'a'));
-  return reportDropped(createLog(settings, output), output);
+  const write = (line: string): void => {
+    output.write(line);
+    if (line.startsWith('{"level":50,')) onError?.(JSON.parse(line));
+  };
+  return reportDropped(createLog(settings, { write }), output);
 }
 
 function reportDropped(logger: Logger, output: LogOutput): OpenLog {

@@ -4,6 +4,7 @@ import { messageOf, OperatorError } from '../errors.js';
 import type { Space } from '../records/space.js';
 import type { Operation } from './api.js';
 import { parseOperation, type OwnOperation } from './declaration.js';
+import type { ImportedFiles } from './imported-files.js';
 import type { ProjectModules } from './modules.js';
 import { findNameConflicts } from './type-defs.js';
 
@@ -20,11 +21,14 @@ export const operationsFolderOf = ({ path }: Pick<Project, 'path'>): string =>
  * Runs the files in operations/ beside config.yaml, anew with each call, and resolves to the operations that they export. Writes
  * nothing. Rejects with OperatorError, which has every mistake with its file and line.
  */
-export async function loadOperations(project: Project): Promise<readonly OwnOperation[]> {
+export async function loadOperations(
+  project: Project,
+  imported?: ImportedFiles,
+): Promise<readonly OwnOperation[]> {
   const files = await findSources(operationsFolderOf(project));
   if (files.length === 0) return [];
   // Only a project with operations loads the compiler.
-  const modules = new (await import('./modules.js')).ProjectModules(dirname(project.path));
+  const modules = new (await import('./modules.js')).ProjectModules(dirname(project.path), imported);
   const results = files.flatMap((file) => loadFile(file, modules, project.spaces));
   const valid = results.filter((each) => typeof each !== 'string');
   // A file can export an operation of another file again.

@@ -8,6 +8,7 @@ import { transform } from 'sucrase';
 import { asError } from '../errors.js';
 import { decodeText } from '../text-file.js';
 import * as api from './api.js';
+import type { ImportedFiles } from './imported-files.js';
 
 /** The message begins with the file and the line. */
 class ModuleError extends Error {}
@@ -18,10 +19,12 @@ class ModuleError extends Error {}
  */
 export class ProjectModules {
   readonly #project: string;
+  readonly #imported: ImportedFiles | undefined;
   readonly #modules = new Map<string, { exports: unknown } | ModuleError>();
 
-  constructor(project: string) {
+  constructor(project: string, imported?: ImportedFiles) {
     this.#project = project;
+    this.#imported = imported;
   }
 
   /** The exports of a file, which runs once. @throws Error whose message begins with the place of the mistake */
@@ -84,10 +87,12 @@ export class ProjectModules {
     if (specifier === 'employee-gateway') return api;
     if (!specifier.startsWith('.')) return requirePackage(specifier, from);
     const path = resolve(dirname(from), specifier);
-    const found = [
+    const candidates = [
       path.replace(/\.([cm]?)js$/, '.$1ts'),
       ...['', '.ts', '.js', '/index.ts', '/index.js'].map((end) => path + end),
-    ].find((each) => statSync(each, { throwIfNoEntry: false })?.isFile());
+    ];
+    for (const each of candidates) this.#imported?.add(each);
+    const found = candidates.find((each) => statSync(each, { throwIfNoEntry: false })?.isFile());
     if (found === undefined) throw new Error(`Cannot find module '${specifier}'`);
     return this.load(found);
   }
@@ -106,8 +111,9 @@ function resolvePackage(specifier: string, from: string): string {
   try {
     return createRequire(from).resolve(specifier);
   } catch (error) {
-    if (Object(error).code !== 'ERR_PACKAGE_PATH_NOT_EXPORTED') throw error;
+    if (!['ERR_PACKAGE_PATH_NOT_EXPORTED', 'MODULE_NOT_FOUND'].includes(Object(error).code)) throw error;
     // The package can have exports for `import` only. Node resolves these only for the folder of the calling module.
+    // Or it was installed after a failed import: this process remembers that its package.json was missing.
     const args = [
       '--input-type=module',
       '-e',

@@ -176,6 +176,26 @@ test('operations are served as they are saved, with the types of the spaces besi
   await expect(place.query('{ greeting }')).rejects.toThrow('Cannot query field');
 });
 
+test('imported files and packages are served once they exist, and their exceptions are printed', async () => {
+  const save = (path: string, text: string) => () => writeFile(`${place.directory}/${path}`, text);
+  for (const folder of ['operations', 'node_modules/word'])
+    await mkdir(`${place.directory}/${folder}`, { recursive: true });
+  const operation = save('operations/greeting.ts', `import { word } from '../helper';${greeting('word()')}`);
+  expect(await outputAfter(launched, operation)).toContain("Cannot find module '../helper'");
+  expect(await outputAfter(launched, save('helper.ts', "export { word } from 'word';"))).toContain(
+    "Cannot find module 'word'",
+  );
+  await save('node_modules/word/package.json', '{ "main": "word.js" }')();
+  await save('node_modules/word/word.js', "exports.word = () => 'Hi';")();
+  await accept(save('node_modules/.package-lock.json', '{}'));
+  expect(await place.query('{ greeting }')).toEqual({ greeting: 'Hi' });
+
+  await accept(save('helper.ts', "export const word = () => { throw new Error('No word'); };"));
+  await expect(place.query('{ greeting }')).rejects.toThrow('INTERNAL_SERVER_ERROR');
+  await launched.waitForOutput(/Error: No word\n.*helper\.ts:1/);
+  await accept(() => rm(`${place.directory}/operations`, { recursive: true }));
+});
+
 test('a node that is frozen during a save follows when it resumes', async () => {
   const pid = Number((await followerPids())[0]);
   process.kill(pid, 'SIGSTOP');
