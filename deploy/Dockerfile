@@ -2,15 +2,19 @@
 #   docker build -f deploy/Dockerfile --target gateway -t employee-gateway .
 #   docker build -f deploy/Dockerfile --target node -t employee-node .
 
-# Collects the package, which includes its dependencies, and the operations of the project.
+# Collects the package, which includes its dependencies, and the project with its files and installed packages.
 FROM node:24.21.0-bookworm-slim AS package
 WORKDIR /source
 COPY . .
-RUN mkdir -p ../package operations \
+RUN mkdir -p ../package ../project operations migrations \
   && if [ -d node_modules/employee-gateway ]; then \
-    cp -R node_modules/employee-gateway/. ../package; \
+    cp -R node_modules/employee-gateway/. ../package \
+    && cp -R . ../project \
+    && rm -rf ../project/config.yaml ../project/deploy ../project/node_modules/employee-gateway \
+    && ln -s /opt/employee-gateway ../project/node_modules/; \
   else \
-    npm ci --ignore-scripts \
+    cp -R operations ../project \
+    && npm ci --ignore-scripts \
     && npm pack --pack-destination .. \
     && tar -xzf ../employee-gateway-*.tgz -C ../package --strip-components=1; \
   fi
@@ -23,7 +27,7 @@ ENV NODE_ENV=production \
 WORKDIR /opt/employee-gateway
 COPY --from=package /package ./
 # Beside config.yaml, which is mounted as a single file.
-COPY --from=package /source/operations /etc/employees/operations
+COPY --from=package /project /etc/employees
 # A volume that compose.yaml mounts here inherits this owner.
 RUN install -d -o 1000 -g 1000 -m 700 /etc/passwords
 # The number of the image's user "node": Kubernetes cannot tell from a name that it is not root.
@@ -39,6 +43,7 @@ CMD ["serve"]
 FROM tarantool/tarantool:3.3.5 AS node
 WORKDIR /opt/tarantool/employees
 COPY --from=package /package/cluster/instances.enabled/employees ./
+COPY --from=package /source/migrations ./migrations
 # All that a node writes: a volume belongs here.
 RUN mkdir -p var && chown 1000:1000 var
 USER 1000:1000

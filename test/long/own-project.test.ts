@@ -26,7 +26,7 @@ const raise = 'mutation { raiseSalaries(position: "Manager", percent: 10) { sala
 const raised = { data: { raiseSalaries: [{ salary: 5500 }] } };
 let root: string;
 
-const inProject = (path: string): string => join(root, 'shop', path);
+const inProject = (path: string): string => join(root, 'my café [2]', path);
 const read = (path: string): Promise<string> => readFile(inProject(path), 'utf8');
 
 /** Runs a shell script in the project. Resolves to its output; rejects with it if the script fails. */
@@ -62,6 +62,14 @@ const fromGit = `
   git -C ../repository --work-tree "$CLONE" add --all
   git -C ../repository -c user.name=Test -c user.email=test@example.com commit --quiet --no-gpg-sign --message Test
   npm_config_prefer_offline=true npm install --no-audit "git+file://$(realpath ../repository)"`;
+
+const migration = "return function() box.space.employees:update(2, {{'=', 'name', 'Migrated'}}) end";
+
+async function waitForMigration(gateway: Launched): Promise<void> {
+  const isDone = async () =>
+    JSON.stringify(await ask(gateway, '{ employee(id: 2) { name } }')).includes('Migrated');
+  await waitFor('the migration has run', isDone, { timeoutMs: 60_000 });
+}
 
 describe.each([
   { source: 'a tarball', install: fromTarball, type: 'commonjs' },
@@ -114,10 +122,20 @@ describe.each([
     expect(await run(`${program} schema`)).toContain('type Room ');
   });
 
-  test('start serves its spaces and operations', async () => {
+  test('a start that fails has written the types', async () => {
+    expect(await run(`echo '(' > operations/draft.ts; ${program} start || rm operations/draft.ts`)).toContain(
+      'operations/draft.ts:',
+    );
+    expect(await read('operations/spaces.d.ts')).toContain('interface Room ');
+  });
+
+  test('start serves its spaces and operations, and runs its migrations', async () => {
+    await mkdir(inProject('migrations'));
+    await writeFile(inProject('migrations/0002_name.lua'), migration);
     const start = launch(`${program} start`);
     expect(await ask(start, '{ rooms { nodes { id } } }')).toEqual({ data: { rooms: { nodes: [] } } });
     expect(await ask(start, raise)).toEqual(raised);
+    await waitForMigration(start);
   });
 
   test('nodes run in its folder as under tt, and serve and check use them', async () => {
@@ -135,6 +153,7 @@ describe.each([
       );
     await waitFor('the spaces are served', isServed, { timeoutMs: 60_000 });
     expect(await ask(serve, raise)).toEqual(raised);
+    await waitForMigration(serve);
     expect(await run(`${program} check || true`)).toMatch(/instance00\d/);
   });
 
@@ -146,11 +165,21 @@ describe.each([
     const script = `${commands}${commands}cd /opt/employee-gateway; ${gateway} schema`;
     expect(await run(script.replaceAll(/(?<=[ =])\/(?:etc|opt)\//g, `${root}$&`))).toContain('raiseSalaries');
     expect(existsSync(join(root, 'opt/tarantool/employees/roles/records.lua'))).toBe(true);
+    expect(existsSync(join(root, 'opt/tarantool/employees/migrations/0002_name.lua'))).toBe(true);
   });
 
-  test('the Dockerfile collects a package that needs nothing else', async () => {
+  test('the Dockerfile collects the package, and the operations with all that they import', async () => {
     const [script = ''] = /(?<=^RUN )[^]+?\n\n/m.exec(await readDeployed('Dockerfile')) ?? [];
-    await run(`${script}rm -r node_modules`);
-    expect(await run('node ../package/dist/bundled/employee-gateway.js schema')).toContain('raiseSalaries');
+    await run(`
+      mkdir node_modules/word && touch node_modules/word/index.js
+      echo "import 'word';" > helper.ts
+      echo "import '../helper';" >> operations/salaries.ts`);
+    await run(`${script}rm -r node_modules helper.ts`);
+    expect(existsSync(join(root, 'project/config.yaml'))).toBe(false);
+    expect(
+      await run(
+        'cp config.yaml ../project; cd ../project; node ../package/dist/bundled/employee-gateway.js schema',
+      ),
+    ).toContain('raiseSalaries');
   });
 });
