@@ -140,7 +140,7 @@ describe.each([
 
   test('nodes run in its folder as under tt, and serve and check use them', async () => {
     const script = tarantool.engine === 'tarantool2' ? `${application}/tarantool2/start.lua` : '';
-    const node = `env LUA_PATH="$PWD/${application}/?.lua;;" "$TARANTOOL" ${script}`;
+    const node = `env LUA_PATH="$PWD/${application}/?.lua;;" RECORDS_MIGRATIONS_DIR="$PWD/migrations" "$TARANTOOL" ${script}`;
     for (const number of [1, 2, 3])
       launch(`${node} --name instance00${number} --config config.yaml`, 'SIGKILL');
     await waitFor('a leader is writable', () => run(`${program} topology`).catch(() => null), {

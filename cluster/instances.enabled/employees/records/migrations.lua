@@ -4,11 +4,12 @@
 local fio = require('fio')
 local files = require('replicaset.files')
 
+local HERE = fio.dirname(fio.abspath(debug.getinfo(1, 'S').source:sub(2)))
 local DIRECTORIES = {
-    -- Of the project. `start` sets the variable, because its nodes have another working directory.
-    fio.abspath(os.getenv('RECORDS_MIGRATIONS_DIR') or 'migrations'),
-    -- Of a copy of the application, as in version 0.3.0.
-    fio.pathjoin(fio.dirname(fio.abspath(debug.getinfo(1, 'S').source:sub(2))), 'migrations'),
+    -- Of the project. Not of the working directory, where another application can have its own.
+    os.getenv('RECORDS_MIGRATIONS_DIR') or fio.pathjoin(fio.dirname(HERE), 'migrations'),
+    -- As in version 0.3.0.
+    fio.pathjoin(HERE, 'migrations'),
 }
 -- The version that schema.lua creates.
 local FIRST_VERSION = 1
