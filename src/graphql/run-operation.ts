@@ -1,7 +1,6 @@
-import { execute, getOperationAST, GraphQLError, OperationTypeNode, type ExecutionResult } from 'graphql';
+import { getOperationAST, GraphQLError, OperationTypeNode } from 'graphql';
 import { asError } from '../errors.js';
-import { executePlan } from './execution/execute-plan.js';
-import { limitResponse } from './limits/response-size.js';
+import { executePrepared } from './execute-prepared.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { OperationTracker } from './operation-tracker.js';
 import type { Pipeline } from './pipeline.js';
@@ -41,15 +40,6 @@ export async function runOperation(
   } finally {
     tracker.end();
   }
-}
-
-export function executePrepared(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
-  const { plan, contextValue, variableValues, hideSuggestions } = operation;
-  const result =
-    plan === null ? execute(operation) : executePlan(plan, { contextValue, variableValues, hideSuggestions });
-  return result instanceof Promise
-    ? result.then((settled) => limitResponse(settled, operation))
-    : limitResponse(result, operation);
 }
 
 export function isSubscription(operation: PreparedOperation): boolean {

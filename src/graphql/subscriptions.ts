@@ -1,6 +1,5 @@
 import {
   createSourceEventStream,
-  execute,
   getOperationAST,
   visit,
   type DocumentNode,
@@ -13,9 +12,9 @@ import { RowChange } from '../records/changes/row-change.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { ContextOptions } from './context.js';
 import type { FailedOperation } from './error-handler.js';
+import { executePrepared } from './execute-prepared.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
 import { DeniedFields } from './field-authorization.js';
-import { limitResponse } from './limits/response-size.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
 /** Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. */
@@ -26,11 +25,16 @@ interface SharedResult {
   readonly errors: readonly GraphQLFormattedError[] | undefined;
 }
 
-/** The results of one event, by document and by the key of `keyOf`. */
-type EventResults = Map<DocumentNode, Map<string, Promise<SharedResult>>>;
+interface EventResults {
+  readonly sharedUntil: number;
+  /** By document and by the key of `keyOf`. */
+  readonly results: Map<DocumentNode, Map<string, Promise<SharedResult>>>;
+}
 
-/** An event can be kept for late subscribers, but not its results: they have the related rows of their time. */
-const sharedForMs = 1_000;
+/** An event can be kept for late subscribers, but its results have the related rows of their time. */
+const sharedForMs = 5_000;
+/** All results are dropped after this many characters. */
+const maxSharedLength = 32 * 2 ** 20;
 
 /** A shared execution goes on when the subscriber that began it leaves. */
 const neverAborted: CancelSignal = { aborted: false, addEventListener() {}, removeEventListener() {} };
@@ -45,16 +49,18 @@ export function createSubscribe(
   { clock, requestTimeoutMs }: Pick<ContextOptions, 'clock' | 'requestTimeoutMs'>,
 ): Subscribe {
   let resultsByEvent = new WeakMap<object, EventResults>();
-  let sharedUntil = 0;
+  let sharedLength = 0;
 
   function resultOf(event: unknown, prepared: PreparedOperation, key: string): Promise<SharedResult> {
     if (typeof event !== 'object' || event === null) return executeEvent(event, prepared);
-    if (clock.now() >= sharedUntil)
-      [resultsByEvent, sharedUntil] = [new WeakMap(), clock.now() + sharedForMs];
-    const ofEvent: EventResults = resultsByEvent.get(event) ?? new Map();
+    const known = resultsByEvent.get(event);
+    const ofEvent: EventResults =
+      known !== undefined && clock.now() < known.sharedUntil
+        ? known
+        : { sharedUntil: clock.now() + sharedForMs, results: new Map() };
     resultsByEvent.set(event, ofEvent);
-    const ofDocument = ofEvent.get(prepared.document) ?? new Map<string, Promise<SharedResult>>();
-    ofEvent.set(prepared.document, ofDocument);
+    const ofDocument = ofEvent.results.get(prepared.document) ?? new Map<string, Promise<SharedResult>>();
+    ofEvent.results.set(prepared.document, ofDocument);
     const result = ofDocument.get(key) ?? executeEvent(event, prepared);
     ofDocument.set(key, result);
     return result;
@@ -68,10 +74,12 @@ export function createSubscribe(
       deadlineAt: clock.now() + requestTimeoutMs,
       signal: neverAborted,
     };
-    const executed = await execute({ ...prepared, rootValue: event, contextValue: context });
-    const result = limitResponse(executed, { plan: null, contextValue: context });
+    const result = await executePrepared({ ...prepared, rootValue: event, contextValue: context });
     const formatted = format(result, { tracker: contextValue.tracker, document, variables });
-    return { json: JSON.stringify(formatted), errors: formatted.errors };
+    const json = JSON.stringify(formatted);
+    sharedLength += json.length;
+    if (sharedLength > maxSharedLength) [resultsByEvent, sharedLength] = [new WeakMap(), 0];
+    return { json, errors: formatted.errors };
   }
 
   return async (prepared) => {

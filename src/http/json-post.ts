@@ -5,7 +5,7 @@ import { headOf } from '../graphql/http-error.js';
 import { statusForMediaType } from '../graphql/media-type.js';
 import type { Pipeline } from '../graphql/pipeline.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';
-import { executePrepared } from '../graphql/run-operation.js';
+import { executePrepared } from '../graphql/execute-prepared.js';
 
 /** What the response to an operation depends on, beside the operation itself. */
 interface JsonPostOptions {

@@ -11,7 +11,8 @@ import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { TraceContext } from '../observability/operation-observer.js';
 import type { Pipeline } from '../graphql/pipeline.js';
 import type { ServedApi } from '../graphql/served-api.js';
-import { executePrepared, isSubscription } from '../graphql/run-operation.js';
+import { executePrepared } from '../graphql/execute-prepared.js';
+import { isSubscription } from '../graphql/run-operation.js';
 import type { Transport } from '../graphql/transport.js';
 import type { ConnectionLimiter } from './connection-limiter.js';
 

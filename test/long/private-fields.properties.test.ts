@@ -6,7 +6,7 @@ import { permissionsWith } from '../../src/auth/field-permissions.js';
 import { allowAll, type Identity } from '../../src/auth/identity.js';
 import { defaultLimits } from '../../src/graphql/limits/limits.js';
 import { Pipeline } from '../../src/graphql/pipeline.js';
-import { executePrepared } from '../../src/graphql/run-operation.js';
+import { executePrepared } from '../../src/graphql/execute-prepared.js';
 import { fieldTypeOf, typeNames } from '../../src/records/field-types.js';
 import type { Space, SpaceField } from '../../src/records/space.js';
 import { FakeRecords, type Row, type Value } from '../support/fake-records.js';

@@ -17,6 +17,8 @@ type Data = Record<string, unknown>;
 interface ExecutionInput {
   readonly contextValue: unknown;
   readonly variableValues: InputValues | null | undefined;
+  /** The event of a subscription. */
+  readonly rootValue?: unknown;
   /** True if errors must not reveal other names of the schema. */
   readonly hideSuggestions?: boolean | null | undefined;
 }
@@ -29,22 +31,24 @@ export function executePlan(plan: OperationPlan, input: ExecutionInput): MaybePr
   const { coerced, errors } = plan.variablesOf(input.variableValues ?? {}, {
     hideSuggestions: input.hideSuggestions === true,
   });
-  return coerced === undefined ? { errors } : new Execution(plan, input.contextValue, coerced).run();
+  return coerced === undefined ? { errors } : new Execution(plan, input, coerced).run();
 }
 
 class Execution {
   readonly plan: OperationPlan;
   readonly variables: InputValues;
   readonly context: unknown;
+  readonly rootValue: unknown;
   /** The result of `isPermitted` for the last field: in a list, the next rows have the same field. */
   #checkedField: FieldPlan | null = null;
   #isPermitted = false;
   readonly #errors: GraphQLError[] = [];
 
-  constructor(plan: OperationPlan, context: unknown, variables: InputValues) {
+  constructor(plan: OperationPlan, { contextValue, rootValue }: ExecutionInput, variables: InputValues) {
     this.plan = plan;
     this.variables = variables;
-    this.context = context;
+    this.context = contextValue;
+    this.rootValue = rootValue;
   }
 
   run(): MaybePromise<ExecutionResult> {
@@ -55,7 +59,7 @@ class Execution {
     };
     try {
       const isMutation = operation.operation === OperationTypeNode.MUTATION;
-      const data = isMutation ? this.#serially(root) : this.#concurrently(root, undefined, undefined);
+      const data = isMutation ? this.#serially(root) : this.#concurrently(root, this.rootValue, undefined);
       return data instanceof Promise
         ? data.then((settled) => this.#result(settled), fail)
         : this.#result(data);
@@ -302,7 +306,7 @@ class Info implements GraphQLResolveInfo {
     return this.#execution.plan.fragments;
   }
   get rootValue() {
-    return undefined;
+    return this.#execution.rootValue;
   }
   get operation() {
     return this.#execution.plan.operation;

@@ -10,7 +10,6 @@ import {
   isNonNullType,
   isObjectType,
   Kind,
-  OperationTypeNode,
   SchemaMetaFieldDef,
   TypeMetaFieldDef,
   type DocumentNode,
@@ -107,14 +106,14 @@ export function createPlanner(
   };
 }
 
-/** The document must be valid. Returns null for subscriptions, introspection, directives and abstract types. */
+/** The document must be valid. Returns null for introspection, directives and abstract types. */
 export function planOperation(
   schema: GraphQLSchema,
   document: DocumentNode,
   operation: OperationDefinitionNode,
 ): OperationPlan | null {
   const type = schema.getRootType(operation.operation);
-  if (type == null || operation.operation === OperationTypeNode.SUBSCRIPTION) return null;
+  if (type == null) return null;
   const fragments = fragmentsOf(document);
   try {
     const root = planSelection([operation.selectionSet], type, fragments);

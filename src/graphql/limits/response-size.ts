@@ -10,8 +10,8 @@ export function limitResponse(
   result: ExecutionResult,
   { plan, contextValue }: Pick<PreparedOperation, 'plan' | 'contextValue'>,
 ): ExecutionResult {
-  const isMutation = plan?.operation.operation === OperationTypeNode.MUTATION;
-  if (plan !== null && !isMutation && !contextValue.reader.hasReadMuch(contextValue)) return result;
+  const isQuery = plan?.operation.operation === OperationTypeNode.QUERY;
+  if (isQuery && !contextValue.reader.hasReadMuch(contextValue)) return result;
   return exceedsResponse(result.data) ? { errors: [responseTooLarge()], data: null } : result;
 }
 

@@ -12,8 +12,8 @@ const blockSize = 500;
 const maxReplyBytes = 2 ** 20;
 /** A node that stops can wait this long for the call. */
 const waitSeconds = 1;
-/** Under load, one call then fetches the changes of many commits. */
-const pauseMs = 5;
+/** The pause between two calls is 1 ms per change, up to this. Under load, one call then fetches many commits. */
+const maxPauseMs = 25;
 
 /**
  * This gateway's copy of the change log of one space, shared by all its subscribers. One call at a time follows the end of the
@@ -51,7 +51,7 @@ export class ChangeLog {
       } else if (next.entries.length > 0) {
         this.#recent = join(this.#recent, next, maxRecentBytes);
         onChange();
-        if (next.entries.length < blockSize) await delay(pauseMs);
+        if (next.entries.length < blockSize) await delay(Math.min(next.entries.length, maxPauseMs));
       }
     }
   }

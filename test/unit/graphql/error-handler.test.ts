@@ -3,7 +3,7 @@ import { allowAll } from '../../../src/auth/identity.js';
 import { systemClock } from '../../../src/clock.js';
 import { defaultLimits } from '../../../src/graphql/limits/limits.js';
 import { Pipeline } from '../../../src/graphql/pipeline.js';
-import { executePrepared } from '../../../src/graphql/run-operation.js';
+import { executePrepared } from '../../../src/graphql/execute-prepared.js';
 import { createLog } from '../../../src/observability/log.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import { spaces } from '../../support/spaces.js';

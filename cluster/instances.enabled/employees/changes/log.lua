@@ -21,8 +21,8 @@ local log = {
     has_grown = fiber.cond(),
 }
 
--- About 100 changes of small rows.
-local GROWTH_BYTES = 2 ^ 13
+-- About 300 changes of small rows.
+local GROWTH_BYTES = 2 ^ 14
 local grown_bytes = 0
 
 -- {space -> its last number}, valid in one term. Not read from the log each time: a transaction with the isolation
@@ -80,7 +80,7 @@ local function append(name, kind, first, second)
         numbers, numbers_term = {}, term
     end
     numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
-    grown_bytes = grown_bytes + box.space[log.NAME]:insert({name, numbers[name], fiber.time64(), kind, first, second}):bsize()
+    grown_bytes = grown_bytes + box.space[log.NAME]:insert({name, numbers[name], math.floor(1e6 * fiber.time()), kind, first, second}):bsize()
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0
         log.has_grown:signal()
@@ -95,7 +95,7 @@ end
 -- `previous` and `row` are tuples or nil.
 function log.append_change(name, previous, row)
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
-    if (previous and previous:bsize() or 0) + (row and row:bsize() or 0) <= size then
+    if (previous and box.tuple.bsize(previous) or 0) + (row and box.tuple.bsize(row) or 0) <= size then
         return append(name, 'change', previous or box.NULL, row or box.NULL)
     end
     local rows = msgpack.encode({previous or box.NULL, row or box.NULL})

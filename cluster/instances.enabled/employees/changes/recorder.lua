@@ -20,19 +20,20 @@ function recorder.is_recorded(name)
     return wanted[name] ~= nil and (space == nil or (space.engine == 'memtx' and not space.is_local and not space.temporary))
 end
 
--- The last transaction of recorder.begin(): {id, and the condition of each space that it has changed}.
+-- The last transaction of recorder.begin(): {id, count, and the condition of each space that it has changed}.
 local own = {}
 
 -- Begins a transaction that will not yield before recorder.commit(), which gets the result. Recording it is cheaper than
 -- recording one of another client.
 function recorder.begin()
     box.begin()
-    own = {id = triggers.transaction_id()}
+    own = {id = triggers.transaction_id(), count = triggers.count()}
     return own
 end
 
--- Like leadership.commit().
+-- Like leadership.commit(). After a rollback to a savepoint, call that instead.
 function recorder.commit(transaction, timeout)
+    triggers.notify_if_single(transaction.count)
     leadership.commit(timeout)
     for _, changed in ipairs(transaction) do
         changed:broadcast()

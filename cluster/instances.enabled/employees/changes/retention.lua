@@ -50,54 +50,51 @@ function retention.configure(given)
     }
 end
 
--- The entries of a space: {entry, at: the time of the next one, advance()}.
-local function open_queue(name)
-    local step, parameter, state = log.index():pairs(name)
-    local queue, following = {}, nil
-    function queue.advance()
-        queue.entry = following
-        state, following = step(parameter, state)
-        queue.at = following and tonumber(following[3]) or math.huge
+-- Adds the next entries of a space to its list, twice as many each time.
+local function read_more(queue)
+    local last = queue[#queue]
+    local options = {iterator = 'GT', limit = math.min(MIN_BATCH, #queue + 2)}
+    for _, entry in ipairs(log.index():select({queue.name, last and last.number or 0}, options)) do
+        -- Several times faster than entry[1] where LuaJIT does not compile the code.
+        local name, number, at = box.tuple.slice(entry, 0, 3)
+        if name == queue.name then
+            queue[#queue + 1] = {name = name, number = number, at = tonumber(at), bytes = box.tuple.bsize(entry)}
+        end
     end
-    queue.advance()
-    queue.advance()
+end
+
+-- Moves to the next entry of a space. `at` is the time of the one after it.
+local function advance(queue)
+    queue.first = queue.first + 1
+    if queue[queue.first + 1] == nil then
+        read_more(queue)
+    end
+    queue.at = queue[queue.first + 1] and queue[queue.first + 1].at or math.huge
     return queue
 end
 
--- Iterates over the entries of all spaces that can be removed, oldest first, with their times.
-local function oldest_first()
-    local queues = {}
-    for name in log.names() do
-        table.insert(queues, open_queue(name))
-    end
-    return function()
-        local oldest = {at = math.huge}
-        for _, queue in ipairs(queues) do
-            oldest = queue.at < oldest.at and queue or oldest
-        end
-        local entry, at = oldest.entry, oldest.at
-        if entry ~= nil then
-            oldest.advance()
-        end
-        return entry, at
-    end
-end
-
--- The keys of the oldest entries that are beyond a limit.
+-- The oldest entries of all spaces that are beyond a limit.
 local function expired()
-    local space = box.space[log.NAME]
+    local space, queues, found = box.space[log.NAME], {}, {}
+    for name in log.names() do
+        table.insert(queues, advance({name = name, first = 0}))
+    end
     -- Above the limits.
     local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
     local expired_at = 1e6 * (fiber.time() - settings.ttl)
-    local keys = {}
-    for entry, at in oldest_first() do
-        if #keys >= MAX_BATCH or (rows <= 0 and bytes <= 0 and (at > expired_at or #keys >= MIN_BATCH)) then
+    while #queues > 0 and #found < MAX_BATCH do
+        local oldest = queues[1]
+        for _, queue in ipairs(queues) do
+            oldest = queue.at < oldest.at and queue or oldest
+        end
+        if oldest.at == math.huge or (rows <= 0 and bytes <= 0 and (oldest.at > expired_at or #found >= MIN_BATCH)) then
             break
         end
-        table.insert(keys, {entry[1], entry[2]})
-        rows, bytes = rows - 1, bytes - entry:bsize()
+        table.insert(found, oldest[oldest.first])
+        rows, bytes = rows - 1, bytes - oldest[oldest.first].bytes
+        advance(oldest)
     end
-    return keys
+    return found
 end
 
 -- Returns true if more entries may have expired.
@@ -105,18 +102,18 @@ local function sweep()
     if not leadership.may_write() or log.index() == nil then
         return false
     end
-    local keys = expired()
-    if #keys > 0 then
+    local entries = expired()
+    if #entries > 0 then
         box.begin()
         triggers.skip_transaction()
-        for _, key in ipairs(keys) do
-            box.space[log.NAME]:delete(key)
+        for _, entry in ipairs(entries) do
+            log.index():delete({entry.name, entry.number})
         end
         leadership.commit(COMMIT_TIMEOUT)
     end
     -- Resumes the recording after a lack of memory.
     recorder.mark_spaces()
-    return #keys >= MIN_BATCH
+    return #entries >= MIN_BATCH
 end
 
 function retention.sweep_forever()

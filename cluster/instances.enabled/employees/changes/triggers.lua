@@ -47,6 +47,22 @@ local function before_commit(statements)
     end
 end
 
+-- The number of statements on observed spaces so far, and the last one.
+local seen = {count = 0}
+
+local function remember(previous, row, name)
+    seen.count, seen.name, seen.previous, seen.row = seen.count + 1, name, previous, row
+end
+
+-- A shortcut just before the commit of a transaction that has neither yielded nor undone a statement since `count` was
+-- taken. Most change one row, and iterating over their statements would cost as much as recording it.
+local function notify_if_single(count)
+    if seen.count == count + 1 then
+        notify(observers[seen.name], seen.previous, seen.row)
+        skipped = transaction_id()
+    end
+end
+
 -- Tarantool 3: transactions can overlap, so their order is known only at the commit.
 local function set_before_commit(name, on_change)
     observers[name] = on_change
@@ -58,7 +74,7 @@ local function set_before_commit(name, on_change)
     if on_change == nil then
         trigger.del(on_replace, TRIGGER_NAME)
     else
-        trigger.set(on_replace, TRIGGER_NAME, function() end)
+        trigger.set(on_replace, TRIGGER_NAME, remember)
     end
     if next(observers) == nil then
         trigger.del('box.before_commit', TRIGGER_NAME)
@@ -92,6 +108,8 @@ end
 return {
     set = has_events and set_before_commit or set_on_replace,
     transaction_id = transaction_id,
+    count = function() return seen.count end,
+    notify_if_single = notify_if_single,
     -- Saves the examination of the open transaction, which changes no observed space.
     skip_transaction = function() skipped = transaction_id() end,
 }

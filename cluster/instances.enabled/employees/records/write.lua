@@ -164,7 +164,11 @@ local function attempt(request_id, fingerprint, apply_operation, expires_at)
         stage = 'row'
         local outcome = apply(request_id, apply_operation, applied_at)
         stage = 'commit'
-        recorder.commit(transaction, time_left)
+        if outcome.status == 'ok' then
+            recorder.commit(transaction, time_left)
+        else
+            leadership.commit(time_left)
+        end
         return outcome
     end)
     if done then

@@ -244,15 +244,14 @@ test('the result of a plan equals that of graphql-js', async () => {
 });
 
 test.each([
-  ['subscriptions', 'subscription { tick }'],
   ['directives', 'query ($no: Boolean!) { name @skip(if: $no) }'],
   ['the response key __proto__', '{ __proto__: name }'],
 ])('graphql-js executes %s', (_, text) => {
-  const ticking = buildSchema('type Query { name: String } type Subscription { tick: Int }');
+  const named = buildSchema('type Query { name: String }');
   const document = parse(text);
   const operation = getOperationAST(document);
   if (operation == null) throw new Error('The document has no operation');
-  expect(planOperation(ticking, document, operation)).toBeNull();
+  expect(planOperation(named, document, operation)).toBeNull();
 });
 
 test('a plan reads the schema as graphql-js does', async () => {
