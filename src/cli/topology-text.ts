@@ -39,7 +39,7 @@ export function renderSummaryLine(view: ReplicaSetView, paint: Paint): string {
   return paint(
     allHealthy ? 'green' : 'yellow',
     `Writable: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable, ` +
-      (broken === 0 ? 'replication healthy' : `replication broken in ${broken} of ${links.length} rows`) +
+      (broken === 0 ? `replication ${links.length === 0 && reachable > 1 ? 'unknown' : 'healthy'}` : `replication broken in ${broken} of ${links.length} rows`) +
       (orphans.length === 0 ? '' : `, cannot lead yet: ${orphans.join(', ')}`) +
       (problems === 0 ? '' : `, problems of declared spaces: ${problems}`),
   );
@@ -56,7 +56,7 @@ function renderNodes(view: ReplicaSetView, paint: Paint): string[] {
       orDash(status?.term),
       status === null || status.lsn < 0 ? '-' : String(status.lsn),
       orDash(status?.version.replace(/-\d+-g[0-9a-f]+$/, '')),
-      status === null ? '-' : formatDuration(status.uptimeSeconds),
+      status?.uptimeSeconds == null ? '-' : formatDuration(status.uptimeSeconds),
       node.problem ?? '',
     ];
   });

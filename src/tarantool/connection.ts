@@ -5,7 +5,7 @@ import { type Driver, openDriver } from './driver.js';
 import { classifyTarantoolError, NodeError, type NodeErrorCode, type Outcome } from './errors.js';
 import { type DisconnectReason, FramedSocket } from './framed-socket.js';
 import { maxFrameLength } from './frames.js';
-import type { CallReply } from './iproto.js';
+import type { CallReply, PlainReply, PlainRequest } from './iproto.js';
 import { parseReply, type Reply } from './reply.js';
 import type { Indexed } from './swap-remove-set.js';
 
@@ -39,7 +39,6 @@ interface PendingCall extends Indexed {
   readonly deadlineAt: number;
   /** `receivedBytes` when the call was sent. */
   readonly receivedBefore: number;
-  readonly resolve: (reply: Reply) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -90,24 +89,35 @@ export class Connection {
 
   /** Only after `onReady`. Rejects with a {@link NodeError}. */
   call(fn: string, args: readonly unknown[], deadlineAt: number): Promise<Reply> {
-    const sentAt = this.#options.clock.now();
     return new Promise((resolve, reject) => {
-      if (!(deadlineAt > sentAt)) {
-        const message = `No time was left to send ${fn}`;
-        reject(this.#error({ code: 'TIMEOUT', outcome: 'not-applied', message }));
-        return;
-      }
-      const receivedBefore = this.#socket.receivedBytes;
-      const call: PendingCall = { fn, sentAt, deadlineAt, receivedBefore, resolve, reject, index: -1 };
+      const call = this.#begin(fn, deadlineAt, reject);
       try {
-        this.#socket.call(fn, args, (reply) => this.#settle(call, reply));
+        this.#socket.call(fn, args, (reply) => this.#settle(call, reply, resolve));
       } catch (cause) {
         const message = `Not sent: ${messageOf(cause)}`;
-        reject(this.#error({ code: 'NODE_FAILURE', outcome: 'not-applied', message, cause }));
-        return;
+        throw this.#error({ code: 'NODE_FAILURE', outcome: 'not-applied', message, cause });
       }
       this.#pending.add(call);
     });
+  }
+
+  /** Like {@link call}, but resolves to every reply, also to an error. */
+  request(request: PlainRequest, deadlineAt: number): Promise<PlainReply> {
+    return new Promise((resolve, reject) => {
+      const call = this.#begin(request.name, deadlineAt, reject);
+      this.#socket.request(request, (reply) => {
+        if (this.#pending.delete(call)) resolve(reply);
+      });
+      this.#pending.add(call);
+    });
+  }
+
+  /** @throws NodeError after the deadline */
+  #begin(fn: string, deadlineAt: number, reject: PendingCall['reject']): PendingCall {
+    const sentAt = this.#options.clock.now();
+    if (!(deadlineAt > sentAt))
+      throw this.#error({ code: 'TIMEOUT', outcome: 'not-applied', message: `No time was left to send ${fn}` });
+    return { fn, sentAt, deadlineAt, receivedBefore: this.#socket.receivedBytes, reject, index: -1 };
   }
 
   /** Closes the connection. Calls in flight reject with the code of `reason` and an unknown outcome. Idempotent. */
@@ -115,18 +125,18 @@ export class Connection {
     this.#socket.destroy(reason);
   }
 
-  #settle(call: PendingCall, reply: CallReply): void {
+  #settle(call: PendingCall, reply: CallReply, resolve: (reply: Reply) => void): void {
     if (!this.#pending.delete(call)) return;
     if (reply.kind === 'refused') {
       call.reject(this.#error(classify(reply.errorNumber, reply.message)));
       return;
     }
     if (reply.kind === 'too-large') {
-      call.resolve({ status: 'rejected', code: replyTooLarge, max: maxFrameLength });
+      resolve({ status: 'rejected', code: replyTooLarge, max: maxFrameLength });
       return;
     }
     try {
-      call.resolve(parseReply(reply.value, this.#options.name));
+      resolve(parseReply(reply.value, this.#options.name));
     } catch (error) {
       call.reject(error);
     }

@@ -6,7 +6,7 @@ const maxValues = 500_000;
 const uncheckedBelowBytes = 64 * 1024;
 
 /** The length of a scalar value after its marker. */
-function lengthOf(marker: number, bytes: Buffer, at: number): number {
+export function lengthOf(marker: number, bytes: Buffer, at: number): number {
   switch (marker) {
     case 0xc4:
     case 0xd9:
@@ -52,7 +52,7 @@ function lengthOf(marker: number, bytes: Buffer, at: number): number {
 }
 
 /** The number of values in an array or a map, and the length of that number; null for scalar values. */
-function contentOf(marker: number, bytes: Buffer, at: number): { count: number; bytes: number } | null {
+export function contentOf(marker: number, bytes: Buffer, at: number): { count: number; bytes: number } | null {
   if (marker >= 0x80 && marker < 0x90) return { count: 2 * (marker - 0x80), bytes: 0 };
   if (marker >= 0x90 && marker < 0xa0) return { count: marker - 0x90, bytes: 0 };
   if (marker === 0xdc) return { count: bytes.readUInt16BE(at), bytes: 2 };

@@ -22,7 +22,7 @@ export function openDriver(
   socket: FramedSocket,
   options: {
     user: string;
-    /** Not empty: the driver would log in as guest. */
+    /** If it is empty, the user is guest. */
     password: string;
     onReady: () => void;
     /** The connection must be closed then. */

@@ -63,6 +63,9 @@ export class NodeError extends Error {
   }
 }
 
+/** ER_ACCESS_DENIED: the user lacks a privilege. */
+export const privilegeMissing = 42;
+
 type ErrorClass = readonly [code: NodeErrorCode, outcome: Outcome];
 
 /** Numbers and names from src/box/errcode.h of Tarantool. Those above 218 are newer than 2.6.0. */

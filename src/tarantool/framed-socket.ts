@@ -6,7 +6,7 @@ import { checkDecodedSize } from './decoded-size.js';
 import type { NodeErrorCode } from './errors.js';
 import { readHeader, type FrameHeader } from './frame-header.js';
 import { FrameSplitter, checkGreeting, isWhole } from './frames.js';
-import { type CallReply, decodeReply, encodeCall, syncOf } from './iproto.js';
+import { type CallReply, decodeReply, encodeCall, encodePlain, type PlainReply, type PlainRequest, syncOf } from './iproto.js';
 
 /** Why a connection was closed or could not be opened. */
 export interface DisconnectReason {
@@ -15,8 +15,8 @@ export interface DisconnectReason {
   readonly cause?: unknown;
 }
 
-/** Who gets the reply to a request: the caller of a function, or the driver. */
-type Receiver = ((reply: CallReply) => void) | typeof driver;
+/** Who gets the reply to a request: the caller of a function, the sender of a plain request, or the driver. */
+type Receiver = ((reply: CallReply) => void) | { readonly onPlain: (reply: PlainReply) => void } | typeof driver;
 const driver = Symbol('driver');
 
 /** Emptied when the reply arrives: an old table of the Map could keep it alive (see `SwapRemoveSet`). */
@@ -52,7 +52,7 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
   readonly #splitter = new FrameSplitter();
   /** By sync. Includes requests whose callers have timed out. */
   readonly #pending = new Map<number, PendingRequest>();
-  #greeted = false;
+  #greeting = '';
   #closed = false;
   #nextSync = firstSync;
   #driverErrorNumber: number | null = null;
@@ -101,10 +101,20 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
    * Throws if an argument cannot be encoded, and then sends nothing.
    */
   call(fn: string, args: readonly unknown[], onReply: (reply: CallReply) => void): void {
+    const sync = this.#takeSync();
+    this.#send(encodeCall(sync, fn, args), { sync, receiver: onReply });
+  }
+
+  /** Calls back like {@link call}. */
+  request(request: PlainRequest, onPlain: (reply: PlainReply) => void): void {
+    const sync = this.#takeSync();
+    this.#send(encodePlain(sync, request), { sync, receiver: { onPlain } });
+  }
+
+  #takeSync(): number {
     const sync = this.#nextSync;
-    const request = encodeCall(sync, fn, args);
     this.#nextSync = sync === lastSync ? firstSync : sync + 1;
-    this.#send(request, { sync, receiver: onReply });
+    return sync;
   }
 
   /** The driver passes one whole request at a time. */
@@ -154,15 +164,19 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
 
   #deliver(piece: Buffer): void {
     if (this.#closed) return;
-    if (!this.#greeted) {
+    if (this.#greeting === '') {
       checkGreeting(piece);
-      this.#greeted = true;
+      this.#greeting = piece.toString('latin1', 0, 63);
       this.emit('data', piece);
       return;
     }
     const header = readHeader(piece);
     const receiver = this.#takeReceiver(header);
     if (receiver === null) return;
+    if (typeof receiver === 'object') {
+      receiver.onPlain(this.#plainReplyOf(piece, header));
+      return;
+    }
     if (receiver !== driver && !isWhole(piece)) {
       receiver({ kind: 'too-large' });
       return;
@@ -174,6 +188,18 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     }
     this.#driverErrorNumber = header.errorNumber;
     this.emit('data', piece);
+  }
+
+  #plainReplyOf(frame: Buffer, header: FrameHeader): PlainReply {
+    if (!isWhole(frame)) return { kind: 'too-large' };
+    try {
+      checkDecodedSize(frame);
+    } catch {
+      // The tuples of another program can have any number of values.
+      return { kind: 'too-large' };
+    }
+    const refusal = header.kind === 'error' ? decodeReply(frame, header) : null;
+    return refusal?.kind === 'refused' ? refusal : { kind: 'frame', frame, greeting: this.#greeting };
   }
 
   /** Returns null if the frame belongs to no pending request. */

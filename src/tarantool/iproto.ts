@@ -14,11 +14,23 @@ export type CallReply =
   /** The frame is longer than allowed, and was skipped. */
   | { readonly kind: 'too-large' };
 
+/** A request other than a call: plain-requests.ts. */
+export interface PlainRequest {
+  readonly name: string;
+  readonly type: number;
+  readonly body: Buffer;
+}
+
+/** The reply to a plain request is not decoded. `greeting` is the first line that the node has sent. */
+export type PlainReply =
+  | { readonly kind: 'frame'; readonly frame: Buffer; readonly greeting: string }
+  | Exclude<CallReply, { kind: 'result' }>;
+
 // Standard MessagePack: no records, maps with the shortest header, and nil for undefined.
-const packer = new Packr({ useRecords: false, variableMapSize: true, encodeUndefinedAsNil: true });
+export const packer = new Packr({ useRecords: false, variableMapSize: true, encodeUndefinedAsNil: true });
 // Integers beyond 53 bits become bigints. The types of the codec lack this option.
 const exactIntegers: object = { int64AsType: 'auto' };
-const unpacker = new Unpackr({ useRecords: false, mapsAsObjects: true, ...exactIntegers });
+export const unpacker = new Unpackr({ useRecords: false, mapsAsObjects: true, ...exactIntegers });
 // MP_UUID: the READONLY error of Tarantool 3 has the leader's. The codec has one table of extensions for all its instances.
 addExtension({ type: 2, unpack: unpackUuid });
 
@@ -40,6 +52,8 @@ const callType = 0x0a;
 /** The position after prefix, map, type, key and 0xce. The driver uses the same layout. */
 const syncOffset = 10;
 
+const headerOf = (type: number): number[] => [0xce, 0, 0, 0, 0, 0x82, 0x00, type, 0x01, 0xce, 0, 0, 0, 0];
+
 /** By function: the bytes before the arguments, with length and sync left at 0. */
 const callHeaders = new Map<string, Buffer>();
 
@@ -47,9 +61,8 @@ const callHeaders = new Map<string, Buffer>();
 function callHeaderOf(fn: string): Buffer {
   const known = callHeaders.get(fn);
   if (known !== undefined) return known;
-  const header = [0xce, 0, 0, 0, 0, 0x82, 0x00, callType, 0x01, 0xce, 0, 0, 0, 0];
   const callHeader = Buffer.concat([
-    Buffer.from([...header, 0x82, keyFunction]),
+    Buffer.from([...headerOf(callType), 0x82, keyFunction]),
     packer.pack(fn),
     Buffer.from([keyArguments]),
   ]);
@@ -59,11 +72,16 @@ function callHeaderOf(fn: string): Buffer {
 
 /** Returns a whole request. `sync` has 32 bits. Throws if a value cannot be encoded. */
 export function encodeCall(sync: number, fn: string, args: readonly unknown[]): Buffer {
-  const callHeader = callHeaderOf(fn);
-  const body = packer.pack(packIntegers(args));
-  const frame = Buffer.allocUnsafe(callHeader.length + body.length);
-  callHeader.copy(frame);
-  body.copy(frame, callHeader.length);
+  return encodeFrame(sync, callHeaderOf(fn), packer.pack(packIntegers(args)));
+}
+
+export const encodePlain = (sync: number, { type, body }: PlainRequest): Buffer =>
+  encodeFrame(sync, Buffer.from(headerOf(type)), body);
+
+function encodeFrame(sync: number, head: Buffer, rest: Buffer): Buffer {
+  const frame = Buffer.allocUnsafe(head.length + rest.length);
+  head.copy(frame);
+  rest.copy(frame, head.length);
   frame.writeUInt32BE(frame.length - prefixLength, 1);
   frame.writeUInt32BE(sync, syncOffset);
   return frame;

@@ -7,7 +7,8 @@ export interface NodeStatus {
   /** Changes with every start of the process. */
   readonly bootId: string;
   readonly version: string;
-  readonly uptimeSeconds: number;
+  /** Null from a node without the role. */
+  readonly uptimeSeconds: number | null;
   /** Null from older nodes. */
   readonly pid: number | null;
   readonly role: 'leader' | 'follower' | 'candidate';
@@ -108,7 +109,7 @@ const nodeStatus = z
     instance_uuid: z.string().min(1).max(500),
     boot_id: z.string().min(1).max(500),
     version: text,
-    uptime: z.number().min(0),
+    uptime: z.number().min(0).nullable(),
     pid: orNull(count),
     role: z.enum(['leader', 'follower', 'candidate']),
     term,

@@ -1,6 +1,7 @@
 import { Connection, type ConnectionOptions } from './connection.js';
 import { NodeError } from './errors.js';
 import type { DisconnectReason } from './framed-socket.js';
+import type { PlainReply, PlainRequest } from './iproto.js';
 import type { Reply } from './reply.js';
 
 /**
@@ -76,7 +77,7 @@ export class TarantoolNode {
 
   /** Does not connect. Throws a TypeError if the password is empty, because the driver would log in as guest. */
   constructor(options: TarantoolNodeOptions) {
-    if (options.password === '') throw new TypeError(`The password of user ${options.user} is empty`);
+    if (options.password === '' && options.user !== 'guest') throw new TypeError(`The password of user ${options.user} is empty`);
     this.#options = options;
     this.#password = options.password;
   }
@@ -127,6 +128,14 @@ export class TarantoolNode {
     const state = this.#state;
     return state.phase === 'ready'
       ? state.connection.call(fn, args, deadlineAt)
+      : Promise.reject(this.#notConnected(state));
+  }
+
+  /** Sends a request that needs no function. Like {@link call}, but resolves to every reply, also to an error. */
+  request(request: PlainRequest, deadlineAt: number): Promise<PlainReply> {
+    const state = this.#state;
+    return state.phase === 'ready'
+      ? state.connection.request(request, deadlineAt)
       : Promise.reject(this.#notConnected(state));
   }
 
