@@ -1,5 +1,5 @@
-import { fieldTypes, idLimits, isTypeName, noLimits, typeNames, type TypeName } from './field-types.js';
-import { camelCase } from './names.js';
+import { fieldTypes, idLimits, isTypeName, noLimits, storedTypeOf, typeNames } from './field-types.js';
+import { avoiding, camelCase } from './names.js';
 import type { SpaceField } from './space.js';
 import { isStoredValue, type Limits, type StoredValue } from './stored-value.js';
 import { toNormal } from './values.js';
@@ -36,18 +36,46 @@ const fieldKeys = {
   unique: 'boolean',
 } as const;
 
-const primaryKeyKeys = { description: 'string', name: 'any', type: 'any' } as const;
+const serialKeys = { description: 'string', name: 'any', type: 'any' } as const;
+
+/** Without `permission`: ids and cursors have the values of a key. */
+const primaryKeyKeys = {
+  description: 'string',
+  index: 'boolean',
+  max: 'number',
+  min: 'number',
+  name: 'any',
+  references: 'string',
+  type: 'any',
+  unique: 'boolean',
+} as const;
+
+/** What fields need to know about their space, and about those that they refer to, before these are checked. */
+export interface Outline {
+  readonly isExisting: boolean;
+  /** The positions of the fields of the primary key. */
+  readonly key: readonly number[];
+  /** The type of the first of them. */
+  readonly keyType: unknown;
+  readonly isSerial: boolean;
+}
+
+export interface FieldPlace {
+  readonly index: number;
+  readonly path: string;
+  readonly space: Outline;
+  readonly outlineOf: (space: string) => Outline;
+}
 
 type FieldKeys = Values<typeof fieldKeys>;
 
-export const identifierRule =
-  'must have lower-case letters, digits and single underscores, and begin with a letter';
+export const identifierRule = 'must have letters, digits and single underscores, and begin with a letter';
 
 export const isEntry = (value: unknown): value is Entry =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && Object.keys(value).length > 0;
 
 export const isIdentifier = (name: unknown): name is string =>
-  typeof name === 'string' && name.length <= 60 && /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/.test(name);
+  typeof name === 'string' && name.length <= 60 && /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/i.test(name);
 
 /** Reports unknown keys and values of a wrong type, and returns the rest. */
 export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, report: Report): Values<K> {
@@ -68,64 +96,64 @@ export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, 
   return Object(Object.fromEntries(valid.map((key) => [key, given[key]])));
 }
 
-const primaryKeyOptions: Omit<SpaceField, 'name' | 'description'> = {
-  graphqlName: 'id',
-  index: 0,
-  type: 'unsigned',
-  isNullable: false,
-  isIndexed: true,
-  isUnique: true,
-  isMultiline: false,
-  ...idLimits,
-  references: null,
-  permission: null,
-  default: null,
-};
-
-export function parseField(given: unknown, index: number, path: string, report: Report): SpaceField | null {
+export function parseField(given: unknown, place: FieldPlace, report: Report): SpaceField | null {
+  const { index, path, space } = place;
   if (!isEntry(given)) {
     report(path, 'must be a map with name and type');
     return null;
   }
-  const keys: FieldKeys = checkKeys(given, index === 0 ? primaryKeyKeys : fieldKeys, path, report);
-  const { references = null, permission = null, description = null } = keys;
+  const ofKey = space.isSerial ? serialKeys : primaryKeyKeys;
+  const keys: FieldKeys = checkKeys(given, space.key.includes(index) ? ofKey : fieldKeys, path, report);
+  const { type, permission } = keys;
   const name = isIdentifier(keys.name) ? keys.name : null;
   report(`${path}.name`, name === null && identifierRule);
-  const typeProblem = problemWithType(keys, index);
+  const typeProblem = problemWithType(keys, place);
   report(`${path}.type`, typeProblem);
-  const isPermission = permission === null || /^[\w-]+:[\w-]+$/.test(permission);
+  const isPermission = permission === undefined || /^[\w-]+:[\w-]+$/.test(permission);
   report(`${path}.permission`, !isPermission && 'must have the form salaries:read');
-  const { type } = keys;
   // Checks of limits and values would report the same mistake again.
   if (typeProblem !== null || !isTypeName(type)) return null;
-  if (index === 0) return name === null ? null : { ...primaryKeyOptions, name, description };
-  const limits = parseLimits(keys, type, path, report);
-  report(`${path}.multiline`, keys.multiline === true && type !== 'string' && 'is for strings only');
-  const field: SpaceField = {
-    name: name ?? '',
-    graphqlName: camelCase(name ?? ''),
+  const unlimited = fieldOf({ ...keys, name: name ?? '', type }, place);
+  const field = { ...unlimited, ...parseLimits(keys, unlimited, path, report) };
+  report(`${path}.multiline`, field.isMultiline && type !== 'string' && 'is for strings only');
+  report(path, (field.isKey || field.isIndexed) && problemWithIndexOn(field));
+  const defaultValue = parseDefault(keys.default, field, `${path}.default`, report);
+  return name === null ? null : { ...field, default: defaultValue };
+}
+
+export const problemWithIndexOn = ({ type }: SpaceField): string | null =>
+  fieldTypes[type].isUnordered ? `a field of type ${type} cannot be in a key or an index` : null;
+
+function fieldOf(
+  keys: FieldKeys & Pick<SpaceField, 'name' | 'type'>,
+  { index, space, outlineOf }: FieldPlace,
+): SpaceField {
+  const { name, type, references = null, permission = null, description = null } = keys;
+  const isKey = space.key.includes(index);
+  const isWholeKey = isKey && space.key.length === 1;
+  return {
+    name,
+    graphqlName: isKey && space.isSerial ? 'id' : avoiding(camelCase(name), isWholeKey ? [] : ['id']),
     index,
     type,
+    isKey,
+    isSerial: references === null ? isKey && space.isSerial : outlineOf(references).isSerial,
+    isExisting: space.isExisting,
     isNullable: keys.is_nullable === true,
-    isIndexed: keys.index === true || keys.unique === true || references !== null,
-    isUnique: keys.unique === true,
+    isIndexed: space.key[0] === index || keys.index === true || keys.unique === true || references !== null,
+    isUnique: isWholeKey || keys.unique === true,
     isMultiline: keys.multiline === true,
-    ...limits,
+    ...noLimits,
     references,
     permission,
     description,
     default: null,
   };
-  const defaultValue = parseDefault(keys.default, field, `${path}.default`, report);
-  return name === null ? null : { ...field, default: defaultValue };
 }
 
-function problemWithType({ type, references }: FieldKeys, index: number): string | null {
-  if (index === 0 || references !== undefined) {
-    const reason =
-      index === 0 ? ': the first field is the primary key' : ', as the primary key that it refers to';
-    return type === 'unsigned' ? null : `must be unsigned${reason}`;
-  }
+function problemWithType({ type, references }: FieldKeys, { outlineOf }: FieldPlace): string | null {
+  const wanted = references === undefined ? null : outlineOf(references).keyType;
+  if (isTypeName(wanted) && type !== wanted) return `must be ${wanted}, as the primary key that it refers to`;
   if (isTypeName(type)) return null;
   const meant = typeNames.find((name) => type !== undefined && fieldTypes[name].alias === type);
   return meant === undefined
@@ -138,18 +166,20 @@ function parseDefault(given: unknown, field: SpaceField, path: string, report: R
   const problem = problemWith(given, field);
   report(path, problem);
   report(path, (field.isNullable || field.isUnique) && 'is not for a nullable or unique field');
-  return problem === null && isStoredValue(given) ? toNormal(given, field.type) : null;
+  return problem === null && isStoredValue(given) ? toNormal(given, field) : null;
 }
 
 /** The declared limits of a field, or the defaults of its type. */
-function parseLimits(keys: FieldKeys, type: TypeName, path: string, report: Report): Limits {
-  const { limits, wide } = fieldTypes[type];
+function parseLimits(keys: FieldKeys, field: SpaceField, path: string, report: Report): Limits {
+  const { limits, wide } = fieldTypes[field.type];
   const given = [keys.min, keys.max].filter((limit) => limit !== undefined);
-  if (limits === undefined || keys.references !== undefined) {
+  if (limits === undefined || field.isSerial || field.references !== null) {
     report(path, given.length > 0 && 'min and max are for strings and numbers only, not for references');
-    return limits === undefined ? noLimits : idLimits;
+    return field.isSerial ? idLimits : noLimits;
   }
-  const { min = limits.defaults.min, max = limits.defaults.max } = keys;
+  const widest = { min: field.type === 'string' || field.type === 'unsigned' ? 0 : null, max: null };
+  const defaults = field.isExisting ? widest : limits.defaults;
+  const { min = defaults.min, max = defaults.max } = keys;
   report(path, min !== null && max !== null && min > max && 'min is greater than max');
   const [problem] = given.flatMap((limit) => limits.check?.(limit) ?? []);
   report(path, problem !== undefined && `min and max ${problem}`);
@@ -163,8 +193,9 @@ function parseLimits(keys: FieldKeys, type: TypeName, path: string, report: Repo
 
 /** Returns why a default or a first row cannot have this value, or null. */
 export function problemWith(value: unknown, field: SpaceField): string | null {
-  if (value == null) return field.isNullable || field.index === 0 ? null : 'must not be null';
-  const { accepts, acceptsDeclared = accepts, example, limits, check } = fieldTypes[field.type];
+  if (value == null)
+    return field.isNullable || (field.isSerial && field.graphqlName === 'id') ? null : 'must not be null';
+  const { accepts, acceptsDeclared = accepts, example, limits, check } = storedTypeOf(field);
   if (!isStoredValue(value) || !acceptsDeclared(value)) {
     return `must be of type ${field.type}${example === undefined ? '' : `, such as "${example}"`}`;
   }

@@ -9,10 +9,18 @@ import {
 import { GraphQLUUID } from 'graphql-scalars';
 import { compareTimes, dateTime } from './date-time.js';
 import { compareExactly, isDecimalWithin, isExactNumber } from './exact-number.js';
+import { jsonScalar, parseJson } from './json.js';
 import type { OperatorGroup } from './operators.js';
-import { bigIntScalar, decimalScalar, isAcceptedBy } from './scalars.js';
+import { base64Scalar, bigIntScalar, decimalScalar, isAcceptedBy, isBase64 } from './scalars.js';
 import type { Comparison, Limits, StoredValue } from './stored-value.js';
-import { formsOfText, loneSurrogate, normalText, problemWithSearchText, problemWithText } from './texts.js';
+import {
+  formsOfText,
+  loneSurrogate,
+  normalText,
+  problemWithSearchText,
+  problemWithText,
+  problemWithVerbatimText,
+} from './texts.js';
 
 /* The field types. A new one is an entry in `fieldTypes`, and one in records/types.lua for the nodes. */
 
@@ -26,7 +34,7 @@ export interface FieldType extends Comparison {
   readonly operators: readonly OperatorGroup[];
   /** The input of the console: web/console/state/inputs.ts. */
   readonly input:
-    'bigInteger' | 'boolean' | 'code' | 'decimal' | 'float' | 'id' | 'integer' | 'text' | 'time';
+    'bigInteger' | 'boolean' | 'code' | 'decimal' | 'float' | 'id' | 'integer' | 'json' | 'text' | 'time';
   /** The name of the type in other programs, for the message about a mistake. */
   readonly alias?: string;
   /** For messages and example operations, if the name of the type does not tell how a value is written. */
@@ -45,6 +53,10 @@ export interface FieldType extends Comparison {
   readonly write?: (value: Value) => Value;
   /** Converts a value from a node for the scalar. */
   readonly read?: (value: unknown) => unknown;
+  /** The value that a part of an id stands for, or null. The default is the text itself, if `accepts` allows it. */
+  readonly parseId?: (text: string) => StoredValue;
+  /** True if Tarantool has no index for it. */
+  readonly isUnordered?: boolean;
   /** The value as the nodes store it. */
   readonly normalize?: (value: Value) => Value;
   /** The same text for normalized values that are equal. */
@@ -80,6 +92,10 @@ const checkFinite = (value: Value) =>
 
 const compareUnordered = (a: unknown, b: unknown): number => (a === b ? 0 : NaN);
 
+/** Plain digits only: `1e3`, `01` and `1.0` would give one row several ids in the cache of a client. */
+const isPlainInteger = (text: string): boolean => /^(0|-?[1-9]\d{0,19})$/.test(text);
+const toInteger = (value: Value): Value => (Number.isSafeInteger(Number(value)) ? Number(value) : value);
+
 function integerType(lowest: bigint, highest: bigint): FieldType {
   const check: Check = (value, { min, max }) => {
     const [from, to] = [min ?? lowest, max ?? highest];
@@ -94,6 +110,7 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
     accepts,
     check,
     compare: compareExactly,
+    parseId: (text: string) => (isPlainInteger(text) && accepts(text) ? toInteger(text) : null),
   } as const;
   return {
     ...shared,
@@ -114,7 +131,7 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
       scalar: bigIntScalar,
       input: 'bigInteger',
       checkOperand: (value) => check(value, noLimits),
-      write: (value) => (Number.isSafeInteger(Number(value)) ? Number(value) : value),
+      write: toInteger,
     },
   };
 }
@@ -133,7 +150,31 @@ const float: FieldType = {
   checkOperand: checkFinite,
   // Tarantool sends whole numbers as integers.
   read: (value) => (typeof value === 'bigint' ? Number(value) : value),
+  parseId: (text) => {
+    const number = Number(text);
+    // A `number` of Tarantool can be an integer of 64 bits, which JavaScript would round.
+    if (isPlainInteger(text)) return BigInt(number) === BigInt(text) ? number : text;
+    return Number.isFinite(number) && String(number) === text ? number : null;
+  },
 };
+
+/** Its values travel as JSON text. */
+function jsonType(noun: string, example: string, has: (value: unknown) => boolean): FieldType {
+  const accepts = (text: unknown): boolean => {
+    const value = parseJson(text);
+    return value != null && has(value);
+  };
+  return {
+    scalar: jsonScalar,
+    operators: [],
+    compare: compareUnordered,
+    input: 'json',
+    isUnordered: true,
+    example,
+    accepts,
+    check: (text) => (accepts(text) ? null : `must be ${noun}`),
+  };
+}
 
 /** Infers the names of the types. */
 const table = <Name extends string>(types: Record<Name, FieldType>): Readonly<Record<Name, FieldType>> =>
@@ -172,6 +213,7 @@ export const fieldTypes = table({
     input: 'boolean',
     alias: 'bool',
     accepts: (value) => typeof value === 'boolean',
+    parseId: (text) => [true, false].find((value) => String(value) === text) ?? null,
   },
   uuid: {
     scalar: GraphQLUUID,
@@ -210,6 +252,22 @@ export const fieldTypes = table({
     accepts: (value) => typeof value === 'string' && isAcceptedBy(dateTime, value),
     normalize: (value) => dateTime.parseValue(value).toISOString(),
   },
+  varbinary: {
+    scalar: base64Scalar,
+    operators: ['equality', 'list'],
+    compare: compareUnordered,
+    input: 'code',
+    example: 'aGk=',
+    accepts: isBase64,
+  },
+  map: jsonType('an object', '{}', (value) => typeof value === 'object' && !Array.isArray(value)),
+  array: jsonType('a list', '[]', Array.isArray),
+  any: jsonType('JSON', '{}', () => true),
+  scalar: {
+    ...jsonType('a text, a number or a boolean', '1', (value) => typeof value !== 'object'),
+    isUnordered: false,
+    key: (text) => JSON.stringify(parseJson(text) ?? text),
+  },
 });
 
 export type TypeName = keyof typeof fieldTypes;
@@ -219,14 +277,13 @@ export const isTypeName = (name: unknown): name is TypeName =>
 
 export const typeNames = Object.keys(fieldTypes).filter(isTypeName).toSorted();
 
-/** Plain digits only: `1e3`, `01` and `1.0` would give one row several ids in the cache of a client. */
+/** For the ids that the nodes generate. */
 export const checkId = (value: Value): string | null =>
   /^[1-9]\d{0,15}$/.test(String(value)) && Number.isSafeInteger(Number(value))
     ? null
     : rangeRule('whole number', idLimits.min, idLimits.max);
 
-/** Primary keys and references. */
-const id: FieldType = {
+const serialId: FieldType = {
   scalar: GraphQLID,
   operators: ['equality', 'list'],
   compare: compareExactly,
@@ -238,17 +295,69 @@ const id: FieldType = {
   write: Number,
 };
 
+/** The texts of keys and of existing spaces, which are stored and compared as they are given. */
+const verbatimText: FieldType = {
+  scalar: GraphQLString,
+  operators: fieldTypes.string.operators,
+  compare: compareUnordered,
+  input: 'text',
+  example: 'a text in quotes',
+  accepts: fieldTypes.string.accepts,
+  check: (value, limits) => problemWithVerbatimText(String(value), limits),
+};
+
+/** A type as `ID`, whose values are texts. */
+function asId(name: TypeName): FieldType {
+  const type = name === 'string' ? verbatimText : fieldTypes[name];
+  const { accepts, compare, check, normalize } = type;
+  const { parseId = (text) => (accepts(text) ? (normalize?.(text) ?? text) : null) } = type;
+  const example = type.example ?? (name === 'boolean' ? 'true' : '1');
+  const write = (value: Value): Value => parseId(String(value)) ?? value;
+  const checkOperand = (value: Value) =>
+    parseId(String(value)) === null ? `must be of type ${name}, such as "${example}"` : null;
+  return {
+    ...serialId,
+    input: 'code',
+    example: name === 'string' ? 'a' : example,
+    accepts,
+    compare,
+    write,
+    checkOperand,
+    check: (value, limits) => checkOperand(value) ?? check?.(write(value), limits) ?? null,
+  };
+}
+
+const idTypes: Partial<Record<TypeName, FieldType>> = {};
+
 /** All scalars that fields can have. */
 export const fieldScalars = new Set(
-  [id, ...Object.values(fieldTypes)].flatMap(({ scalar, wide }) => [scalar, wide?.scalar ?? scalar]),
+  [serialId, ...Object.values(fieldTypes)].flatMap(({ scalar, wide }) => [scalar, wide?.scalar ?? scalar]),
 );
 
+/** What decides on the type of a `SpaceField`. */
+interface TypedField extends Limits {
+  readonly type: TypeName;
+  readonly graphqlName: string;
+  readonly references: string | null;
+  readonly isKey: boolean;
+  readonly isSerial: boolean;
+  readonly isExisting: boolean;
+}
+
+/** The type of a field as an id, or as a part of one. */
+export const idTypeOf = ({ type, isSerial }: TypedField): FieldType =>
+  isSerial ? serialId : (idTypes[type] ??= asId(type));
+
+/** The declared type of a field, with its rules for texts. */
+export const storedTypeOf = ({ type, isKey, isExisting, references }: TypedField): FieldType =>
+  type === 'string' && (isKey || isExisting || references !== null) ? verbatimText : fieldTypes[type];
+
 /** The type of a field in GraphQL: that of its declaration, unless it is an id or a wide integer. */
-export function fieldTypeOf(
-  field: Limits & { readonly type: TypeName; readonly index: number; readonly references: string | null },
-): FieldType {
-  if (field.index === 0 || field.references !== null) return id;
-  const type = fieldTypes[field.type];
+export function fieldTypeOf(field: TypedField): FieldType {
+  const type = storedTypeOf(field);
+  // JSON has no filter, which a key needs.
+  const isJsonKey = field.isKey && type.scalar === jsonScalar;
+  if (field.graphqlName === 'id' || field.references !== null || isJsonKey) return idTypeOf(field);
   const fitsInt = (field.min ?? -Infinity) >= int.min && (field.max ?? Infinity) <= int.max;
   return fitsInt ? type : (type.wide ?? type);
 }

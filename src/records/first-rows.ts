@@ -1,36 +1,31 @@
 import type { Report } from './declared-field.js';
-import type { SpaceField } from './space.js';
+import { uniqueKeysOf, type Space } from './space.js';
 import type { StoredValue } from './stored-value.js';
-import { keyOfValue } from './values.js';
+import { keyOfValues } from './values.js';
 
 /* Checks the first rows of a space for duplicates. The nodes do the same in records/first_rows.lua. */
 
-/** `rows` has null in place of each invalid row. */
-export interface FirstRows {
-  readonly name: string;
-  readonly fields: readonly SpaceField[];
-  readonly rows: readonly (readonly StoredValue[] | null)[];
-}
+/** Has null in place of each invalid row. */
+export type FirstRows = readonly (readonly StoredValue[] | null)[];
 
 /** Reports equal ids and unique values, which would keep the nodes from storing any of the rows. */
-export function checkFirstRows({ name, fields, rows }: FirstRows, report: Report): void {
-  const seen = fields.map(() => new Map<string, number>());
+export function checkFirstRows(space: Space, rows: FirstRows, report: Report): void {
+  const keys = uniqueKeysOf(space).map((fields) => ({ fields, seen: new Map<string, number>() }));
   let generated = 0;
-  for (const [index, row] of rows.entries()) {
-    if (row === null) continue;
-    for (const field of fields.filter(({ isUnique }) => isUnique)) {
-      let value = row[field.index] ?? null;
-      const isId = field.index === 0;
-      if (isId && value === null) value = generated += 1;
-      if (value === null) continue;
-      const key = keyOfValue(value, field);
-      const first = seen[field.index]?.get(key);
-      const what = isId ? `the id ${key}` : 'this value';
+  for (const [index, given] of rows.entries()) {
+    if (given === null) continue;
+    const row = given[space.key[0].index] === null ? given.with(0, (generated += 1)) : given;
+    for (const { fields, seen } of keys) {
+      const key = keyOfValues(row, fields);
+      if (key === null) continue;
+      const first = seen.get(key);
+      const value =
+        fields[0].isKey && space.key.length === 1 ? `the id ${row[fields[0].index]}` : 'this value';
       report(
-        `spaces.${name}.rows[${index}][${field.index}]`,
-        first !== undefined && `rows[${first}] has ${what} already`,
+        `spaces.${space.name}.rows[${index}][${fields[0].index}]`,
+        first !== undefined && `rows[${first}] has ${fields.length > 1 ? 'these values' : value} already`,
       );
-      if (first === undefined) seen[field.index]?.set(key, index);
+      if (first === undefined) seen.set(key, index);
     }
   }
 }

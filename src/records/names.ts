@@ -1,14 +1,20 @@
-import { fieldScalars } from './field-types.js';
+import { fieldScalars, fieldTypes, type TypeName } from './field-types.js';
+import { jsonScalar } from './json.js';
+import { base64Scalar } from './scalars.js';
 
 /* Derives the GraphQL names of declared spaces. The nodes check them in records/names.lua. */
 
+/** `userID`, `User_Id` and `USER_ID` -> `user_id`. All GraphQL names derive from this form. */
+export const snakeCase = (name: string): string => name.replace(/([a-z]\d*)([A-Z])/g, '$1_$2').toLowerCase();
+
 /** `department_id` -> `departmentId` */
 export const camelCase = (name: string): string =>
-  name.replace(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
+  snakeCase(name).replace(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
+
+export const capitalize = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
 
 /** `office_room` -> `OfficeRoom` */
-export const pascalCase = (name: string): string =>
-  camelCase(name).replace(/^[a-z]/, (letter) => letter.toUpperCase());
+export const pascalCase = (name: string): string => capitalize(camelCase(name));
 
 /**
  * Pairs of a plural ending and its singular; the first match is used. `^` is the start of a word. Singulars of version 0.3.0 that
@@ -48,6 +54,12 @@ export function singularOf(name: string): string {
   return name.replace(rule.plural, rule.singular);
 }
 
+/** For a space whose name is a singular: `user` -> `users`, `category` -> `categories`. */
+export function pluralOf(name: string): string {
+  if (/[^aeiou]y$/.test(name)) return `${name.slice(0, -1)}ies`;
+  return /([sxz]|[cs]h)$/.test(name) ? `${name}es` : `${name}s`;
+}
+
 /** Singular words that end like plurals. Version 0.3.0 served them without their `s`, so they keep that name. */
 const noPlurals =
   /(?:sis|ss|us|(?<![a-z0-9])(?:alias|atlas|axis|bias|canvas|chaos|gas|iris|lens|means|news|series|species))$/;
@@ -78,12 +90,12 @@ export interface SpaceNames {
 export const avoiding = (name: string, taken: readonly string[]): string =>
   taken.includes(name) ? avoiding(`${name}_`, taken) : name;
 
-export const namesOf = ({ name, singular }: { name: string; singular: string }): SpaceNames => ({
+export const namesOf = ({ plural, singular }: { plural: string; singular: string }): SpaceNames => ({
   one: camelCase(singular),
-  many: camelCase(name),
+  many: camelCase(plural),
   type: pascalCase(singular),
-  types: pascalCase(name),
-  code: singular.toUpperCase(),
+  types: pascalCase(plural),
+  code: snakeCase(singular).toUpperCase(),
   changed: avoiding(`${camelCase(singular)}Changed`, ['leadershipChanged']),
   changedRow: avoiding(camelCase(singular), ['at', 'cursor', 'id', 'kind', 'previous']),
 });
@@ -101,6 +113,12 @@ export function graphqlNamesOf({ one, many, type, types }: SpaceNames): readonly
     `Query.${many}`,
   ];
 }
+
+const namesOfScalar = ({ name }: { readonly name: string }) => [
+  name,
+  `${name}Filter`,
+  `Nullable${name}Filter`,
+];
 
 /** The names that the gateway uses itself. */
 export const builtInNames: readonly string[] = [
@@ -120,5 +138,13 @@ export const builtInNames: readonly string[] = [
   'Topology',
   'Query.leadershipHistory',
   'Query.topology',
-  ...[...fieldScalars].flatMap(({ name }) => [name, `${name}Filter`, `Nullable${name}Filter`]),
+  ...[...fieldScalars]
+    .filter((scalar) => scalar !== jsonScalar && scalar !== base64Scalar)
+    .flatMap(namesOfScalar),
+];
+
+/** `JSON` and `Base64` are taken only if a field needs them, so that older declarations stay valid. */
+export const builtInNamesWith = (fields: readonly { readonly type: TypeName }[]): readonly string[] => [
+  ...builtInNames,
+  ...fields.flatMap(({ type }) => namesOfScalar(fieldTypes[type].scalar)),
 ];

@@ -53,6 +53,22 @@ export const decimalScalar = textScalar({
   parse: plainNumber,
 });
 
+/** Only the canonical form, so that equal bytes have equal texts. */
+export const isBase64 = (value: unknown): value is string =>
+  typeof value === 'string' && Buffer.from(value, 'base64').toString('base64') === value;
+
+function parseBase64(value: unknown): string {
+  if (isBase64(value)) return value;
+  throw new GraphQLError('Base64 must be a text such as "aGk=", with padding and without spaces');
+}
+
+export const base64Scalar = new GraphQLScalarType({
+  name: 'Base64',
+  description: 'Bytes in Base64 (RFC 4648), with padding.',
+  serialize: parseBase64,
+  parseValue: parseBase64,
+});
+
 export function isAcceptedBy(scalar: GraphQLScalarType, value: unknown): boolean {
   try {
     scalar.parseValue(value);

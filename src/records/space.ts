@@ -1,17 +1,23 @@
 import type { TypeName } from './field-types.js';
-import type { SpaceNames } from './names.js';
+import { avoiding, snakeCase, type SpaceNames } from './names.js';
 import type { Limits, StoredValue } from './stored-value.js';
 
 export interface SpaceField extends Required<Limits> {
   /** In the declaration and in Tarantool. */
   readonly name: string;
-  /** In GraphQL; the first field is `id`. */
+  /** In GraphQL; `id` only if the field is the whole primary key. */
   readonly graphqlName: string;
   /** The position in a row, from 0. */
   readonly index: number;
   readonly type: TypeName;
   readonly isNullable: boolean;
-  /** True if lists can be ordered by the field. */
+  /** True if it is the primary key, or a part of it. */
+  readonly isKey: boolean;
+  /** True if it has the ids that the nodes generate, from 1 to 2^53 - 1: such a primary key, or a reference to one. */
+  readonly isSerial: boolean;
+  /** As of its space: stored values can have another type, and texts are not normalized. */
+  readonly isExisting: boolean;
+  /** True if it has an index of its own, or is the first of the primary key. */
   readonly isIndexed: boolean;
   readonly isUnique: boolean;
   /** The name of the space that the field refers to. */
@@ -22,13 +28,25 @@ export interface SpaceField extends Required<Limits> {
   readonly default: StoredValue;
 }
 
+export type Fields = readonly [SpaceField, ...SpaceField[]];
+
 /** A declared space. */
 export interface Space {
   readonly name: string;
   readonly names: SpaceNames;
   readonly description: string | null;
-  /** The first is the primary key. */
-  readonly fields: readonly [SpaceField, ...SpaceField[]];
+  /** True if another program owns it: it is never created or altered. */
+  readonly isExisting: boolean;
+  readonly isReadOnly: boolean;
+  /** False if writes are acknowledged before a majority of the nodes has them. */
+  readonly isSync: boolean;
+  readonly fields: Fields;
+  /** The primary key. */
+  readonly key: Fields;
+  /** The indexes over several fields, without those of `unique`. */
+  readonly indexes: readonly Fields[];
+  /** The unique keys over several fields. */
+  readonly unique: readonly Fields[];
   /** The fields that refer to this space. */
   readonly referrers: readonly Referrer[];
 }
@@ -48,8 +66,34 @@ export function findSpace(name: string, spaces: readonly Space[]): Space {
   return found;
 }
 
+/** True if GraphQL has the field only as `id`. */
+export const isId = ({ graphqlName }: SpaceField): boolean => graphqlName === 'id';
+
+/** The fields that an update can change. */
+export const changeableFieldsOf = ({ fields }: Space): readonly SpaceField[] =>
+  fields.filter(({ isKey }) => !isKey);
+
+/** Every set of fields whose values only one row can have. */
+export const uniqueKeysOf = ({ fields, key, unique }: Space): readonly Fields[] => [
+  ...(key.length > 1 ? [key] : []),
+  ...fields.filter(({ isUnique }) => isUnique).map((field): Fields => [field]),
+  ...unique,
+];
+
+/** True if a new row can omit this key field. Only the nodes know whether an existing space has a sequence. */
+export function canBeGenerated({ key }: Space, field: SpaceField): boolean {
+  if (!field.isKey || key.length > 1 || field.references !== null) return false;
+  const isInteger = field.type === 'unsigned' || field.type === 'integer';
+  return field.isSerial || field.type === 'uuid' || (field.isExisting && isInteger);
+}
+
+/** True if a new row must have a value. */
+export const isRequired = (space: Space, field: SpaceField): boolean =>
+  !field.isNullable && field.default === null && !canBeGenerated(space, field);
+
 /** The value of `orderBy.field` for a field with an index. */
-export const orderNameOf = ({ index, name }: SpaceField): string => (index === 0 ? 'ID' : name.toUpperCase());
+export const orderNameOf = (field: SpaceField): string =>
+  isId(field) ? 'ID' : avoiding(snakeCase(field.name).toUpperCase(), ['ID']);
 
 /** The name of the relation that a reference makes: `department` for `department_id`. */
 export const relationNameOf = ({ graphqlName }: SpaceField): string => graphqlName.slice(0, -'Id'.length);

@@ -73,3 +73,11 @@ export function problemWithText(given: string, { min, max, isMultiline = false }
   const name = char === '\n' ? 'a line break' : 'a tab';
   return `must not contain ${name}: that needs a field with multiline: true`;
 }
+
+/** The same for a text that is stored as it is given. */
+export function problemWithVerbatimText(text: string, { min, max }: Limits): string | null {
+  if (loneSurrogate.test(text)) return surrogateRule;
+  const length = lengthOf(text);
+  if (length >= (min ?? 0) && length <= (max ?? Infinity)) return null;
+  return `must be ${min} ${max === null ? 'or more' : `to ${max}`} characters long`;
+}

@@ -1,5 +1,6 @@
 import { BadInputError } from '../errors.js';
-import { checkId, fieldTypeOf, fieldTypes, type TypeName } from './field-types.js';
+import { checkId, fieldTypeOf, fieldTypes, storedTypeOf, type TypeName } from './field-types.js';
+import { jsonScalar } from './json.js';
 import type { SpaceField } from './space.js';
 import { isStoredValue, type StoredValue } from './stored-value.js';
 
@@ -23,7 +24,7 @@ export function parseId(text: string, path: string): number {
 
 /** Checks a value that is to be stored. @throws BadInputError */
 export function parseValue(given: unknown, field: SpaceField, path: string): StoredValue {
-  const value = toStored(given);
+  const value = toStoredIn(field, given);
   if (value === null) {
     if (field.isNullable) return null;
     throw new BadInputError(path, 'must not be null: leave it out to keep what is there');
@@ -50,16 +51,29 @@ export function toStored(value: unknown): StoredValue {
   throw new TypeError('A value of an unknown type');
 }
 
+/** The same for an input of a field, which can be JSON. */
+export const toStoredIn = (field: SpaceField, given: unknown): StoredValue =>
+  given !== null && fieldTypeOf(field).scalar === jsonScalar ? JSON.stringify(given) : toStored(given);
+
 /** True if the value has this type. Limits are not checked. */
 export const hasType = (value: unknown, type: TypeName): value is StoredValue =>
   fieldTypes[type].accepts(value);
 
 /** The value as the nodes store it. */
-export const toNormal = (value: StoredValue, type: TypeName): StoredValue =>
-  value === null ? null : (fieldTypes[type].normalize?.(value) ?? value);
+export const toNormal = (value: StoredValue, field: SpaceField): StoredValue =>
+  value === null ? null : (storedTypeOf(field).normalize?.(value) ?? value);
 
 /** The same text for equal values of a field. */
-export function keyOfValue(value: StoredValue, { type }: Pick<SpaceField, 'type'>): string {
-  const text = String(toNormal(value, type));
-  return fieldTypes[type].key?.(text) ?? text;
+export function keyOfValue(value: StoredValue, field: SpaceField): string {
+  const text = String(toNormal(value, field));
+  return fieldTypes[field.type].key?.(text) ?? text;
+}
+
+/** The same text for rows with equal values in these fields. Null if one has no value: such rows never conflict. */
+export function keyOfValues(row: readonly StoredValue[], fields: readonly SpaceField[]): string | null {
+  const keys = fields.map((field) => {
+    const value = row[field.index] ?? field.default;
+    return value === null ? null : keyOfValue(value, field);
+  });
+  return keys.includes(null) ? null : JSON.stringify(keys);
 }

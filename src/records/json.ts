@@ -1,0 +1,41 @@
+import { GraphQLError, GraphQLScalarType, valueFromASTUntyped } from 'graphql';
+import { loneSurrogate } from './texts.js';
+
+/** Tarantool encodes up to 128 levels, those of the row included. */
+const maxDepth = 100;
+
+/** Returns why a value would not be stored as it is, or null. */
+function problemWith(value: unknown, depth: number): string | null {
+  if (typeof value === 'number') return Number.isFinite(value) ? null : 'must have finite numbers only';
+  if (typeof value === 'string')
+    return loneSurrogate.test(value) ? 'must not contain half of a surrogate pair' : null;
+  if (typeof value !== 'object' || value === null) return null;
+  if (depth === maxDepth) return `must be nested ${maxDepth} levels deep at most`;
+  for (const item of Array.isArray(value) ? value : Object.entries(value).flat()) {
+    const problem = problemWith(item, depth + 1);
+    if (problem !== null) return problem;
+  }
+  return null;
+}
+
+function parseValue(value: unknown): unknown {
+  const problem = problemWith(value, 0);
+  if (problem !== null) throw new GraphQLError(`JSON ${problem}`);
+  return value;
+}
+
+export const jsonScalar = new GraphQLScalarType({
+  name: 'JSON',
+  description: 'A JSON value, not its text. Integers beyond 2^53 are rounded.',
+  parseValue,
+  parseLiteral: (node, variables) => parseValue(valueFromASTUntyped(node, variables)),
+});
+
+/** Undefined for anything but JSON text. */
+export function parseJson(text: unknown): unknown {
+  try {
+    return typeof text === 'string' ? JSON.parse(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}
