@@ -24,6 +24,7 @@ import { loadOperations } from './operations/load.js';
 import { createHttpServer } from './http/server.js';
 import type { createMetrics, Metrics } from './observability/metrics.js';
 import { DisposeStack } from './dispose-stack.js';
+import { nodeOpenerOf } from './plain/plain-node.js';
 import { openReplicaSet, type OpenReplicaSet } from './replicaset/open-replica-set.js';
 import type { ReplicaSetObserver } from './replicaset/replica-set.js';
 import { tracesUrlOf } from './config/settings.js';
@@ -66,7 +67,7 @@ export async function createGateway(
   const clock = systemClock;
   const operations = await loadOperations(cluster);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
-  const replicaSet = openReplicaSet({ ...settings, ...login, nodes: cluster.nodes, clock, log: logger });
+  const replicaSet = openReplicaSet({ ...settings, ...login, nodes: cluster.nodes, openNode: nodeOpenerOf(cluster), clock, log: logger });
   const metrics =
     metricsAddress === null
       ? null

@@ -7,6 +7,7 @@ import { clusterChecks } from './checks/cluster-checks.js';
 import { gatherClusterFacts } from './checks/cluster-facts.js';
 import { renderFindings, runChecks, summarize, toJson } from './checks/findings.js';
 import { nodeConfigChecks } from './checks/node-config-checks.js';
+import { plainChecks } from './checks/plain-checks.js';
 import { gatherSettingsFacts, settingsChecks } from './checks/settings-checks.js';
 import { timingChecks } from './checks/timing-checks.js';
 import { readEnvironment } from './environment-file.js';
@@ -24,7 +25,8 @@ export async function check(options: readonly string[], environmentFile?: string
   const findings = [...runChecks(settingsChecks, facts)];
   if (!options.includes('--settings')) {
     const clusterFacts = await gatherClusterFacts(facts, systemClock);
-    findings.unshift(...runChecks({ ...clusterChecks, ...nodeConfigChecks, ...timingChecks }, clusterFacts));
+    const checks = facts.cluster.isPlain ? plainChecks : { ...clusterChecks, ...nodeConfigChecks, ...timingChecks };
+    findings.unshift(...runChecks(checks, clusterFacts));
   }
   const terminal = openTerminal(process.stdout, process.env);
   terminal.say(options.includes('--json') ? toJson(findings) : renderFindings(findings, terminal.paint));

@@ -1,11 +1,11 @@
 import { packageRoot } from '../package-root.js';
 import { alignColumns } from '../terminal.js';
+import type { AdoptArguments } from './adopt.js';
 import type { Shutdown } from './run-command.js';
 
 /** What follows the name of a command. */
-interface Arguments {
+interface Arguments extends AdoptArguments {
   readonly options: readonly string[];
-  readonly environmentFile: string | undefined;
 }
 
 interface Command {
@@ -25,6 +25,15 @@ export const commands = {
     summary: 'Write config.yaml and an example operation into this folder. Overwrites nothing',
     options: {},
     run: async () => (await import('./init.js')).init(),
+  },
+  adopt: {
+    summary: 'Print a config.yaml for the running nodes at HOST:PORT..., and what works. Changes nothing',
+    options: {
+      '--user': 'Log in as the user that follows, instead of TARANTOOL_USER',
+      '--password-file': 'Read the password from the file that follows, instead of TARANTOOL_PASSWORD',
+      ...environmentOption,
+    },
+    run: async (_, args) => (await import('./adopt.js')).adopt(args),
   },
   start: {
     summary: 'Run the nodes and the gateway on this machine, for development',
@@ -86,17 +95,26 @@ export function parseCommandLine([name, ...options]: readonly string[]): Command
   return parseArguments(name, options);
 }
 
+/** What follows an option. Not --env-file, which Node.js takes for its own option, even after the name of the script. */
+const optionValues = new Map([
+  ['--environment-file', 'a path'],
+  ['--password-file', 'a path'],
+  ['--user', 'a name'],
+]);
+
 function parseArguments(command: CommandName, args: readonly string[]): CommandLine {
-  // Not --env-file, which Node.js takes for its own option, even after the name of the script.
-  const words = args.flatMap((word) => word.split(/(?<=^--environment-file)=/));
-  const isPath = (_: string, index: number) => words[index - 1] === '--environment-file';
-  const options = words.filter((word, index) => !isPath(word, index));
+  const words = args.flatMap((word) => word.split(/(?<=^--[a-z-]+)=/));
+  const valueOf = (option: string) => words.findLast((_, index) => words[index - 1] === option);
+  const others = words.filter((_, index) => !optionValues.has(words[index - 1] ?? ''));
+  const addresses = command === 'adopt' ? others.filter((word) => !word.startsWith('-')) : undefined;
+  const options = others.filter((word) => !addresses?.includes(word));
   const unknown = options.find((option) => !Object.hasOwn(commands[command].options, option));
   if (unknown !== undefined)
     return { kind: 'invalid', problem: `Unknown option ${JSON.stringify(unknown)} of ${command}` };
-  if (words.at(-1) === '--environment-file')
-    return { kind: 'invalid', problem: '--environment-file needs a path' };
-  return { kind: 'run', command, options, environmentFile: words.findLast(isPath) };
+  const missing = optionValues.get(words.at(-1) ?? '');
+  if (missing !== undefined) return { kind: 'invalid', problem: `${words.at(-1)} needs ${missing}` };
+  const [environmentFile, passwordFile, user] = [...optionValues.keys()].map(valueOf);
+  return { kind: 'run', command, options, addresses, environmentFile, passwordFile, user };
 }
 
 const isCommand = (name: string): name is CommandName => Object.hasOwn(commands, name);

@@ -1,6 +1,7 @@
 import { systemClock, timeoutSignal } from '../clock.js';
 import { readConfiguration } from '../config/configuration.js';
 import { silentLog } from '../observability/log.js';
+import { nodeOpenerOf } from '../plain/plain-node.js';
 import { openReplicaSet } from '../replicaset/open-replica-set.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { waitForView } from '../replicaset/replica-set.js';
@@ -22,7 +23,7 @@ export async function topology(
 ): Promise<number> {
   const { settings, cluster, login } = await readConfiguration(await readEnvironment(environmentFile));
   const { nodes } = cluster;
-  const replicaSet = openReplicaSet({ ...settings, ...login, nodes, clock: systemClock, log: silentLog });
+  const replicaSet = openReplicaSet({ ...settings, ...login, nodes, openNode: nodeOpenerOf(cluster), clock: systemClock, log: silentLog });
   try {
     replicaSet.start();
     await waitForView(replicaSet, isComplete, timeoutSignal(timeoutMs, signal)).catch(() => {});

@@ -40,6 +40,7 @@ export function chooseLogin(
 ): Login {
   const { user } = wanted;
   if (wanted.password !== null) return { user, password: wanted.password };
+  if (cluster.isPlain && user === 'guest') return { user, password: '' };
   const password = cluster.users.get(user);
   if (password === undefined) {
     const known = [...cluster.users.keys()].join(', ') || 'none';

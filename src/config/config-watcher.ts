@@ -126,6 +126,7 @@ export class ConfigWatcher {
       log.warn({ user }, `The password of ${user} has changed; restart the gateway to use it`);
     if (!reloadsSpaces && !isDeepStrictEqual(next.spaces, last.spaces))
       log.warn({}, 'The declared spaces have changed; restart the gateway to use them');
+    if (next.isPlain !== last.isPlain) log.warn({}, 'The roles have changed; restart the gateway when the nodes have them');
     this.#cluster = next;
     const nodes = next.nodes.map(({ name }) => name);
     if (addressesOf(next) !== addressesOf(last)) {

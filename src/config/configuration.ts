@@ -25,7 +25,10 @@ export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise
   const project = environment['CLUSTER_CONFIG']?.trim() ? {} : await findProjectConfig(cwd);
   const settings = parseSettings(environment, { cwd, packageRoot, projectConfig: project.path });
   const cluster = await readClusterConfig(settings.clusterConfig);
-  const { login, warnings: loginWarnings } = await readLogin(settings, cluster);
+  // The config.yaml of `adopt` has one user.
+  const isUserImplied = cluster.isPlain && cluster.users.size === 1 && !environment['TARANTOOL_USER']?.trim();
+  const [tarantoolUser = settings.tarantoolUser] = isUserImplied ? cluster.users.keys() : [];
+  const { login, warnings: loginWarnings } = await readLogin({ ...settings, tarantoolUser }, cluster);
   validateConfiguration(settings, cluster);
   const trustedManifest = await readTrustedManifest(settings);
   const warnings = [

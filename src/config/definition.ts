@@ -4,7 +4,7 @@ import { parseDeclaration } from '../records/declaration.js';
 import type { Space } from '../records/space.js';
 import { checkSources } from './config-sources.js';
 import { checkOptionTypes } from './option-types.js';
-import { checkRecordsSettings, recordsSettingsOf } from './former-role.js';
+import { checkRecordsSettings, hasRecordsRole, recordsSettingsOf } from './former-role.js';
 import { type ConfigMap, asMap, fillTemplate, hasTemplate, isMap, mergeScopes, valueAt } from './scopes.js';
 
 /** One node of the replica set. `host` and `port` are where clients reach it. */
@@ -23,6 +23,8 @@ export interface ReplicaSetDefinition {
   readonly timing: ClusterTiming;
   /** The declared spaces. */
   readonly spaces: readonly Space[];
+  /** True if the nodes lack the role: the gateway only reads, with plain requests. */
+  readonly isPlain: boolean;
   /** About the declaration. */
   readonly warnings: readonly string[];
 }
@@ -76,12 +78,11 @@ function define(document: ConfigMap): Definition {
   );
   const defined = nodes.filter((node) => node !== null);
   problems.push(...findDuplicates(defined));
-  const failover = replicaSet.instances.map(({ options }) => valueAt(options, 'replication', 'failover'));
-  if (failover.some((mode) => mode !== 'election')) {
-    problems.push('replication.failover must be "election" for every instance');
-  }
   const declared = replicaSet.instances.map(({ options }) => recordsSettingsOf(options)['spaces']);
   const declaration = parseDeclaration(declared[0]);
+  const elects = replicaSet.instances.every(({ options }) => valueAt(options, 'replication', 'failover') === 'election');
+  const hasRole = replicaSet.instances.some(({ options }) => hasRecordsRole(options));
+  if (hasRole && !elects) problems.push('replication.failover must be "election" for every instance');
   const misspelt = new Set(replicaSet.instances.flatMap(({ options }) => checkRecordsSettings(options)));
   problems.push(...misspelt);
   // Spaces are missing because of their misspelt key.
@@ -99,6 +100,8 @@ function define(document: ConfigMap): Definition {
       users: usersOf(replicaSet.instances),
       timing: timingOf(replicaSet.instances.map(({ options }) => options)),
       spaces: declaration.spaces,
+      // Nodes that found their spaces have the role without naming it: another role can depend on it.
+      isPlain: !hasRole && (!elects || declaration.spaces.every(({ isExisting }) => isExisting)),
       warnings: declaration.warnings,
     },
   };

@@ -36,6 +36,9 @@ function hasFormerRole(options: ConfigMap): boolean {
   return Array.isArray(roles) && roles.includes(formerRole);
 }
 
+export const hasRecordsRole = (options: ConfigMap): boolean =>
+  hasFormerRole(options) || [options['roles']].flat().includes(role);
+
 /** The settings of the role `roles.records`, or those of its predecessor by today's names. */
 export function recordsSettingsOf(options: ConfigMap): ConfigMap {
   if (!hasFormerRole(options)) return asMap(valueAt(options, 'roles_cfg', role));

@@ -24,7 +24,7 @@ import {
 } from './messages.js';
 import { NodeControl } from './node-control.js';
 import { secondsSinceCommand } from './npm-parent.js';
-import { checkLogin } from './preflight.js';
+import { checkLogin, checkOwnership } from './preflight.js';
 import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
 import { ProjectWatcher } from './project-watcher.js';
 import { type TarantoolBinary, findTarantool } from './tarantool-binary.js';
@@ -78,6 +78,7 @@ interface Launch {
 export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory): Promise<number> {
   const terminal = openTerminal(process.stdout, process.env);
   const configuration = await readConfiguration(process.env);
+  checkOwnership(configuration);
   checkLogin(configuration);
   const plan = { configuration, gateway: factory.listensOn(configuration.settings) };
   const isServer = plan.gateway !== null;

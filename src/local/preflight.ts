@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { type Address, formatAddress } from '../address.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
@@ -6,6 +7,17 @@ import { findObstacle } from './data-directory.js';
 import { nodeDirectory } from './node-command.js';
 import { probePort } from './ports.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
+
+/**
+ * New, empty nodes would take the addresses of nodes that are down, or join their replica set.
+ * @throws ConfigError if the configuration describes the cluster of another application
+ */
+export function checkOwnership({ cluster: { isPlain, spaces, path }, settings }: Configuration): void {
+  const isAdopted = spaces.every(({ isExisting }) => isExisting) && !existsSync(settings.dataDir);
+  if (!isPlain && !isAdopted) return;
+  const reason = isPlain ? 'its roles lack roles.records' : `all its spaces are existing, and there is no ${settings.dataDir}`;
+  throw new ConfigError(`${path} describes a cluster that runs elsewhere`, [`${reason}. Run employee-gateway serve, which starts no nodes`]);
+}
 
 /**
  * Nodes on this machine get their users from the same configuration as the gateway.

@@ -18,7 +18,7 @@ export interface NodeConnectionsOptions extends Pick<
   readonly clock: Clock;
   /** Between two polls of a node while there is a leader. */
   readonly pollIntervalMs: number;
-  /** Creates a connection without starting it. For tests. */
+  /** Creates a connection without starting it. */
   readonly openNode?: (options: TarantoolNodeOptions) => NodeConnection;
 }
 

@@ -6,6 +6,7 @@ import { packageRoot } from '../../src/package-root.js';
 /** From the top down: each imports only what stands below it. Cycles between files are found by the linter. */
 const order = [
   'src/cli',
+  'src/adopt',
   'src/local',
   'src/gateway.ts',
   'src/config',
@@ -13,6 +14,7 @@ const order = [
   'src/graphql',
   'src/operations',
   'src/auth',
+  'src/plain',
   'src/records',
   'src/leadership',
   'src/replicaset',

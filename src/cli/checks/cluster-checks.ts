@@ -22,9 +22,7 @@ const maxLagSeconds = 5;
 
 const minVersion = '3.3.5';
 
-/** The current state of the nodes. A check has no finding when no node returned what it needs. */
-export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
-  nodes: {
+export const nodesCheck: Check<ClusterFacts> = {
     rule: 'Every node is reachable and accepts the login of the gateway.',
     run: ({ nodes, login }) =>
       nodes.map((node) =>
@@ -32,7 +30,11 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
           ? ok(`${node.name} at ${node.uri} responds in ${node.result.roundTripMs.toFixed(1)} ms`)
           : explainConnectionFailure(node, node.result, login.user),
       ),
-  },
+  };
+
+/** The current state of the nodes. A check has no finding when no node returned what it needs. */
+export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+  nodes: nodesCheck,
   leader: {
     rule: 'There is one leader, and it is writable.',
     run: (facts) => {

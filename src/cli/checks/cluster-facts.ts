@@ -3,6 +3,7 @@ import type { Clock } from '../../clock.js';
 import type { Login } from '../../config/cluster-config.js';
 import type { Configuration } from '../../config/configuration.js';
 import { messageOf } from '../../errors.js';
+import { nodeOpenerOf } from '../../plain/plain-node.js';
 import { type Leadership, decideLeadership } from '../../replicaset/leadership.js';
 import type { NodeView } from '../../replicaset/view.js';
 import { NodeError } from '../../tarantool/errors.js';
@@ -47,7 +48,8 @@ export interface DiagnosedNode extends ReachableNode {
 /** Queries all nodes at once. Always resolves, within seconds. */
 export async function gatherClusterFacts(configuration: Configuration, clock: Clock): Promise<ClusterFacts> {
   const { settings, cluster, login } = configuration;
-  const nodes = await Promise.all(cluster.nodes.map((node) => queryNode(node, login, clock)));
+  const access = { login, clock, openNode: nodeOpenerOf(cluster) };
+  const nodes = await Promise.all(cluster.nodes.map((node) => queryNode(node, access)));
   return { settings, cluster, login, nodes };
 }
 
@@ -91,10 +93,17 @@ const timeoutMs = 3_000;
 /** The fastest of several calls measures the clock best. */
 const calls = 3;
 
-async function queryNode(node: Address & { name: string }, login: Login, clock: Clock): Promise<NodeFacts> {
+interface Access {
+  readonly login: Login;
+  readonly clock: Clock;
+  readonly openNode?: ReturnType<typeof nodeOpenerOf>;
+}
+
+async function queryNode(node: Address & { name: string }, access: Access): Promise<NodeFacts> {
+  const { clock } = access;
   const { name, host, port } = node;
   const startedAt = clock.now();
-  const connection = await connect({ name, host, port }, login, clock);
+  const connection = await connect({ name, host, port }, access);
   const uri = formatAddress(node);
   try {
     if (connection.failure !== null) throw connection.failure;
@@ -112,13 +121,12 @@ async function queryNode(node: Address & { name: string }, login: Login, clock: 
 }
 
 /** Resolves after the first attempt, successful or not. */
-function connect(
+export function connect(
   node: Address & { name: string },
-  login: Login,
-  clock: Clock,
+  { login, clock, openNode = (options) => new TarantoolNode(options) }: Access,
 ): Promise<{ readonly node: TarantoolNode; readonly failure: NodeError | null }> {
   return new Promise((resolve) => {
-    const connection: TarantoolNode = new TarantoolNode({
+    const connection: TarantoolNode = openNode({
       ...node,
       ...login,
       clock,

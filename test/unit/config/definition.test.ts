@@ -9,7 +9,7 @@ const fields = [
   { name: 'id', type: 'unsigned' },
   { name: 'title', type: 'string' },
 ];
-const declaration = { roles_cfg: { 'roles.records': { spaces: { rooms: { fields } } } } };
+const declaration = { roles: ['roles.records'], roles_cfg: { 'roles.records': { spaces: { rooms: { fields } } } } };
 const election = { replication: { failover: 'election' }, ...declaration };
 const listening = (...uris: unknown[]) => ({ iproto: { listen: uris.map((uri) => ({ uri })) } });
 const advertised = (client: string) => ({ iproto: { advertise: { client } } });

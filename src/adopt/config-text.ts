@@ -1,0 +1,57 @@
+import { formatAddress } from '../address.js';
+import { type Entries, type SpaceEntry, suggestReference } from './proposal.js';
+import type { SurveyedNode } from './survey.js';
+
+/** What `adopt` has found. */
+export interface Findings {
+  readonly user: string;
+  readonly nodes: readonly SurveyedNode[];
+  readonly entries: Entries;
+}
+
+/** A config.yaml for the gateway, without a password. */
+export function renderConfig({ user, nodes, entries }: Findings): string {
+  return [
+    '# For the gateway only. Without `roles` it reads the cluster as it is: docs/existing-data.md.',
+    '# Clients can read every field below: remove the spaces that they must not see, or give fields a `permission`.',
+    'credentials:',
+    '  users:',
+    `    ${inline(user)}: {} # with TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD`,
+    '',
+    'groups:',
+    '  adopted:',
+    '    replicasets:',
+    '      adopted:',
+    '        instances:',
+    ...nodes.map((node) => `          ${inline(node.name)}: ${inline({ iproto: { listen: [{ uri: formatAddress(node) }] } })}`),
+    '',
+    'roles_cfg:',
+    '  roles.records:',
+    '    spaces:',
+    ...[...entries].flatMap(([owner, entry]) => renderSpace(entry, { owner, entries })).map((line) => `      ${line}`),
+    '',
+  ].join('\n');
+}
+
+function renderSpace({ fields, ...options }: SpaceEntry, place: { owner: string; entries: Entries }): readonly string[] {
+  const firstParts = [options.key, ...(options.indexes ?? []), ...(options.unique ?? [])].map(([first]) => first);
+  return [
+    `${inline(place.owner)}:`,
+    ...Object.entries(options).map(([key, value]) => `  ${key}: ${inline(value)}`),
+    '  fields:',
+    ...fields.map((field) => {
+      const target = suggestReference(field, place);
+      const need = (field.index ?? field.unique ?? firstParts.includes(field.name)) ? '' : ' (needs an index)';
+      return `    - ${inline(field)}${target === null ? '' : ` # references: ${inline(target)}${need}`}`;
+    }),
+  ];
+}
+
+/** YAML on one line. Tarantool also takes `no` for a boolean, and `nan` and `inf` for numbers. */
+function inline(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
+  if (typeof value === 'object' && value !== null)
+    return `{ ${Object.entries(value).map(([key, item]) => `${key}: ${inline(item)}`).join(', ')} }`;
+  const isWord = typeof value === 'string' && /^(?!(true|false|yes|no|on|off|null|nan|inf|infinity)$)[a-z][\w-]*$/i.test(value);
+  return isWord ? value : JSON.stringify(value);
+}

@@ -1,0 +1,146 @@
+/* Derives a declaration from the spaces of a cluster. The parser of declarations decides what is valid. */
+import type { StoredIndex } from '../plain/catalog.js';
+import { grantRead } from '../plain/table.js';
+import { parseDeclaration } from '../records/declaration.js';
+import { isTypeName } from '../records/field-types.js';
+import { singularOf, snakeCase } from '../records/names.js';
+import type { SurveyedSpace } from './survey.js';
+
+interface FieldEntry {
+  readonly name: string;
+  readonly type: string;
+  readonly is_nullable?: true;
+  readonly index?: true;
+  readonly unique?: true;
+}
+
+/** An entry of `spaces` in config.yaml. */
+export interface SpaceEntry {
+  readonly existing: true;
+  readonly is_sync?: false;
+  readonly read_only?: true;
+  readonly singular?: string;
+  readonly plural?: string;
+  readonly key: readonly string[];
+  readonly indexes?: readonly (readonly string[])[];
+  readonly unique?: readonly (readonly string[])[];
+  readonly fields: readonly FieldEntry[];
+}
+
+export type Entries = ReadonlyMap<string, SpaceEntry>;
+
+export interface Proposal {
+  readonly entries: Entries;
+  /** Why each of the other spaces is not served. */
+  readonly obstacles: ReadonlyMap<string, string>;
+}
+
+/** As in a declaration. */
+const maxFields = 100;
+
+const problemOf = (spaces: Iterable<readonly [string, object]>): string | undefined =>
+  parseDeclaration(Object.fromEntries(spaces)).problems[0];
+
+export function propose(spaces: readonly SurveyedSpace[], user: string): Proposal {
+  const [entries, obstacles] = [new Map<string, SpaceEntry>(), new Map<string, string>()];
+  for (const space of spaces) {
+    const result = obstacleOf(space, user) ?? withFreeNames(space.name, entryOf(space), entries);
+    if (typeof result === 'string') obstacles.set(space.name, result);
+    else entries.set(space.name, result);
+  }
+  return { entries, obstacles };
+}
+
+function obstacleOf({ name, isReadable, indexes: [primary] }: SurveyedSpace, user: string): string | null {
+  if (primary === undefined) return 'it has no index';
+  if (!isReadable) return `${user} cannot read it: ${grantRead(user, name)}`;
+  return primary.kind === 'other' ? 'its primary index has a path, a descending part or a local collation' : null;
+}
+
+/** Renames the types of a space like `query`, or `user` beside `users`. Returns the problem if that does not help. */
+function withFreeNames(name: string, entry: SpaceEntry, others: Entries): SpaceEntry | string {
+  if (problemOf([...others, [name, entry]]) === undefined) return entry;
+  const renamed = { singular: `${snakeCase(name)}_row`, plural: `${snakeCase(name)}_rows`, ...entry };
+  return problemOf([...others, [name, renamed]])?.replace(`spaces.${name}:`, 'its name') ?? renamed;
+}
+
+/** vshard's routers choose the replica set of a row. */
+export const isSharded = ({ format }: SurveyedSpace): boolean => format.some(({ name }) => name === 'bucket_id');
+
+function entryOf(space: SurveyedSpace): SpaceEntry {
+  const names = fieldNamesOf(space);
+  const namesOf = ({ parts }: StoredIndex) => parts.map(({ field }) => names[field] ?? '');
+  const composite = usableIndexesOf(space).filter(({ id, parts }) => id > 0 && parts.length > 1);
+  const indexes = composite.filter(({ isUnique }) => !isUnique).map(namesOf);
+  const unique = composite.filter(({ isUnique }) => isUnique).map(namesOf);
+  return {
+    existing: true,
+    ...(!space.isSync && { is_sync: false }),
+    ...(isSharded(space) && { read_only: true }),
+    key: space.indexes.slice(0, 1).flatMap(namesOf),
+    ...(indexes.length > 0 && { indexes }),
+    ...(unique.length > 0 && { unique }),
+    fields: names.map((name, position) => ({ name, ...fieldOf(space, position) })),
+  };
+}
+
+export const usableIndexesOf = ({ indexes }: SurveyedSpace): readonly StoredIndex[] =>
+  indexes.filter(({ kind, parts }) => kind !== 'other' && parts.every(({ field }) => field < maxFields));
+
+const ownIndexesOf = (space: SurveyedSpace, position: number): readonly StoredIndex[] =>
+  usableIndexesOf(space).filter(({ parts }) => parts.length === 1 && parts[0]?.field === position);
+
+/** From the format, else from an index, else from the position. */
+function fieldNamesOf(space: SurveyedSpace): readonly string[] {
+  const { format, sample } = space;
+  const indexed = usableIndexesOf(space).flatMap(({ parts }) => parts.map(({ field }) => field + 1));
+  const count = Math.max(format.length, ...indexed, ...sample.map(({ length }) => length));
+  const names: string[] = [];
+  const isFree = (last: string): boolean => {
+    const fields = [...names, last].map((name) => ({ name, type: 'string' }));
+    return problemOf([['rows', { existing: true, fields }]]) === undefined;
+  };
+  for (let position = 0; position < Math.min(count, maxFields); position++) {
+    const [index] = ownIndexesOf(space, position);
+    const given = format[position]?.name ?? (index?.id === 0 ? 'id' : index?.name) ?? '';
+    const cleaned = given.match(/[a-z\d]+/gi)?.join('_') ?? '';
+    names.push([cleaned, `${cleaned}_value`].find(isFree) ?? `field${position + 1}`);
+  }
+  return names;
+}
+
+/** Types that include others, the widest last. A field has the narrowest type that its format and its indexes name. */
+const wideTypes = ['integer', 'number', 'scalar', 'any'];
+
+function fieldOf(space: SurveyedSpace, position: number): Omit<FieldEntry, 'name'> {
+  const parts = usableIndexesOf(space).flatMap((index) => index.parts.filter(({ field }) => field === position));
+  const rules = [...space.format.slice(position, position + 1), ...parts];
+  const [type = sampledType(space, position)] = rules
+    .map((rule) => rule.type)
+    .toSorted((a, b) => wideTypes.indexOf(a) - wideTypes.indexOf(b));
+  const own = ownIndexesOf(space, position).filter(({ id }) => id > 0);
+  return {
+    type: isTypeName(type) ? type : 'any',
+    ...(rules.every(({ isNullable }) => isNullable) && { is_nullable: true }),
+    ...(own.some(({ isUnique }) => isUnique) ? { unique: true } : own.length > 0 && { index: true }),
+  };
+}
+
+function sampledType({ sample }: SurveyedSpace, position: number): string {
+  const types = new Set(sample.flatMap((row) => row[position] ?? []));
+  if (types.has('number')) types.delete('integer');
+  const [only = 'any'] = types.size === 1 ? types : [];
+  return only;
+}
+
+/** The space that a field like `user_id` can refer to. */
+export function suggestReference(field: FieldEntry, { owner, entries }: { owner: string; entries: Entries }): string | null {
+  const entry = entries.get(owner);
+  const target = [...entries].find(
+    ([name]) => name !== owner && `${singularOf(snakeCase(name))}_id` === snakeCase(field.name),
+  );
+  if (entry === undefined || target === undefined) return null;
+  const [references] = target;
+  const fields = entry.fields.map((each) => (each === field ? { ...field, references } : each));
+  return problemOf([target, [owner, { ...entry, fields }]]) === undefined ? references : null;
+}

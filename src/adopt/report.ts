@@ -1,0 +1,54 @@
+import { formatAddress } from '../address.js';
+import { alignColumns } from '../terminal.js';
+import type { Findings } from './config-text.js';
+import { isSharded, type Proposal, type SpaceEntry, usableIndexesOf } from './proposal.js';
+import { sampleSize, type SurveyedSpace } from './survey.js';
+
+/** The nodes, and each space with what works. */
+export function renderReport({ user, nodes, entries, obstacles }: Findings & Proposal, spaces: readonly SurveyedSpace[]): string {
+  const rows = spaces.flatMap((space) => {
+    const entry = entries.get(space.name);
+    if (entry === undefined) return [[space.name, 'not served', obstacles.get(space.name) ?? '']];
+    const level = entry.read_only ? 'read only' : 'full';
+    return [[space.name, level, summaryOf(space, entry)], ...notesOn(space, entry).map((note) => ['', '', note])];
+  });
+  const noMaster = 'None of these nodes is writable: add the address of the master, or only reads with consistency REPLICA work.';
+  return [
+    ...alignColumns(nodes.map((node) => [node.name, formatAddress(node), `Tarantool ${node.version}`, node.isWritable ? 'writable' : 'read-only'])),
+    ...(nodes.some(({ isWritable }) => isWritable) ? [] : [noMaster]),
+    '',
+    ...alignColumns(rows),
+    '',
+    `Tarantool hides the spaces on which ${user} has no privilege. Nothing was changed.`,
+  ]
+    .map((line) => line.replace(/\p{C}/gu, '?'))
+    .join('\n');
+}
+
+function summaryOf(space: SurveyedSpace, { key, fields }: SpaceEntry): string {
+  const { length } = space.sample;
+  const indexed = new Set(usableIndexesOf(space).flatMap(({ parts }) => parts.map(({ field }) => fields[field]?.name)));
+  const rows = `${length} ${length === 1 ? 'row' : 'rows'}${length === sampleSize ? ' or more' : ''}`;
+  return `${rows}; id is ${key.join(':')}; filters on ${[...indexed].join(', ')}`;
+}
+
+function notesOn(space: SurveyedSpace, { fields, plural }: SpaceEntry): readonly string[] {
+  const { format, indexes, engine, isReplicated } = space;
+  const usable = usableIndexesOf(space);
+  const about = (named: readonly { name: string }[], note: string) =>
+    named.length > 0 && `${named.map(({ name }) => name).join(', ')}: ${note}`;
+  return [
+    about(fields.filter(({ type }) => ['map', 'array', 'any', 'scalar'].includes(type)), 'JSON'),
+    about(fields.filter(({ type }) => type === 'varbinary'), 'Base64'),
+    about(fields.slice(format.length), 'no format, so names and types are guesses from indexes and rows'),
+    about(format.filter(({ name }, at) => (fields[at]?.name ?? name) !== name), 'renamed for GraphQL'),
+    about(format.filter(({ type }) => type === 'interval'), 'intervals cannot be read'),
+    about(format.slice(fields.length), `omitted, after ${fields.length} fields`),
+    about(indexes.filter((index) => !usable.includes(index)), 'this kind of index is not used'),
+    plural !== undefined && `its name is taken in GraphQL, so it is ${plural}`,
+    indexes[0]?.kind === 'hash' && 'hash index: lists are unsorted, and go forwards only',
+    isSharded(space) && 'has bucket_id: only the rows of this replica set are read, and writes would bypass vshard',
+    !isReplicated && 'not replicated: another master has other rows, and there are no live changes',
+    engine !== 'memtx' && `${engine}: no live changes`,
+  ].filter((note) => note !== false);
+}

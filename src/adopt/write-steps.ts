@@ -1,0 +1,71 @@
+import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { Document, isSeq, visit } from 'yaml';
+import { asMap, valueAt } from '../config/scopes.js';
+import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
+import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
+import { isAtLeast } from '../plain/session.js';
+import type { Findings } from './config-text.js';
+import type { SurveyedSpace } from './survey.js';
+
+const shippedConfig = defaultClusterConfigIn(packageRoot);
+const script = `dofile(${JSON.stringify(join(packageRoot, 'cluster/switch_to_election.lua'))})`;
+
+/** What must change in the cluster for writes, and what that means. docs/existing-data.md has the same steps. */
+export async function renderWriteSteps({ nodes, entries }: Findings, spaces: readonly SurveyedSpace[]): Promise<string> {
+  const asynchronous = spaces.filter(({ name, isSync, isReplicated }) => entries.has(name) && isReplicated && !isSync);
+  const steps = [
+    !nodes.every((node) => isAtLeast(node, '3.3')) && ['Upgrade to Tarantool 3.3 or later, configured by a config.yaml.'],
+    !nodes.some(({ canLead }) => canLead) && [
+      'Have the master elected, on its console. Without this, the restarts below split the cluster and lose writes.',
+      `  ${script}.lead()`,
+    ],
+    asynchronous.length > 0 && [
+      'Make the spaces synchronous there, and remove their is_sync: false. Each write then waits for a majority.',
+      'If one stays asynchronous, a failover can lose its acknowledged writes, and the old leader must then be rebuilt.',
+      ...asynchronous.map(({ name }) => `  box.space['${name}']:alter({is_sync = true})`),
+    ],
+    [
+      "In the nodes' config.yaml, remove leader and database.mode, and add the printed roles_cfg and these lines.",
+      'Any node can then become the master. With MVCC, a transaction can fail with a conflict, and must be repeated.',
+      ...(await renderAdditions()).map((line) => `  ${line}`),
+    ],
+    [
+      'Restart the replicas one by one, with this at the start of LUA_PATH. The role adds spaces and functions of its own.',
+      `  ${dirname(shippedConfig)}/?.lua;`,
+    ],
+    ['Have the master resign, unless it is the only node. Then restart it in the same way.', `  ${script}.resign()`],
+    ["Run check and serve with the nodes' config.yaml."],
+  ].filter((step) => step !== false);
+  return [
+    'Reads work now: save the output as config.yaml in a new folder, and run employee-gateway serve there.',
+    'Writes, live changes and other filters need these steps (docs/existing-data.md):',
+    '',
+    ...steps.map((lines, at) => `${at + 1}. ${lines.join('\n   ')}`),
+  ].join('\n');
+}
+
+/** The options of the shipped config.yaml that the guarantees depend on. */
+async function renderAdditions(): Promise<readonly string[]> {
+  const config = asMap(parseTarantoolYaml(await readFile(shippedConfig, 'utf8')).value);
+  const privilegesOf = (user: string) => valueAt(config, 'credentials', 'users', user, 'privileges');
+  const users = {
+    gateway: { password: '<a new password>', privileges: privilegesOf('gateway') },
+    '<the user of replication>': { privileges: privilegesOf('replicator') },
+  };
+  const document = new Document({
+    roles: ['<your roles>', config['roles']].flat(),
+    replication: { failover: 'election', election_fencing_mode: 'strict' },
+    database: config['database'],
+    compat: config['compat'],
+    iproto: { net_msg_max: valueAt(config, 'iproto', 'net_msg_max') },
+    credentials: { users },
+  });
+  visit(document, {
+    Scalar: (_key, _node, path) => {
+      const parent = path.at(-1);
+      if (isSeq(parent)) parent.flow = true;
+    },
+  });
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false }).trimEnd().split('\n');
+}

@@ -1,0 +1,82 @@
+import { type Address, formatAddress, isWildcard, parseAddress } from '../address.js';
+import { renderConfig } from '../adopt/config-text.js';
+import { propose } from '../adopt/proposal.js';
+import { renderReport } from '../adopt/report.js';
+import { type SurveyedNode, surveySpaces } from '../adopt/survey.js';
+import { renderWriteSteps } from '../adopt/write-steps.js';
+import { systemClock } from '../clock.js';
+import type { Login } from '../config/cluster-config.js';
+import { readPasswordFile } from '../config/setting-files.js';
+import { parseSettings } from '../config/settings.js';
+import { ConfigError, messageOf, OperatorError } from '../errors.js';
+import { packageRoot } from '../package-root.js';
+import { Session } from '../plain/session.js';
+import { connect } from './checks/cluster-facts.js';
+import { readEnvironment } from './environment-file.js';
+import { readOrReport } from './run-command.js';
+
+export interface AdoptArguments {
+  readonly addresses?: readonly string[] | undefined;
+  readonly user?: string | undefined;
+  readonly passwordFile?: string | undefined;
+  readonly environmentFile: string | undefined;
+}
+
+/** For one node: five requests for each of hundreds of spaces, over a slow network. */
+const timeoutMs = 60_000;
+
+/** `employee-gateway adopt`: prints a config.yaml, and a report on the standard error. Resolves to the exit code. */
+export async function adopt(args: AdoptArguments): Promise<number> {
+  const given = await readOrReport(async () => ({ addresses: parseAddresses(args), login: await readLogin(args) }));
+  if (given === null) return 2;
+  const { addresses, login } = given;
+  const nodes: SurveyedNode[] = [];
+  for (const address of addresses) {
+    const info = await ask(address, login, (session) => session.info());
+    if (nodes.some(({ uuid }) => uuid === info.uuid)) continue;
+    const isNamed = info.name !== null && nodes.every(({ name }) => name !== info.name);
+    nodes.push({ ...info, ...address, name: isNamed ? info.name : `node-${nodes.length + 1}` });
+  }
+  const spaces = await ask(nodes.find(({ isWritable }) => isWritable) ?? addresses[0], login, surveySpaces);
+  const findings = { user: login.user, nodes, ...propose(spaces, login.user) };
+  process.stderr.write(`${renderReport(findings, spaces)}\n`);
+  if (findings.entries.size === 0) throw new OperatorError('No space can be served', []);
+  process.stderr.write(`${await renderWriteSteps(findings, spaces)}\n\n`);
+  process.stdout.write(renderConfig(findings));
+  return 0;
+}
+
+function parseAddresses({ addresses = [] }: AdoptArguments): readonly [Address, ...Address[]] {
+  const [first, ...others] = addresses.map((text, at) => {
+    const address = parseAddress(text);
+    if (typeof address !== 'string' && !isWildcard(address)) return address;
+    // The text can contain a password.
+    throw new ConfigError(`Invalid address ${at + 1}`, [typeof address === 'string' ? address : 'it has no host']);
+  });
+  if (first === undefined) throw new ConfigError('Missing address', ['give HOST:PORT of each node']);
+  return [first, ...others];
+}
+
+async function readLogin(args: AdoptArguments): Promise<Login> {
+  const settings = parseSettings(await readEnvironment(args.environmentFile), { cwd: process.cwd(), packageRoot });
+  const { user = settings.tarantoolUser, passwordFile = settings.tarantoolPasswordFile } = args;
+  const password = passwordFile === null ? settings.tarantoolPassword : await readPasswordFile(passwordFile);
+  if (password !== null || user === 'guest') return { user, password: password ?? '' };
+  throw new ConfigError(`No password for user ${JSON.stringify(user)}`, [
+    'give --user and --password-file, or set TARANTOOL_USER and TARANTOOL_PASSWORD',
+  ]);
+}
+
+/** Rejects with OperatorError. */
+async function ask<T>(address: Address, login: Login, question: (session: Session) => Promise<T>): Promise<T> {
+  const name = formatAddress(address);
+  const { node, failure } = await connect({ ...address, name }, { login, clock: systemClock });
+  try {
+    if (failure !== null) throw failure;
+    return await question(new Session(node, systemClock.now() + timeoutMs));
+  } catch (cause) {
+    throw new OperatorError(`Cannot read ${name} as user ${JSON.stringify(login.user)}`, [messageOf(cause)], { cause });
+  } finally {
+    node.stop();
+  }
+}

@@ -1,0 +1,63 @@
+/* The functions of the role that read, as docs/architecture.md describes them. They reject like a session. */
+import type { RowFilter } from '../records/filter.js';
+import type { Scan } from '../records/reader.js';
+import { maxFrameLength } from '../tarantool/frames.js';
+import type { Tuple } from '../tarantool/msgpack.js';
+import { countRows, readList } from './lists.js';
+import { addRole, Refusal } from './session.js';
+import type { TableReader } from './table-reader.js';
+import { toKeyPart, toRow } from './wire.js';
+
+export type OpenReader = (space: string) => Promise<TableReader>;
+
+interface Rows {
+  readonly rows: readonly unknown[];
+  readonly bytes: number;
+}
+
+/** Requests of one call in flight. The node also serves its own application, with 768 at a time by default. */
+const maxLookups = 32;
+const maxLists = 8;
+
+const rowsOf = ({ table }: TableReader, tuples: readonly Tuple[]): Rows => ({
+  rows: tuples.map((tuple) => toRow(table.space, tuple)),
+  bytes: tuples.flat().reduce((sum, field) => sum + (field?.length ?? 0), 0),
+});
+
+async function get({ space, ids }: { space: string; ids?: readonly unknown[] }, open: OpenReader): Promise<Rows> {
+  if (ids === undefined) throw new Refusal(`The nodes do not record changes: ${addRole}`);
+  const reader = await open(space);
+  const keys = ids
+    .map((id) => reader.table.space.key.map((field, at) => toKeyPart([id].flat()[at], field)))
+    .filter((key) => !key.includes(undefined));
+  const found: Tuple[] = [];
+  while (keys.length > 0) {
+    const next = keys.splice(0, Math.min(maxLookups, reader.batchRows));
+    const batches = await Promise.all(next.map((key) => reader.select({ index: 0, iterator: 'EQ', key }, 1)));
+    found.push(...batches.flatMap(({ tuples }) => tuples));
+  }
+  return rowsOf(reader, found);
+}
+
+/** Omits the last pages if the first are large. */
+async function pages(scans: readonly Scan[], open: OpenReader): Promise<{ pages: readonly Rows[] }> {
+  const readPage = async (scan: Scan): Promise<Rows> => {
+    const reader = await open(scan.space);
+    return rowsOf(reader, await readList(reader, scan));
+  };
+  const read: Rows[] = [];
+  while (read.length < scans.length && read.reduce((sum, { bytes }) => sum + bytes, 0) < maxFrameLength)
+    read.push(...(await Promise.all(scans.slice(read.length, read.length + maxLists).map(readPage))));
+  return { pages: read };
+}
+
+async function count({ space, filter }: { space: string; filter: RowFilter }, open: OpenReader): Promise<{ count: number }> {
+  return { count: await countRows(await open(space), filter) };
+}
+
+/** By name. Their arguments come from this process, so they are not validated. */
+export const readFunctions: Readonly<Record<string, typeof get | typeof pages | typeof count>> = {
+  'records.get': get,
+  'records.pages': pages,
+  'records.count': count,
+};

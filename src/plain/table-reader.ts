@@ -1,0 +1,88 @@
+import { maxResponseBytes } from '../records/reader.js';
+import type { Tuple } from '../tarantool/msgpack.js';
+import type { Select } from '../tarantool/plain-requests.js';
+import { addRole, isAtLeast, type NodeInfo, Refusal, type Session, TooLarge } from './session.js';
+import type { Table } from './table.js';
+
+/** As for the role (records/query.lua): the rows and bytes of one reply, and the rows of one linearizable list. */
+const maxBatchRows = 500;
+const batchBytes = 2 ** 20;
+const maxExamined = 10_000;
+/** Until the size of the rows is known: Tarantool's default allows 1 MiB for each. */
+const firstBatchRows = 4;
+
+/** The number of rows that fit a batch, going by the last one. */
+const batchRows = new WeakMap<Table, number>();
+
+export type Search = Omit<Select, 'space' | 'limit'>;
+
+export interface Batch {
+  readonly tuples: readonly Tuple[];
+  /** True if no more rows follow. */
+  readonly isLast: boolean;
+}
+
+/** One read of a table, with limits on its rows and bytes. Methods reject like the session. */
+export class TableReader {
+  readonly table: Table;
+  readonly node: NodeInfo;
+  readonly #session: Session;
+  #examined = 0;
+  #bytes = 0;
+
+  constructor(table: Table, { session, node }: { session: Session; node: NodeInfo }) {
+    this.table = table;
+    this.node = node;
+    this.#session = session;
+  }
+
+  get batchRows(): number {
+    return batchRows.get(this.table) ?? firstBatchRows;
+  }
+
+  /** Returns fewer rows than `wanted` if they are large. */
+  async select(search: Search, wanted: number): Promise<Batch> {
+    if (this.#examined > maxExamined) throw this.#tooMany(maxExamined);
+    if (this.#bytes > maxResponseBytes) throw new TooLarge(maxResponseBytes);
+    const limit = Math.min(wanted, this.batchRows);
+    try {
+      const { tuples, bytes } = await this.#session.select({ ...search, space: this.table.stored.id, limit });
+      this.#examined += tuples.length;
+      this.#bytes += bytes;
+      const fitting = Math.max(firstBatchRows, Math.floor((batchBytes * tuples.length) / bytes));
+      if (tuples.length > 0) batchRows.set(this.table, Math.min(fitting, maxBatchRows));
+      return { tuples, isLast: tuples.length < limit };
+    } catch (error) {
+      if (!(error instanceof TooLarge) || limit === 1) throw error;
+      return this.select(search, Math.min(firstBatchRows, limit >> 1));
+    }
+  }
+
+  /** The number of rows at the start of a search for which `holds` is true. Bisects by offset, so few rows are sent. */
+  async countWhile(search: Search, holds: (tuple: Tuple) => boolean): Promise<number> {
+    const max = this.#maxOffset(search);
+    let [low, high] = [0, Infinity];
+    while (low < high) {
+      if (low > max) throw this.#tooMany(max);
+      const offset = high === Infinity ? Math.min(4 * low, max) : Math.floor((low + high) / 2);
+      const { tuples } = await this.select({ ...search, offset }, 1);
+      if (tuples.some(holds)) low = offset + 1;
+      else high = offset;
+    }
+    return low;
+  }
+
+  /** A node visits each row before an offset, except in the memtx trees of Tarantool 3.3. Vinyl reads them from disk. */
+  #maxOffset({ index }: Search): number {
+    const { stored, indexes } = this.table;
+    if (stored.engine !== 'memtx') return maxExamined;
+    const isTree = indexes.some(({ id, kind }) => id === index && kind === 'tree');
+    return isTree && isAtLeast(this.node, '3.3') ? 2 ** 31 : 10 * maxExamined;
+  }
+
+  #tooMany(max: number): Refusal {
+    return new Refusal(
+      `This read of ${this.table.space.name} examines more than ${max} rows: narrow the filter, order by the filtered field, or ${addRole}`,
+    );
+  }
+}
