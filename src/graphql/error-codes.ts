@@ -9,6 +9,8 @@ export const errorCodes = {
   IDS_EXHAUSTED: { retryable: false },
   CURSOR_EXPIRED: { retryable: false },
   CHANGES_NOT_RECORDED: { retryable: false },
+  NOT_AVAILABLE: { retryable: false },
+  INVALID_STORED_VALUE: { retryable: false },
   DEADLINE_EXCEEDED: { retryable: false },
   TRANSFER_REFUSED: { retryable: true },
   CLUSTER_UNAVAILABLE: { retryable: true },

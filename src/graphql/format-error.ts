@@ -124,7 +124,7 @@ function publicDomainError(error: unknown): PublicError | null {
   }
   if (error instanceof RecordError) {
     const { code, id, field, message } = error;
-    return { code, message, details: { field, id: String(id) } };
+    return { code, message, details: { field, id } };
   }
   if (error instanceof IdempotencyKeyReusedError) {
     const { idempotencyKey, message } = error;

@@ -9,6 +9,9 @@ type Part<Name extends SpaceName, Key extends string> = Spaces[Name] extends Rec
 /** A row of a declared space, such as `Row<'employees'>`. */
 export type Row<Name extends SpaceName> = Part<Name, 'row'>;
 
+/** A number if the nodes generate the ids of the space, otherwise the text that GraphQL has. */
+type Id<Name extends SpaceName> = Row<Name> extends { readonly id: infer T } ? T : never;
+
 /** The GraphQL type of an argument or a result whose values are `T`. */
 export interface Type<T> {
   readonly kind: string;
@@ -23,6 +26,7 @@ const type = <T>(kind: string, parts: object): Type<T> => ({ kind, ...parts });
 
 /** The types of arguments and results. Only `t.nullable` allows null. */
 export const t = {
+  /** An id that the nodes generate. Use `t.string` for others. */
   id: type<number>('scalar', { name: 'ID' }),
   string: type<string>('scalar', { name: 'String' }),
   int: type<number>('scalar', { name: 'Int' }),
@@ -32,6 +36,8 @@ export const t = {
   decimal: type<string>('scalar', { name: 'Decimal' }),
   uuid: type<string>('scalar', { name: 'UUID' }),
   dateTime: type<string>('scalar', { name: 'DateTime' }),
+  json: type<unknown>('scalar', { name: 'JSON' }),
+  base64: type<string>('scalar', { name: 'Base64' }),
   /** An argument that the client omits is null. */
   nullable: <T>(of: Type<T>): Type<T | null> => type('nullable', { of }),
   /** Up to `max` items; the default is 200. The cost of a result counts that many. */
@@ -49,7 +55,7 @@ export const t = {
 
 interface Reads<Name extends SpaceName> {
   /** Null if no row has this id. */
-  get(id: number): Promise<Row<Name> | null>;
+  get(id: Id<Name>): Promise<Row<Name> | null>;
   /** The matching rows. Without `first`, rejects if more than 200 match. `after` is the last row of the previous page. */
   find(options?: {
     readonly filter?: Part<Name, 'filter'>;
@@ -61,16 +67,16 @@ interface Reads<Name extends SpaceName> {
   count(filter?: Part<Name, 'filter'>): Promise<number>;
 }
 
-type Changes<Name extends SpaceName> = Partial<Omit<Row<Name>, 'id'>>;
+type Changes<Name extends SpaceName> = Partial<Omit<Row<Name>, 'id' | Extract<Part<Name, 'key'>, string>>>;
 
 /** Writes are applied in their order, in one transaction, after the function has returned. Its reads do not see them. */
 interface Writes<Name extends SpaceName> {
   add(row: Part<Name, 'newRow'>): void;
   /** The mutation changes nothing unless the row still has the `expected` values. */
-  update(id: number, changes: Changes<Name>, options?: { readonly expected: Changes<Name> }): void;
-  remove(id: number): void;
-  /** A random id, for a new row that other rows of the same transaction refer to. */
-  newId(): number;
+  update(id: Id<Name>, changes: Changes<Name>, options?: { readonly expected: Changes<Name> }): void;
+  remove(id: Id<Name>): void;
+  /** A random id, for a new row that other rows of the same transaction refer to. Only for generated ids and UUIDs. */
+  newId(): Id<Name>;
 }
 
 /** All spaces, on the leader and with all fields. Those in `Written` can be changed. */

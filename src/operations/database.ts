@@ -1,14 +1,15 @@
-import { randomInt } from 'node:crypto';
+import { randomInt, randomUUID } from 'node:crypto';
 import { GraphQLError } from 'graphql';
 import { BadInputError } from '../errors.js';
 import type { RecordContext } from '../records/context.js';
 import { parseFilter } from '../records/filter.js';
+import { formatId, parseId, type Id } from '../records/ids.js';
 import { parseExpected, parseNewRow, valuesIn, type Input } from '../records/inputs.js';
+import { keyOf, ordersBy } from '../records/order.js';
 import { parsePageRequest, readPage } from '../records/page.js';
 import { parseReadMode } from '../records/read-mode.js';
-import { keyOf } from '../records/row.js';
-import { orderNameOf, type Space } from '../records/space.js';
-import { parseId, parseValue } from '../records/values.js';
+import { hasSerialIds, orderNameOf, type Space } from '../records/space.js';
+import { parseValue } from '../records/values.js';
 import { maxUpdates, type RowWrite } from '../records/writer.js';
 import { maxRows, type OwnOperation } from './declaration.js';
 import { assertKeys, checkFilter, checkRow } from './inputs.js';
@@ -77,7 +78,7 @@ function readsOf(
   read: <T>(cost: number, start: () => Promise<T>) => Promise<T>,
 ) {
   return {
-    get: (id: number) =>
+    get: (id: unknown) =>
       read(1, async () => {
         const row = await context.reader.find(space, idOf(space, id), leader, context);
         return row && toPlainRow(space, row);
@@ -93,14 +94,12 @@ function readsOf(
 async function find(space: Space, options: FindOptions, context: RecordContext): Promise<Input[]> {
   assertKeys(options, ['filter', 'orderBy', 'descending', 'first', 'after'], 'option of find');
   const { filter = {}, orderBy = 'id', descending, first, after } = options;
-  const order = space.fields.find(({ graphqlName, isIndexed }) => isIndexed && graphqlName === orderBy);
-  if (order === undefined) throw new TypeError(`${space.name} has no index on ${orderBy}`);
   const request = parsePageRequest(space, {
     filter: checkFilter(space, filter),
     first: first ?? maxRows,
-    orderBy: { field: orderNameOf(order), direction: descending ? 'DESC' : 'ASC' },
+    orderBy: { field: findOrderName(space, orderBy), direction: descending ? 'DESC' : 'ASC' },
   });
-  const key = after == null ? null : keyOf(fromPlainRow(space, after), order);
+  const key = after == null ? null : keyOf(fromPlainRow(space, after), request.scope.order);
   const page = await readPage({ ...request, after: key }, context.reader, leader, context);
   // A part of the rows would look like all of them.
   if (first == null && (await page.pageInfo.hasNextPage()))
@@ -108,12 +107,19 @@ async function find(space: Space, options: FindOptions, context: RecordContext):
   return page.nodes.map((row) => toPlainRow(space, row));
 }
 
+function findOrderName(space: Space, name: string): string {
+  if (name === 'id') return 'ID';
+  const field = space.fields.find(({ graphqlName }) => graphqlName === name);
+  if (field !== undefined && ordersBy(space, field).length > 0) return orderNameOf(field);
+  throw new TypeError(`${space.name} has no index on ${name}`);
+}
+
 function writesOf(space: Space, queue: (write: RowWrite) => void) {
   const { one } = space.names;
   return {
     add: (row: Input) =>
       queue({ space, operation: 'add', row: parseNewRow(space, checkRow(space, row), one) }),
-    update: (id: number, given: Input, options: { expected?: Input } = {}) => {
+    update: (id: unknown, given: Input, options: { expected?: Input } = {}) => {
       assertKeys(options, ['expected'], 'option of update');
       const changes = valuesIn(space, checkRow(space, given), (value, field) =>
         parseValue(value, field, `${one}.${field.graphqlName}`),
@@ -121,13 +127,25 @@ function writesOf(space: Space, queue: (write: RowWrite) => void) {
       const expected = parseExpected(space, checkRow(space, options.expected ?? {}));
       queue({ space, operation: 'update', update: { id: idOf(space, id), changes, expected } });
     },
-    remove: (id: number) => queue({ space, operation: 'remove', id: idOf(space, id) }),
-    // From 2^52 on: the nodes never generate these ids (records/ids.lua).
-    newId: () => randomInt(2 ** 26, 2 ** 27) * 2 ** 26 + randomInt(2 ** 26),
+    remove: (id: unknown) => queue({ space, operation: 'remove', id: idOf(space, id) }),
+    newId: () => newIdOf(space),
   };
 }
 
-const idOf = ({ names }: Space, id: number): number => parseId(String(id), `${names.one}.id`);
+function newIdOf(space: Space): number | string {
+  // From 2^52 on: the nodes never generate these ids (records/ids.lua).
+  if (hasSerialIds(space)) return randomInt(2 ** 26, 2 ** 27) * 2 ** 26 + randomInt(2 ** 26);
+  if (space.key.length === 1 && space.key[0].type === 'uuid') return randomUUID();
+  // A large number would move the sequence of an existing space.
+  throw new TypeError(`${space.name} has no random ids`);
+}
+
+function idOf(space: Space, id: unknown): Id {
+  const path = `${space.names.one}.id`;
+  // A text key would accept "undefined".
+  if (id == null && !hasSerialIds(space)) throw new BadInputError(path, 'must not be null');
+  return parseId(space, formatId(id), path);
+}
 
 const limitExceeded = (message: string, limit: string, max: number): Error =>
   new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });

@@ -86,7 +86,10 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
     permission: z.preprocess((given) => [given].flat(), permissions).optional(),
     cost: z.int().nonnegative().default(defaultCost),
     writes: isMutation
-      ? z.array(spaceIn(spaces), 'must list the spaces that the mutation changes')
+      ? z.array(
+          spaceIn(spaces).refine(({ isReadOnly }) => !isReadOnly, 'must not be a space with read_only: true'),
+          'must list the spaces that the mutation changes',
+        )
       : z.never('only a mutation can write').optional(),
   });
   return z.object({

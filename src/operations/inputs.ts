@@ -4,7 +4,7 @@ import { operatorsOf } from '../records/filter.js';
 import type { Input } from '../records/inputs.js';
 import { isAcceptedBy } from '../records/scalars.js';
 import type { Space } from '../records/space.js';
-import { toStored } from '../records/values.js';
+import { toPlain } from './values.js';
 
 /* GraphQL validates the inputs of clients, but not those of a function. An ignored typo in a filter would match every row. */
 
@@ -19,10 +19,10 @@ const namesOf = (all: readonly { readonly graphqlName: string }[]): string[] =>
   all.map(({ graphqlName }) => graphqlName);
 
 export function checkRow({ name, names, fields }: Space, row: Input): Input {
-  assertKeys(row, namesOf(fields), `field of ${name}`);
+  assertKeys(row, [...new Set(['id', ...namesOf(fields)])], `field of ${name}`);
   for (const field of fields) {
     const [value, { scalar }] = [row[field.graphqlName], fieldTypeOf(field)];
-    if (value != null && !isAcceptedBy(scalar, toStored(value)))
+    if (value != null && !isAcceptedBy(scalar, toPlain(value)))
       throw new BadInputError(`${names.one}.${field.graphqlName}`, `must be of type ${scalar.name}`);
   }
   return row;

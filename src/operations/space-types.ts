@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { messageOf, OperatorError } from '../errors.js';
 import { fieldTypeOf } from '../records/field-types.js';
 import { operatorsOf } from '../records/filter.js';
+import { ordersBy } from '../records/order.js';
 import { permissionsOfSpaces } from '../records/permissions.js';
-import type { Space, SpaceField } from '../records/space.js';
+import { isId, isRequired, type Space, type SpaceField } from '../records/space.js';
 import { operationsFolderOf, type Project } from './load.js';
 
 /** Without a tsconfig.json, an editor does not find spaces.d.ts. */
@@ -58,41 +59,48 @@ const comment = (text: string | null): string[] =>
 const union = (names: readonly string[]): string => names.map((name) => `'${name}'`).join(' | ');
 
 const primitives: Readonly<Record<string, string>> = {
-  ID: 'number',
   Int: 'number',
   Float: 'number',
   Boolean: 'boolean',
+  JSON: 'unknown',
 };
-const primitiveOf = (field: SpaceField): string => primitives[fieldTypeOf(field).scalar.name] ?? 'string';
+const primitiveOf = (field: SpaceField): string =>
+  field.isSerial ? 'number' : (primitives[fieldTypeOf(field).scalar.name] ?? 'string');
 const typeOf = (field: SpaceField): string => primitiveOf(field) + (field.isNullable ? ' | null' : '');
 
 const rowOf = ({ names, description, fields }: Space): string[] => [
   ...comment(description),
-  ...block(
-    `export interface ${names.type}`,
-    fields.flatMap((field) => [
+  ...block(`export interface ${names.type}`, [
+    ...(fields.some(isId) ? [] : ['readonly id: string;']),
+    ...fields.flatMap((field) => [
       ...comment(field.description),
       `readonly ${field.graphqlName}: ${typeOf(field)};`,
     ]),
-  ),
+  ]),
 ];
 
 function partsOf(space: Space): string[] {
   const { name, names, fields } = space;
+  const ordered = fields.filter((field) => ordersBy(space, field).length > 0);
   const parts = [
     `row: ${names.type};`,
-    ...block('newRow:', fields.map(newValueOf), ';'),
-    ...block('filter:', fields.map(conditionsOf), ';'),
-    `order: ${union(fields.filter(({ isIndexed }) => isIndexed).map(({ graphqlName }) => graphqlName))};`,
+    ...(fields.some(isId) ? [] : [`key: ${union(namesOf(space.key))};`]),
+    ...block(
+      'newRow:',
+      fields.map((field) => newValueOf(space, field)),
+      ';',
+    ),
+    ...block('filter:', fields.filter((field) => operatorsOf(field).length > 0).map(conditionsOf), ';'),
+    `order: ${union([...new Set(['id', ...namesOf(ordered)])])};`,
     `permission: ${union(permissionsOfSpaces([space]))};`,
   ];
   return block(`${name}:`, parts, ';');
 }
 
-function newValueOf(field: SpaceField): string {
-  const isOptional = field.index === 0 || field.isNullable || field.default !== null;
-  return `${field.graphqlName}${isOptional ? '?' : ''}: ${typeOf(field)};`;
-}
+const namesOf = (fields: readonly SpaceField[]): string[] => fields.map(({ graphqlName }) => graphqlName);
+
+const newValueOf = (space: Space, field: SpaceField): string =>
+  `${field.graphqlName}${isRequired(space, field) ? '' : '?'}: ${typeOf(field)};`;
 
 function conditionsOf(field: SpaceField): string {
   const value = primitiveOf(field);

@@ -1,5 +1,5 @@
 import { fieldPermissionsOf } from '../auth/field-permissions.js';
-import { builtInNames, graphqlNamesOf } from '../records/names.js';
+import { builtInNamesWith, graphqlNamesOf } from '../records/names.js';
 import type { Space } from '../records/space.js';
 import type { OwnOperation, Shape, Shapes } from './declaration.js';
 
@@ -47,7 +47,8 @@ export const typeDefsOf = (operations: readonly OwnOperation[]): string =>
 /** A problem for each name of an operation or a type that has two meanings. */
 export function findNameConflicts(operations: readonly OwnOperation[], spaces: readonly Space[]): string[] {
   const taken = [
-    ...builtInNames,
+    ...builtInNamesWith(spaces.flatMap(({ fields }) => fields)),
+    ...operations.flatMap(shapesOf).flatMap((shape) => (shape.kind === 'scalar' ? shape.name : [])),
     ...Object.keys(fieldPermissionsOf(spaces)),
     ...spaces.flatMap(({ names }) => graphqlNamesOf(names)),
   ];

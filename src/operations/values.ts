@@ -1,26 +1,60 @@
+import { GraphQLID } from 'graphql';
 import { BadInputError } from '../errors.js';
+import { InvalidStoredValueError } from '../records/errors.js';
 import { fieldScalars, fieldTypeOf } from '../records/field-types.js';
+import { parseSerialId, toIdPart } from '../records/ids.js';
 import type { Input } from '../records/inputs.js';
-import { Row, rowClassOf } from '../records/row.js';
+import { jsonScalar } from '../records/json.js';
+import { outputOf, rowClassOf, type Row } from '../records/row.js';
 import { bigIntScalar } from '../records/scalars.js';
-import type { Space } from '../records/space.js';
-import { parseId, toStored } from '../records/values.js';
+import type { Space, SpaceField } from '../records/space.js';
+import { toStored, toStoredIn } from '../records/values.js';
 import type { Shape, Shapes } from './declaration.js';
 
 /* Converts between the values of the gateway and the plain ones of a project's functions. */
 
+/** Times and large integers become texts. */
+export const toPlain = (value: unknown): unknown =>
+  value instanceof Date || typeof value === 'bigint' ? toStored(value) : value;
+
+/** A value that does not fit its declaration throws when the function reads it. */
 export function toPlainRow({ fields }: Space, row: Row): Input {
-  const entries = fields.map((field) => {
-    const value = toStored(Row.read(row, field) ?? field.default);
-    // The nodes send small values of a wide integer as numbers.
-    const isWide = value !== null && fieldTypeOf(field).scalar === bigIntScalar;
-    return [field.graphqlName, isWide ? String(value) : value];
-  });
-  return Object.fromEntries(entries);
+  const plain: Record<string, unknown> = { id: row.id };
+  for (const field of fields) {
+    try {
+      plain[field.graphqlName] = plainValueOf(row, field);
+    } catch {
+      Object.defineProperty(plain, field.graphqlName, {
+        enumerable: true,
+        get: () => plainValueOf(row, field),
+      });
+    }
+  }
+  return plain;
+}
+
+function plainValueOf(row: Row, field: SpaceField): unknown {
+  const value = outputOf(row, field);
+  // The nodes send small values of a wide integer as numbers.
+  return typeof value === 'number' && fieldTypeOf(field).scalar === bigIntScalar
+    ? String(value)
+    : toPlain(value);
 }
 
 export const fromPlainRow = (space: Space, plain: Input): Row =>
-  new (rowClassOf(space))(space.fields.map(({ graphqlName }) => plain[graphqlName]));
+  new (rowClassOf(space))(space.fields.map((field) => sentValueOf(plain, field)));
+
+/** A value as a node sends it: `{}` if it does not fit. */
+function sentValueOf(plain: Input, field: SpaceField): unknown {
+  try {
+    const [value, { scalar }] = [plain[field.graphqlName] ?? null, fieldTypeOf(field)];
+    if (scalar === jsonScalar) return toStoredIn(field, value);
+    return value !== null && scalar === GraphQLID ? toIdPart(field, value) : value;
+  } catch (error) {
+    if (error instanceof InvalidStoredValueError) return {};
+    throw error;
+  }
+}
 
 const mapFields = (fields: Shapes, convert: (shape: Shape, name: string) => unknown): Input =>
   Object.fromEntries(Object.entries(fields).map(([name, shape]) => [name, convert(shape, name)]));
@@ -38,8 +72,8 @@ function parseArgument(shape: Shape, value: unknown, path: string): unknown {
       throw new BadInputError(path, `must hold ${shape.max} values at most, not ${value.length}`);
     return value.map((item, index) => parseArgument(shape.of, item, `${path}[${index}]`));
   }
-  const scalar = toStored(value);
-  return shape.kind === 'scalar' && shape.name === 'ID' ? parseId(String(scalar), path) : scalar;
+  const scalar = toPlain(value);
+  return shape.kind === 'scalar' && shape.name === 'ID' ? parseSerialId(String(scalar), path) : scalar;
 }
 
 /** @throws TypeError that begins with `path`, if the result does not have its declared type. It is logged, so it has no value. */

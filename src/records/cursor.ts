@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { BadInputError } from '../errors.js';
-import type { SpaceField } from './space.js';
-import { parseKey, type Key } from './row.js';
+import { parseKey, type Key, type Order } from './order.js';
 
 /*
  * A cursor has the key of a row, the order, and a fingerprint of the filter. Unlike an offset, it stays valid when rows are added
@@ -10,7 +9,7 @@ import { parseKey, type Key } from './row.js';
 
 /** The list that a cursor belongs to, in either direction. */
 export interface CursorScope {
-  readonly order: SpaceField;
+  readonly order: Order;
   readonly filterFingerprint: string;
 }
 
@@ -20,7 +19,7 @@ export function fingerprintOf(filter: object): string {
 }
 
 export function encodeCursor(key: Key, { order, filterFingerprint }: CursorScope): string {
-  return encodeList([order.name, filterFingerprint, ...key]);
+  return encodeList([order.field.name, filterFingerprint, ...key]);
 }
 
 /** @throws BadInputError for anything that `encodeCursor` did not make for this list. */
@@ -29,7 +28,8 @@ export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' 
   if (typeof order !== 'string' || typeof filterFingerprint !== 'string') {
     throw new BadInputError(field, 'must be a cursor from an earlier answer');
   }
-  if (order !== scope.order.name) throw new BadInputError(field, 'must be a cursor from the same order');
+  if (order !== scope.order.field.name)
+    throw new BadInputError(field, 'must be a cursor from the same order');
   const key = parseKey(parts, scope.order);
   if (key === null) throw new BadInputError(field, 'must be a cursor from an earlier answer');
   if (filterFingerprint !== scope.filterFingerprint) {

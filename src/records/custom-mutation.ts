@@ -1,12 +1,13 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from './context.js';
+import { parseId } from './ids.js';
 import { valuesIn } from './inputs.js';
 import { parsePageRequest, readPage } from './page.js';
 import { parseReadMode } from './read-mode.js';
 import { writeCallOf } from './resolvers.js';
 import type { Row } from './row.js';
 import { findSpace } from './space.js';
-import { toStored } from './values.js';
+import { toStoredIn } from './values.js';
 import { maxUpdates, type ComputedCall } from './writer.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -44,15 +45,14 @@ export class CustomMutation {
    */
   async updateAll(
     space: string,
-    updates: readonly (Fields & { readonly id: number; readonly expected?: Fields })[],
+    updates: readonly (Fields & { readonly id: number | string; readonly expected?: Fields })[],
   ): Promise<readonly Row[]> {
     const { spaces, writer } = this.#context;
     const declared = findSpace(space, spaces);
     // Only the nodes check the values: a retry must get the first result, even if its values are invalid.
-    const toValues = (given: Fields) =>
-      valuesIn(declared, given, (value) => (value === null ? null : toStored(value)));
+    const toValues = (given: Fields) => valuesIn(declared, given, (value, field) => toStoredIn(field, value));
     const rows = updates.map(({ id, expected = {}, ...changes }) => ({
-      id,
+      id: typeof id === 'number' ? id : parseId(declared, id, 'id'),
       changes: toValues(changes),
       expected: toValues(expected),
     }));

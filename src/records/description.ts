@@ -1,6 +1,8 @@
 import { fieldTypeOf, type FieldType } from './field-types.js';
+import { filterFieldsOf } from './filter.js';
+import { conditionOf, ordersBy } from './order.js';
 import { requiredPermissionsOf } from './permissions.js';
-import { orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
+import { isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
@@ -13,7 +15,9 @@ export interface SpaceDescription {
   /** `employeeChanged`, and the field of its events that has the new row. */
   readonly changed: string;
   readonly changedRow: string;
-  /** The first is `id`. */
+  /** True if it has no mutations. */
+  readonly isReadOnly: boolean;
+  /** As declared. Every row has an `id`, which is among them only if it is a field. */
   readonly fields: readonly FieldDescription[];
   /** The first text field, which the UIs show as the name of a row. Null if there is none. */
   readonly label: string | null;
@@ -26,6 +30,9 @@ export interface FieldDescription {
   readonly type: string;
   readonly input: FieldType['input'];
   readonly example: string | null;
+  /** True if it is in the primary key, which cannot be updated. */
+  readonly isKey: boolean;
+  readonly isFilterable: boolean;
   /** True if a new row must have a value. */
   readonly isRequired: boolean;
   readonly isNullable: boolean;
@@ -33,7 +40,7 @@ export interface FieldDescription {
   readonly isMultiline: boolean;
   /** False if the client lacks the permission of the field. */
   readonly isReadable: boolean;
-  /** The value of `orderBy.field`; null if the client cannot order by it. */
+  /** The value of `orderBy.field`; null if the client cannot order every list by it. */
   readonly order: string | null;
   readonly min: number | null;
   readonly max: number | null;
@@ -68,7 +75,8 @@ export function describeSpaces(
   const isReadable = ({ names }: Space, { graphqlName }: SpaceField): boolean =>
     isAllowed(`${names.type}.${graphqlName}`);
   const labelOf = (space: Space): string | null =>
-    space.fields.find((field) => field.type === 'string' && isReadable(space, field))?.graphqlName ?? null;
+    space.fields.find((field) => fieldTypeOf(field).input === 'text' && isReadable(space, field))
+      ?.graphqlName ?? null;
 
   function describeRelation({ names }: Space, field: SpaceField): RelationDescription | null {
     const target = spaceOf(field.references);
@@ -77,19 +85,23 @@ export function describeSpaces(
   }
 
   function describeField(space: Space, field: SpaceField): FieldDescription {
-    const { graphqlName, index, isNullable, isMultiline, isIndexed, min, max, description } = field;
+    const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
     const { scalar, input, example = null } = fieldTypeOf(field);
-    const canRead = isReadable(space, field);
+    const order = orderNameOf(field);
+    const canOrder =
+      conditionOf(ordersBy(space, field)) === null && isAllowed(`${space.names.type}OrderField.${order}`);
     return {
       name: graphqlName,
       type: scalar.name,
       input,
       example,
-      isRequired: index > 0 && !isNullable && field.default === null,
+      isKey,
+      isFilterable: filterFieldsOf(space).includes(field),
+      isRequired: isRequired(space, field),
       isNullable,
       isMultiline,
-      isReadable: canRead,
-      order: isIndexed && canRead ? orderNameOf(field) : null,
+      isReadable: isReadable(space, field),
+      order: canOrder ? order : null,
       min,
       max,
       description,
@@ -108,6 +120,7 @@ export function describeSpaces(
         types,
         changed,
         changedRow,
+        isReadOnly: space.isReadOnly,
         fields: space.fields.map((field) => describeField(space, field)),
         label: labelOf(space),
         referrers: space.referrers

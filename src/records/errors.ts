@@ -1,16 +1,16 @@
 import { GraphQLError } from 'graphql';
-import type { Space } from './space.js';
+import type { Space, SpaceField } from './space.js';
 
 /** A write conflicts with the stored rows. Nothing was applied. */
 export class RecordError extends Error {
   override readonly name = 'RecordError';
   /** Such as `EMPLOYEE_EXISTS`. */
   readonly code: string;
-  readonly id: number;
+  readonly id: string | null;
   /** The input that caused the error, such as `input.employees[3].id`. */
   readonly field: string;
 
-  constructor(message: string, { code, id, field }: { code: string; id: number; field: string }) {
+  constructor(message: string, { code, id, field }: { code: string; id: string | null; field: string }) {
     super(message);
     this.code = code;
     this.id = id;
@@ -97,5 +97,21 @@ export class BytesExceededError extends GraphQLError {
   constructor(limit: keyof typeof byteRules, max: number) {
     const text = max % 2 ** 20 === 0 ? `${max / 2 ** 20} MiB` : `${max} bytes`;
     super(byteRules[limit](text), { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
+  }
+}
+
+/** The cluster lacks something, such as an index or a right. The message of the reply says what to add. Nothing was applied. */
+export class NotAvailableError extends GraphQLError {
+  constructor({ message }: Readonly<Record<string, unknown>>) {
+    super(String(message), { extensions: { code: 'NOT_AVAILABLE' } });
+  }
+}
+
+/** Another program has stored a value that does not fit the declaration. */
+export class InvalidStoredValueError extends GraphQLError {
+  constructor({ graphqlName, type }: SpaceField) {
+    super(`The stored value of ${graphqlName} does not fit its declaration as ${type}`, {
+      extensions: { code: 'INVALID_STORED_VALUE' },
+    });
   }
 }

@@ -3,8 +3,8 @@ import { fieldTypeOf } from './field-types.js';
 import type { Input } from './inputs.js';
 import { camelCase } from './names.js';
 import { maxListLength, operators, type Operator } from './operators.js';
-import { Row } from './row.js';
-import type { Space, SpaceField } from './space.js';
+import { fits, Row } from './row.js';
+import { isId, type Space, type SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
 import { parseOperand } from './values.js';
 
@@ -23,6 +23,14 @@ export const operatorsOf = (field: SpaceField): typeof named =>
   named.filter(({ group }) =>
     group === 'null' ? field.isNullable : fieldTypeOf(field).operators.includes(group),
   );
+
+/** The fields of a filter in GraphQL. A generated id is among them only if there is no other: an input cannot be empty. */
+export function filterFieldsOf({ fields, key }: Space): readonly SpaceField[] {
+  const found = fields.filter(
+    (field) => fieldTypeOf(field).operators.length > 0 && !(isId(field) && field.isSerial),
+  );
+  return found.length > 0 ? found : key;
+}
 
 /** @throws BadInputError for an operand that is too long, or that the type of its field cannot have. */
 export function parseFilter(space: Space, given: object | null | undefined): RowFilter {
@@ -51,7 +59,7 @@ export function matcherOf({ fields }: Space, filter: RowFilter): (row: Row) => b
   return (row) =>
     conditions.every(({ field, group, holds }) => {
       const value = Row.readOrDefault(row, field);
-      return (value !== null || group === 'null') && holds(value);
+      return (group === 'null' || (field.isExisting ? fits(value, field) : value !== null)) && holds(value);
     });
 }
 

@@ -1,7 +1,16 @@
+import { GraphQLID } from 'graphql';
 import { BadInputError } from '../errors.js';
-import type { Space, SpaceField } from './space.js';
+import { fieldTypeOf } from './field-types.js';
+import {
+  changeableFieldsOf,
+  isRequired,
+  uniqueKeysOf,
+  type Fields,
+  type Space,
+  type SpaceField,
+} from './space.js';
 import type { StoredValue } from './stored-value.js';
-import { keyOfValue, parseValue, toStored } from './values.js';
+import { keyOfValues, parseOperand, parseValue, toStoredIn } from './values.js';
 import type { FieldValues, NewRow } from './writer.js';
 
 /** An input object: its fields are those of the declaration. */
@@ -11,11 +20,11 @@ export type Input = Readonly<Record<string, unknown>>;
 const maxRowsPerRequest = 100;
 
 /** `path` names the input in errors. @throws BadInputError */
-export function parseNewRow({ fields }: Space, input: Input, path: string): NewRow {
-  const values = fields.map((field): StoredValue => {
+export function parseNewRow(space: Space, input: Input, path: string): NewRow {
+  const values = space.fields.map((field): StoredValue => {
     const value = input[field.graphqlName] ?? null;
     // The node chooses the id, and stores the default.
-    if (value === null && (field.index === 0 || field.default !== null)) return null;
+    if (value === null && !isRequired(space, field)) return null;
     return parseValue(value, field, `${path}.${field.graphqlName}`);
   });
   return { values, path };
@@ -31,19 +40,23 @@ export function parseNewRows(space: Space, inputs: unknown, path: string): reado
     );
   }
   const rows = list.map((input, index) => parseNewRow(space, input, `${path}[${index}]`));
-  for (const field of space.fields.filter(({ isUnique }) => isUnique)) assertDifferent(rows, field);
+  for (const fields of uniqueKeysOf(space)) assertDifferent(rows, fields);
   return rows;
 }
 
 /** Rejects duplicates within a request. The node's error would name a row that was rolled back. @throws BadInputError */
-function assertDifferent(rows: readonly NewRow[], field: SpaceField): void {
+function assertDifferent(rows: readonly NewRow[], fields: Fields): void {
+  const orOthers = fields
+    .slice(1)
+    .map(({ graphqlName }) => `, or ${graphqlName} must`)
+    .join('');
   const paths = new Map<string, string>();
   for (const { values, path } of rows) {
-    const value = values[field.index] ?? null;
-    if (value === null) continue;
-    const [own, key] = [`${path}.${field.graphqlName}`, keyOfValue(value, field)];
+    const key = keyOfValues(values, fields);
+    if (key === null) continue;
+    const own = `${path}.${fields[0].graphqlName}`;
     const other = paths.get(key);
-    if (other !== undefined) throw new BadInputError(own, `must differ from ${other}`);
+    if (other !== undefined) throw new BadInputError(own, `must differ from ${other}${orOthers}`);
     paths.set(key, own);
   }
 }
@@ -54,7 +67,7 @@ export function parseChanges(space: Space, input: Input): FieldValues {
     parseValue(value, field, `input.${field.graphqlName}`),
   );
   if (Object.keys(changes).length > 0) return changes;
-  const names = space.fields.slice(1).map(({ graphqlName }) => graphqlName);
+  const names = changeableFieldsOf(space).map(({ graphqlName }) => graphqlName);
   // Created only here: the first ListFormat takes 20 ms. British English has no comma before "and".
   const list = new Intl.ListFormat('en-GB').format(names);
   throw new BadInputError('input', `must have at least one of ${list}`);
@@ -63,22 +76,25 @@ export function parseChanges(space: Space, input: Input): FieldValues {
 /** Limits are not checked: a stored value can be older than its limit. */
 export function parseExpected(space: Space, given: unknown): FieldValues {
   return valuesIn(space, Object(given ?? {}), (value, field) => {
-    if (value !== null) return toStored(value);
     // Null is ignored for a field that is not nullable.
-    return field.isNullable ? null : undefined;
+    if (value === null) return field.isNullable ? null : undefined;
+    const isIdText = !field.isSerial && fieldTypeOf(field).scalar === GraphQLID;
+    return isIdText
+      ? parseOperand(value, field, `input.expected.${field.graphqlName}`)
+      : toStoredIn(field, value);
   });
 }
 
 /** The fields that an input object gives, by their names in the declaration. */
 export function valuesIn(
-  { fields: [, ...fields] }: Space,
+  { fields }: Space,
   input: Input,
   parse: (value: unknown, field: SpaceField) => StoredValue | undefined,
 ): FieldValues {
   const values: Record<string, StoredValue> = {};
   for (const field of fields) {
     const given = input[field.graphqlName];
-    const value = given === undefined ? undefined : parse(given, field);
+    const value = given === undefined || field.isKey ? undefined : parse(given, field);
     if (value !== undefined) values[field.name] = value;
   }
   return values;

@@ -2,11 +2,14 @@ import { BadInputError } from '../errors.js';
 import type { Operation } from './batcher.js';
 import { encodeChangesCursor, type Position } from './changes/position.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from './cursor.js';
+import { NotAvailableError } from './errors.js';
 import { parseFilter, withEqual, type RowFilter } from './filter.js';
+import { findOrder, keyOf, type Key, type Order } from './order.js';
 import type { ReadMode } from './read-mode.js';
 import type { RecordReader, Scan } from './reader.js';
-import { keyOf, type Key, type Row } from './row.js';
-import { orderNameOf, type Space, type SpaceField } from './space.js';
+import type { Row } from './row.js';
+import type { Space, SpaceField } from './space.js';
+import type { StoredValue } from './stored-value.js';
 
 const defaultPageSize = 20;
 // 200 rows are about 20 kB of JSON, and take a node less than a millisecond.
@@ -45,7 +48,7 @@ export function parsePageRequest(
   if (first != null && last != null) throw new BadInputError('last', 'must not be given together with first');
   const given = parseFilter(space, args.filter);
   const filter = refersTo === null ? given : withEqual(given, refersTo.field, refersTo.id);
-  const order = orderBy == null ? space.fields[0] : findOrder(space, orderBy.field);
+  const order = findOrder(space, orderBy?.field ?? 'ID', filter);
   // Conditions on the reference match all rows of a relation or none, so cursors do not depend on them.
   const listed = refersTo === null ? given : { ...given, [refersTo.field.name]: { eq: refersTo.id } };
   const scope = new LazyScope(order, listed);
@@ -61,24 +64,18 @@ export function parsePageRequest(
   };
 }
 
-function findOrder({ fields }: Space, name: string): SpaceField {
-  const found = fields.find((field) => orderNameOf(field) === name);
-  if (found === undefined) throw new Error(`There is no order ${name}`);
-  return found;
-}
-
 interface Reference {
   readonly field: SpaceField;
-  readonly id: number;
+  readonly id: StoredValue;
 }
 
 /** Computes the fingerprint on first use: most requests neither send nor select a cursor. */
 class LazyScope implements CursorScope {
-  readonly order: SpaceField;
+  readonly order: Order;
   readonly #filter: RowFilter;
   #fingerprint: string | null = null;
 
-  constructor(order: SpaceField, filter: RowFilter) {
+  constructor(order: Order, filter: RowFilter) {
     this.order = order;
     this.#filter = filter;
   }
@@ -133,7 +130,8 @@ const scanOf = (
   limit: number,
 ): Scan => ({
   space: space.name,
-  order: scope.order.name,
+  order: scope.order.field.name,
+  ...(scope.order.following && { then: scope.order.following.map(({ name }) => name) }),
   descending: direction === 'forwards' ? descending : !descending,
   filter,
   after,
@@ -204,7 +202,13 @@ export class Page {
     const [bound, other] = direction === 'forwards' ? [before, after] : [after, before];
     if (bound === null) return false;
     const from = edge === undefined ? other : keyOf(edge, scope.order);
-    const { rows } = await reader.scan(space, scanOf(request, direction, from, null, 1), mode, operation);
-    return rows.length > 0;
+    try {
+      const { rows } = await reader.scan(space, scanOf(request, direction, from, null, 1), mode, operation);
+      return rows.length > 0;
+    } catch (error) {
+      // A hash index cannot be read backwards. There was a row when the cursor was made.
+      if (error instanceof NotAvailableError) return true;
+      throw error;
+    }
   }
 }

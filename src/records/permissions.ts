@@ -1,4 +1,6 @@
-import { orderNameOf, relationNameOf, type Space } from './space.js';
+import { filterFieldsOf } from './filter.js';
+import { ordersOf } from './order.js';
+import { changeableFieldsOf, mutationNamesOf, relationNameOf, type Space, type SpaceField } from './space.js';
 
 /**
  * The permissions that parts of the GraphQL schema require, by coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. An input field with
@@ -11,41 +13,55 @@ const writeOf = (space: string): string => `${space}:write`;
 
 /**
  * The permissions of all declared spaces. A field's permission is required wherever a response can reveal its value: in filters,
- * orders (cursors contain the value), `expected`, relations, and new values of a unique field.
+ * orders (cursors contain the value), `expected`, relations, and new values of a unique key.
  */
 export function requiredPermissionsOf(spaces: readonly Space[]): RequiredPermissions {
   const required: Record<string, readonly string[]> = {};
-  for (const { name, names, fields, referrers } of spaces) {
-    const { one, many, type, types } = names;
-    for (const query of [one, many]) required[`Query.${query}`] = [readOf(name)];
-    required[`Subscription.${names.changed}`] = [readOf(name)];
-    for (const mutation of [`add${type}`, `add${types}`, `update${type}`]) {
-      required[`Mutation.${mutation}`] = [writeOf(name)];
-    }
-    // The error `_IN_USE` reveals the values of references.
-    required[`Mutation.remove${type}`] = [
-      writeOf(name),
-      ...referrers.flatMap(({ field }) => field.permission ?? []),
-    ];
-    for (const field of fields) {
-      const { graphqlName, permission, references, isIndexed, isNullable, isUnique } = field;
-      const own = permission === null ? [] : [permission];
-      if (references !== null) required[`${type}.${relationNameOf(field)}`] = [readOf(references), ...own];
-      if (permission === null) continue;
-      const owners = [type, `${type}Filter`, `Expected${type}Input`];
-      if (isUnique) owners.push(`Add${type}Input`, `New${type}Input`, `Update${type}Input`);
-      for (const owner of owners) required[`${owner}.${graphqlName}`] = own;
-      if (isNullable) required[`Expected${type}Input.${graphqlName}: null`] = own;
-      if (isIndexed) required[`${type}OrderField.${orderNameOf(field)}`] = own;
-    }
-    for (const { space, field, graphqlName } of referrers) {
-      required[`${type}.${graphqlName}`] = [
-        readOf(space),
-        ...(field.permission === null ? [] : [field.permission]),
-      ];
+  for (const space of spaces) {
+    for (const [coordinate, permissions] of [...readRules(space), ...writeRules(space)]) {
+      if (permissions.length > 0)
+        required[coordinate] = [...new Set([...(required[coordinate] ?? []), ...permissions])];
     }
   }
   return required;
+}
+
+type Rule = readonly [coordinate: string, permissions: readonly string[]];
+
+function* readRules(space: Space): Iterable<Rule> {
+  const { one, many, type, changed } = space.names;
+  for (const root of [`Query.${one}`, `Query.${many}`, `Subscription.${changed}`])
+    yield [root, [readOf(space.name)]];
+  for (const field of space.fields) {
+    const own = privatePermissionsOf([field]);
+    yield [`${type}.${field.graphqlName}`, own];
+    if (field.references !== null)
+      yield [`${type}.${relationNameOf(field)}`, [readOf(field.references), ...own]];
+  }
+  for (const field of filterFieldsOf(space))
+    yield [`${type}Filter.${field.graphqlName}`, privatePermissionsOf([field])];
+  for (const [name, orders] of ordersOf(space))
+    yield [`${type}OrderField.${name}`, privatePermissionsOf(orders.flatMap(({ parts }) => parts))];
+  for (const { space: other, field, graphqlName } of space.referrers)
+    yield [`${type}.${graphqlName}`, [readOf(other), ...privatePermissionsOf([field])]];
+}
+
+function* writeRules(space: Space): Iterable<Rule> {
+  if (space.isReadOnly) return;
+  const { name, names, unique, referrers } = space;
+  const { type, types } = names;
+  for (const mutation of mutationNamesOf(space)) yield [`Mutation.${mutation}`, [writeOf(name)]];
+  // The error `_IN_USE` reveals the values of references.
+  yield [`Mutation.remove${type}`, privatePermissionsOf(referrers.map(({ field }) => field))];
+  // The error `_EXISTS` reveals all fields of a unique key, also those that the input omits.
+  for (const added of [type, types]) yield [`Mutation.add${added}`, privatePermissionsOf(unique.flat())];
+  for (const field of changeableFieldsOf(space)) {
+    const [input, own] = [`${type}Input.${field.graphqlName}`, privatePermissionsOf([field])];
+    yield [`Expected${input}`, own];
+    if (field.isNullable) yield [`Expected${input}: null`, own];
+    if (field.isUnique) for (const prefix of ['Add', 'New', 'Update']) yield [prefix + input, own];
+    yield [`Update${input}`, privatePermissionsOf(unique.filter((key) => key.includes(field)).flat())];
+  }
 }
 
 /** Every permission that the declaration of these spaces names or implies. */
@@ -55,5 +71,5 @@ export function permissionsOfSpaces(spaces: readonly Space[]): readonly string[]
 }
 
 /** The permissions of single fields. */
-export const privatePermissionsOf = (fields: Space['fields']): readonly string[] =>
+export const privatePermissionsOf = (fields: readonly SpaceField[]): readonly string[] =>
   fields.flatMap(({ permission }) => permission ?? []);

@@ -6,10 +6,12 @@ import { replyTooLarge } from '../tarantool/connection.js';
 import type { Reply } from '../tarantool/reply.js';
 import { Batcher, type Operation, type ReadCall, type PendingRead } from './batcher.js';
 import { parsePosition, type Position } from './changes/position.js';
-import { BytesExceededError, ScanTooLongError, ScanUnfinishedError } from './errors.js';
+import { BytesExceededError, NotAvailableError, ScanTooLongError, ScanUnfinishedError } from './errors.js';
 import { matchesNothing, type RowFilter } from './filter.js';
+import { keyOfId, type Id } from './ids.js';
+import type { Key } from './order.js';
 import type { ReadMode } from './read-mode.js';
-import { rowClassOf, type Key, type Row } from './row.js';
+import { idOf, rowClassOf, type Row } from './row.js';
 import type { Space } from './space.js';
 
 /** A request for rows in the order of one index. `after` and `before` are exclusive. */
@@ -17,6 +19,8 @@ export interface Scan {
   readonly space: string;
   /** The name of a field. */
   readonly order: string;
+  /** The fields behind `order`, if it is in an index over several fields. */
+  readonly then?: readonly string[];
   readonly descending: boolean;
   readonly filter: RowFilter;
   readonly after: Key | null;
@@ -52,7 +56,7 @@ const minCountedBytes = 16 * 2 ** 10;
 export class RecordReader {
   readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly #clock: Clock;
-  readonly #finders = new Map<Space, Batcher<number, Row | null>>();
+  readonly #finders = new Map<Space, Batcher<Id, Row | null>>();
   readonly #scans: Batcher<PartialScan, ScanResult>;
   /** The counted bytes of each operation. */
   readonly #bytesRead = new WeakMap<Operation, number>();
@@ -72,13 +76,13 @@ export class RecordReader {
   }
 
   /** Null if there is no such row. */
-  find(space: Space, id: number, mode: ReadMode, operation: Operation): Promise<Row | null> {
+  find(space: Space, id: Id, mode: ReadMode, operation: Operation): Promise<Row | null> {
     let finder = this.#finders.get(space);
     if (finder === undefined) {
       finder = new Batcher(this.#replicaSet, (reads, call) => this.#getAll(space, reads, call));
       this.#finders.set(space, finder);
     }
-    return finder.read(id, id, mode, operation);
+    return finder.read(keyOfId(space, id), id, mode, operation);
   }
 
   scan(space: Space, scan: Scan, mode: ReadMode, operation: Operation): Promise<ScanResult> {
@@ -96,22 +100,14 @@ export class RecordReader {
     return this.#bytesRead.has(operation);
   }
 
-  async #getAll(
-    space: Space,
-    reads: readonly PendingRead<number, Row | null>[],
-    call: ReadCall,
-  ): Promise<void> {
+  async #getAll(space: Space, reads: readonly PendingRead<Id, Row | null>[], call: ReadCall): Promise<void> {
     const parts = Array.from({ length: Math.ceil(reads.length / maxIdsPerCall) }, (_, part) =>
       this.#getPart(space, reads.slice(part * maxIdsPerCall, (part + 1) * maxIdsPerCall), call),
     );
     await Promise.all(parts);
   }
 
-  async #getPart(
-    space: Space,
-    reads: readonly PendingRead<number, Row | null>[],
-    call: ReadCall,
-  ): Promise<void> {
+  async #getPart(space: Space, reads: readonly PendingRead<Id, Row | null>[], call: ReadCall): Promise<void> {
     const request = { space: space.name, ids: reads.map(({ item }) => item) };
     let reply: OkReply;
     try {
@@ -122,11 +118,13 @@ export class RecordReader {
       await this.#getPart(space, reads.slice(0, half), call);
       return this.#getPart(space, reads.slice(half), call);
     }
-    const found = new Map(parseRows(space, reply['rows']).map((row) => [row.id, row]));
+    const found = new Map(
+      parseRows(space, reply['rows']).map((row) => [keyOfId(space, idOf(space, row)), row]),
+    );
     const bytes = Number(reply['bytes'] ?? 0) / reads.length;
     for (const { item, operation, resolve, reject } of reads) {
       const error = this.#countBytes(operation, bytes);
-      if (error === null) resolve(found.get(item) ?? null);
+      if (error === null) resolve(found.get(keyOfId(space, item)) ?? null);
       else reject(error);
     }
   }
@@ -145,7 +143,8 @@ export class RecordReader {
         reply = await this.#read('records.pages', requests, call, (node) => (answeredBy = node));
       } catch (error) {
         // Only nodes before version 0.4 send a reply that is too large.
-        if (!(error instanceof BytesExceededError) || open.length === 1) throw error;
+        const isOfOneScan = error instanceof NotAvailableError || error instanceof BytesExceededError;
+        if (!isOfOneScan || open.length === 1) throw error;
         return this.#scanEach(open, call);
       }
       const { pages, positions } = reply;
@@ -211,6 +210,7 @@ export class RecordReader {
     if (reply.status === 'ok') return reply;
     if (reply.code === 'BOOKMARK_UNKNOWN')
       throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
+    if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
     if (reply.code === 'TOO_MANY_EXAMINED') throw new ScanTooLongError(Number(reply['max']));
     if (reply.code === replyTooLarge) throw new BytesExceededError('replyBytes', Number(reply['max']));
     throw new Error(`${fn} rejected a read: ${reply.code}`);

@@ -1,11 +1,11 @@
 import type { GraphQLFieldMap, GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from './context.js';
+import { parseId, type Id } from './ids.js';
 import { parseChanges, parseExpected, parseNewRow, parseNewRows, type Input } from './inputs.js';
 import { parsePageRequest, readPage, type PageArgs } from './page.js';
 import { parseReadMode, type ReadMode, type ReadOptions } from './read-mode.js';
-import { Row } from './row.js';
-import { findSpace, relationNameOf, type Space } from './space.js';
-import { parseId } from './values.js';
+import { isSentAsStored, outputOf, Row } from './row.js';
+import { findSpace, mutationNamesOf, relationNameOf, type Space } from './space.js';
 import type { WriteCall, Written } from './writer.js';
 
 type Resolver = NonNullable<GraphQLFieldMap<Row, RecordContext>[string]['resolve']>;
@@ -13,11 +13,11 @@ type Resolvers = Readonly<Record<string, Resolver>>;
 
 /** The resolvers of a space, by the names of types and fields. Fields without one are properties, or methods. */
 export function resolversOf(space: Space, spaces: readonly Space[]): Readonly<Record<string, Resolvers>> {
-  const { one, many, type, types } = space.names;
+  const { one, many, type } = space.names;
   return {
     Query: {
       [one]: (_source, { id, read }: { id: string; read?: ReadOptions | null }, context, info) =>
-        context.reader.find(space, parseId(id, 'id'), startReading(read, context, info), context),
+        context.reader.find(space, parseId(space, id, 'id'), startReading(read, context, info), context),
       [many]: (_source, args: PageArgs & { read?: ReadOptions | null }, context, info) =>
         readPage(
           parsePageRequest(space, args),
@@ -26,29 +26,34 @@ export function resolversOf(space: Space, spaces: readonly Space[]): Readonly<Re
           context,
         ),
     },
-    Mutation: {
-      [`add${type}`]: mutation(one, async (input, { writer }, call) => {
-        const { result, bookmark } = await writer.add(space, [parseNewRow(space, input, 'input')], call);
-        return { result: result[0], bookmark };
-      }),
-      [`add${types}`]: mutation(many, (input, { writer }, call) =>
-        writer.add(space, parseNewRows(space, input[many], `input.${many}`), call),
-      ),
-      [`update${type}`]: mutation(one, (input, { writer }, call) => {
-        const update = {
-          id: idOf(input),
-          changes: parseChanges(space, input),
-          expected: parseExpected(space, input['expected']),
-        };
-        return writer.update(space, update, call);
-      }),
-      [`remove${type}`]: mutation(one, (input, { writer }, call) => writer.remove(space, idOf(input), call)),
-    },
-    [type]: { ...readersOf(space), ...relationsOf(space, spaces) },
+    Mutation: mutationsOf(space),
+    [type]: { id: ({ id }) => id, ...readersOf(space), ...relationsOf(space, spaces) },
   };
 }
 
-const idOf = ({ id }: Input): number => parseId(String(id), 'input.id');
+function mutationsOf(space: Space): Resolvers {
+  const { one, many, type, types } = space.names;
+  const idOf = ({ id }: Input): Id => parseId(space, String(id), 'input.id');
+  const all = {
+    [`add${type}`]: mutation(one, async (input, { writer }, call) => {
+      const { result, bookmark } = await writer.add(space, [parseNewRow(space, input, 'input')], call);
+      return { result: result[0], bookmark };
+    }),
+    [`add${types}`]: mutation(many, (input, { writer }, call) =>
+      writer.add(space, parseNewRows(space, input[many], `input.${many}`), call),
+    ),
+    [`update${type}`]: mutation(one, (input, { writer }, call) => {
+      const update = {
+        id: idOf(input),
+        changes: parseChanges(space, input),
+        expected: parseExpected(space, input['expected']),
+      };
+      return writer.update(space, update, call);
+    }),
+    [`remove${type}`]: mutation(one, (input, { writer }, call) => writer.remove(space, idOf(input), call)),
+  };
+  return Object.fromEntries(Object.entries(all).filter(([name]) => mutationNamesOf(space).includes(name)));
+}
 
 /** A mutation whose payload has the result in `field`. */
 const mutation =
@@ -75,6 +80,7 @@ export function writeCallOf(
 const readersOf = ({ fields }: Space): Resolvers =>
   Object.fromEntries(
     fields.map((field) => {
+      if (!isSentAsStored(field)) return [field.graphqlName, (row: Row) => outputOf(row, field)];
       const read = Row.readerOf(field);
       return [field.graphqlName, Object.assign(read, { read })];
     }),
@@ -87,17 +93,15 @@ function relationsOf(space: Space, spaces: readonly Space[]): Resolvers {
     if (field.references === null) continue;
     const target = findSpace(field.references, spaces);
     relations[relationNameOf(field)] = (row, _args, context, info) => {
-      const id = Row.read(row, field);
-      return typeof id === 'number'
-        ? context.reader.find(target, id, rootModeOf(context, info), context)
-        : null;
+      const id = Row.read(row, field) === null ? null : Row.idPart(row, field);
+      return id !== null ? context.reader.find(target, id, rootModeOf(context, info), context) : null;
     };
   }
   for (const { space: name, field, graphqlName } of space.referrers) {
     const source = findSpace(name, spaces);
-    relations[graphqlName] = ({ id }, args: PageArgs, context, info) =>
+    relations[graphqlName] = (row, args: PageArgs, context, info) =>
       readPage(
-        parsePageRequest(source, args, { field, id }),
+        parsePageRequest(source, args, { field, id: Row.idPart(row, space.key[0]) }),
         context.reader,
         rootModeOf(context, info),
         context,

@@ -1,9 +1,14 @@
 import 'reflect-metadata';
+import { GraphQLID, GraphQLInt } from 'graphql';
 import { ObjectType } from 'type-graphql';
-import { fieldTypes } from './field-types.js';
-import type { Space, SpaceField } from './space.js';
+import { InvalidStoredValueError } from './errors.js';
+import { fieldTypeOf, fieldTypes } from './field-types.js';
+import { formatId, toIdPart, type Id } from './ids.js';
+import { jsonScalar, parseJson } from './json.js';
+import { isAcceptedBy } from './scalars.js';
+import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
-import { hasType, toStored } from './values.js';
+import { hasType } from './values.js';
 
 /**
  * A row, with a property for each field under its GraphQL name. Values stay in the array from the node until a client selects
@@ -17,7 +22,8 @@ export class Row {
     this.#values = values;
   }
 
-  get id(): number {
+  /** A number if the nodes generate it, otherwise the text of the key. */
+  get id(): number | string {
     const id = this.#values[0];
     if (typeof id === 'number') return id;
     throw new TypeError('A row whose id is no number');
@@ -40,7 +46,40 @@ export class Row {
   static readOrDefault(row: Row, field: SpaceField): unknown {
     return Row.read(row, field) ?? field.default;
   }
+
+  /** The value of a key field or a reference, for the nodes. @throws InvalidStoredValueError */
+  static idPart(row: Row, field: SpaceField): StoredValue {
+    const value = row.#values[field.index] ?? field.default;
+    if (value === null || (field.isSerial && !field.isExisting && typeof value === 'number')) return value;
+    if (!fits(Row.readOrDefault(row, field), field)) throw new InvalidStoredValueError(field);
+    return toIdPart(field, value);
+  }
 }
+
+/** True if a value from `Row.read` has the declared type. */
+export const fits = (value: unknown, { type }: SpaceField): boolean =>
+  typeof value === 'bigint' ? fieldTypes[type].wide?.accepts(String(value)) === true : hasType(value, type);
+
+/** True if `outputOf` has nothing to check or convert. */
+export function isSentAsStored(field: SpaceField): boolean {
+  const { scalar } = fieldTypeOf(field);
+  return !field.isExisting && scalar !== jsonScalar && (scalar !== GraphQLID || field.isSerial);
+}
+
+/** The value of a field for its scalar. @throws InvalidStoredValueError */
+export function outputOf(row: Row, field: SpaceField): unknown {
+  const value = Row.readOrDefault(row, field);
+  if (isSentAsStored(field) || (value === null && (field.isNullable || field.type === 'any'))) return value;
+  const { scalar } = fieldTypeOf(field);
+  if (!fits(value, field) || (scalar === GraphQLInt && !isAcceptedBy(scalar, value)))
+    throw new InvalidStoredValueError(field);
+  if (scalar === jsonScalar) return parseJson(value);
+  return scalar === GraphQLID && !field.isSerial ? formatId(Row.idPart(row, field)) : value;
+}
+
+/** @throws InvalidStoredValueError */
+export const idOf = ({ key }: Space, row: Row): Id =>
+  key.length === 1 ? Row.idPart(row, key[0]) : key.map((field) => Row.idPart(row, field));
 
 const rowClasses = new WeakMap<Space, typeof Row>();
 
@@ -53,38 +92,17 @@ export function rowClassOf(space: Space): typeof Row {
   return created;
 }
 
-function createRowClass({ names, description, fields: [, ...fields] }: Space): typeof Row {
+function createRowClass(space: Space): typeof Row {
+  const { names, description, fields } = space;
   const SpaceRow = class extends Row {};
   ObjectType(names.type, description === null ? {} : { description })(SpaceRow);
-  for (const field of fields) {
-    Object.defineProperty(SpaceRow.prototype, field.graphqlName, {
+  const define = (name: string, read: (row: Row) => unknown) =>
+    Object.defineProperty(SpaceRow.prototype, name, {
       get(this: Row) {
-        return Row.readOrDefault(this, field);
+        return read(this);
       },
     });
-  }
+  if (!hasSerialIds(space)) define('id', (row) => formatId(idOf(space, row)));
+  for (const field of fields) if (!isId(field)) define(field.graphqlName, (row) => outputOf(row, field));
   return SpaceRow;
-}
-
-/** The position of a row in an order: the value of the ordered field, and the id. */
-export type Key = readonly StoredValue[];
-
-export function keyOf(row: Row, order: SpaceField): Key {
-  if (order.index === 0) return [row.id];
-  return [toStored(Row.read(row, order)), row.id];
-}
-
-const isId = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
-
-/** A row that is older than a field with a default can have null. */
-const isValueOf = (
-  value: unknown,
-  { type, isNullable, default: defaultValue }: SpaceField,
-): value is StoredValue => (value === null ? isNullable || defaultValue !== null : hasType(value, type));
-
-/** Returns null if the parts are not a key of this order. */
-export function parseKey(parts: readonly unknown[], order: SpaceField): Key | null {
-  const [value, id] = parts;
-  if (order.index === 0) return parts.length === 1 && isId(value) ? [value] : null;
-  return parts.length === 2 && isValueOf(value, order) && isId(id) ? [value, id] : null;
 }

@@ -69,9 +69,19 @@ export function findSpace(name: string, spaces: readonly Space[]): Space {
 /** True if GraphQL has the field only as `id`. */
 export const isId = ({ graphqlName }: SpaceField): boolean => graphqlName === 'id';
 
+/** True if the ids are numbers that the nodes generate. */
+export const hasSerialIds = ({ key: [first] }: Space): boolean => first.isSerial && isId(first);
+
 /** The fields that an update can change. */
 export const changeableFieldsOf = ({ fields }: Space): readonly SpaceField[] =>
   fields.filter(({ isKey }) => !isKey);
+
+/** A space whose fields are all in its key has nothing to update. */
+export function mutationNamesOf(space: Space): readonly string[] {
+  const { type, types } = space.names;
+  const update = changeableFieldsOf(space).length > 0 ? [`update${type}`] : [];
+  return space.isReadOnly ? [] : [`add${type}`, `add${types}`, ...update, `remove${type}`];
+}
 
 /** Every set of fields whose values only one row can have. */
 export const uniqueKeysOf = ({ fields, key, unique }: Space): readonly Fields[] => [

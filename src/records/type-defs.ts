@@ -1,6 +1,9 @@
 import { fieldTypeOf } from './field-types.js';
-import { operatorsOf } from './filter.js';
-import { findSpace, orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
+import { filterFieldsOf, operatorsOf } from './filter.js';
+import { defineMutations } from './mutation-type-defs.js';
+import { conditionOf, ordersOf, type Order } from './order.js';
+import { lines, text, typed } from './sdl.js';
+import { findSpace, hasSerialIds, isId, relationNameOf, type Space, type SpaceField } from './space.js';
 
 /* The GraphQL types of the declared spaces, in the schema definition language. */
 
@@ -52,27 +55,15 @@ const sharedTypes = /* GraphQL */ `
   }
 `;
 
-const newId = `
-  "An unused id from 1 to 9007199254740991. Generated if omitted."
-  id: ID`;
-
-const idempotencyKey = `
-  """
-  Makes retries safe: a mutation with the same key and arguments is applied once, and returns the same result. 1 to
-  128 visible ASCII characters. Overrides the \`Idempotency-Key\` header and \`extensions.idempotencyKey\` of the
-  request. Without any key, a client's retry can be applied twice.
-  """
-  idempotencyKey: String`;
-
-const bookmark = `
-  "Pass it as \`read.bookmark\`, and a later read from a replica includes this mutation."
-  bookmark: String!`;
-
 /** All types, and the fields of `Query` and `Mutation`. The types of rows exist already, without fields: see row.ts. */
 export function typeDefsOf(spaces: readonly Space[]): string {
-  const fields = spaces.flatMap(({ fields: [, ...others] }) => others);
+  const fields = spaces.flatMap(filterFieldsOf);
   const filters = new Map(fields.map((field) => [filterTypeOf(field), defineFilter(field)]));
-  return [sharedTypes, ...filters.values(), ...spaces.map((space) => defineSpace(space, spaces))].join('\n');
+  return [
+    sharedTypes,
+    ...filters.values(),
+    ...spaces.map((space) => defineSpace(space, spaces) + defineMutations(space)),
+  ].join('\n');
 }
 
 const filterTypeOf = (field: SpaceField): string =>
@@ -89,14 +80,14 @@ input ${filterTypeOf(field)} {
 }
 
 function defineSpace(space: Space, spaces: readonly Space[]): string {
-  const { one, many, type, types, code } = space.names;
-  const [primaryKey, ...fields] = space.fields;
+  const { one, many, type } = space.names;
+  const fields = space.fields.filter((field) => !isId(field));
+  const weaker = weaknessesOf(space);
   const references = fields.filter((field) => field.references !== null);
   const typeOf = (name: string | null): string => findSpace(name ?? '', spaces).names.type;
-  const inUse = space.referrers.length === 0 ? '' : `, and with ${code}_IN_USE if other rows refer to it`;
   return `
 extend type ${type} {
-  ${text(primaryKey.description ?? 'An integer from 1 to 9007199254740991, as a string.')}
+  ${text(space.fields.find(isId)?.description ?? describeId(space))}
   id: ID!
   ${lines(fields, outputField)}
   ${lines(references, (field) => `${relationNameOf(field)}: ${typeOf(field.references)}`)}
@@ -127,7 +118,7 @@ type ${type}Edge {
 
 "All conditions must match. Null is ignored."
 input ${type}Filter {
-  ${lines(fields, (field) => `${field.graphqlName}: ${filterTypeOf(field)}`)}
+  ${lines(filterFieldsOf(space), (field) => `${field.graphqlName}: ${filterTypeOf(field)}`)}
 }
 
 input ${type}Order {
@@ -137,89 +128,16 @@ input ${type}Order {
 
 "The field to order by. Strings are compared by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
 enum ${type}OrderField {
-  ${lines(
-    space.fields.filter(({ isIndexed }) => isIndexed),
-    orderNameOf,
-  )}
+  ${lines([...ordersOf(space)], ([name, orders]) => `${describeOrder(orders)} ${name}`)}
 }
 
 extend type Query {
-  "Returns the ${one} with this id, or null."
+  ${text(`Returns the ${one} with this id, or null.`, ...weaker)}
   ${one}(id: ID!, read: ReadOptions): ${type}
-  "Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items."
+  ${text(`Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items.`, ...weaker)}
   ${many}(read: ReadOptions, ${pageArguments(type)}): ${type}Connection!
 }
-
-extend type Mutation {
-  "Adds one ${one}. Fails with ${code}_EXISTS if the id or a unique value is taken."
-  add${type}(input: Add${type}Input!): Add${type}Payload
-  "Adds ${many} in one transaction. Fails with ${code}_EXISTS if an id or a unique value is taken."
-  add${types}(input: Add${types}Input!): Add${types}Payload
-  "Changes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist, and with ${code}_CHANGED if it does not match \`expected\`."
-  update${type}(input: Update${type}Input!): Update${type}Payload
-  "Removes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist${inUse}."
-  remove${type}(input: Remove${type}Input!): Remove${type}Payload
-}
-
-input New${type}Input {
-  ${newId}
-  ${lines(fields, newField)}
-}
-
-input Add${type}Input {
-  ${newId}
-  ${lines(fields, newField)}
-  ${idempotencyKey}
-}
-
-input Add${types}Input {
-  "1 to 100 items. If one item fails, nothing is added."
-  ${many}: [New${type}Input!]!
-  ${idempotencyKey}
-}
-
-"Must have at least one field to change."
-input Update${type}Input {
-  id: ID!
-  ${lines(fields, changedField)}
-  "Fields of the ${one} as you read it. The update fails with ${code}_CHANGED if it has changed since."
-  expected: Expected${type}Input
-  ${idempotencyKey}
-}
-
-"The values that the row must still have; otherwise nothing is changed. Omitted fields are not compared."
-input Expected${type}Input {
-  ${lines(fields, expectedField)}
-}
-
-input Remove${type}Input {
-  id: ID!
-  ${idempotencyKey}
-}
-
-type Add${type}Payload {
-  "The new ${one}, as stored."
-  ${one}: ${type}!
-  ${bookmark}
-}
-
-type Add${types}Payload {
-  "The new ${many}, as stored, in the order of the input."
-  ${many}: [${type}!]!
-  ${bookmark}
-}
-
-type Update${type}Payload {
-  "The ${one} after the update."
-  ${one}: ${type}!
-  ${bookmark}
-}
-
-type Remove${type}Payload {
-  "The removed ${one}."
-  ${one}: ${type}!
-  ${bookmark}
-}`;
+`;
 }
 
 const pageArguments = (type: string): string => `
@@ -236,32 +154,34 @@ const pageArguments = (type: string): string => `
   orderBy: ${type}Order`;
 
 function outputField(field: SpaceField): string {
-  const { isNullable, permission, description } = field;
+  const { permission, description } = field;
+  // A value that does not fit must fail only its field.
+  const isNullable = field.isNullable || (field.isExisting && !field.isKey);
   if (permission === null) return `${text(description)} ${typed(field)}${isNullable ? '' : '!'}`;
   return `${text(description, `Requires the permission ${permission}. Without it, the field is null and the response has an error.`)} ${typed(field)}`;
 }
 
-const newField = (field: SpaceField): string =>
-  `${text(limitsOf(field))} ${typed(field)}${field.isNullable || field.default !== null ? '' : '!'}`;
-
-const changedField = (field: SpaceField): string =>
-  `${text(
-    limitsOf(field),
-    'Unchanged if omitted.',
-    field.isNullable ? 'Null removes the value.' : null,
-  )} ${typed(field)}`;
-
-const expectedField = (field: SpaceField): string =>
-  `${text(field.isNullable ? 'Null requires that the field has no value.' : null)} ${typed(field)}`;
-
-const typed = (field: SpaceField): string => `${field.graphqlName}: ${fieldTypeOf(field).scalar.name}`;
-
-const limitsOf = (field: SpaceField): string | null => fieldTypeOf(field).limits?.describe?.(field) ?? null;
-
-/** A GraphQL description; empty if all parts are null. */
-function text(...parts: readonly (string | null)[]): string {
-  const given = parts.filter((part) => part !== null);
-  return given.length === 0 ? '' : JSON.stringify(given.join(' '));
+function describeId(space: Space): string {
+  if (hasSerialIds(space)) return 'An integer from 1 to 9007199254740991, as a string.';
+  const form = space.key.map(({ graphqlName }) => graphqlName).join(':');
+  const escapes = space.key.length > 1 ? ' In each part, "%" is written as %25 and ":" as %3A.' : '';
+  return `The primary key \`${form}\`, as a string.${escapes}`;
 }
 
-const lines = <T>(items: readonly T[], define: (item: T) => string): string => items.map(define).join('\n  ');
+function describeOrder(orders: readonly Order[]): string {
+  const condition = conditionOf(orders);
+  const hasFollowing = orders.some(({ following }) => following !== null && following.length > 0);
+  return text(
+    condition && `Needs a filter with ${condition}.`,
+    hasFollowing ? 'Equal values are first ordered by the next fields of the index.' : null,
+  );
+}
+
+const weaknessesOf = ({ isExisting, isSync }: Space): readonly (string | null)[] => [
+  isExisting
+    ? 'Another program owns the space: a value that does not fit its type is null, with an error, and a reference can lead to no row.'
+    : null,
+  isSync
+    ? null
+    : 'The space is asynchronous: a failover can undo a write that was read, with any consistency.',
+];

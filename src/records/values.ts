@@ -1,5 +1,5 @@
 import { BadInputError } from '../errors.js';
-import { checkId, fieldTypeOf, fieldTypes, storedTypeOf, type TypeName } from './field-types.js';
+import { fieldTypeOf, fieldTypes, storedTypeOf, type TypeName } from './field-types.js';
 import { jsonScalar } from './json.js';
 import type { SpaceField } from './space.js';
 import { isStoredValue, type StoredValue } from './stored-value.js';
@@ -15,12 +15,6 @@ function assertValid(path: string, problem: string | null): void {
 
 const checkType = (value: StoredValue, { type }: SpaceField): string | null =>
   hasType(value, type) ? null : `must be of type ${type}`;
-
-/** @throws BadInputError */
-export function parseId(text: string, path: string): number {
-  assertValid(path, checkId(text));
-  return Number(text);
-}
 
 /** Checks a value that is to be stored. @throws BadInputError */
 export function parseValue(given: unknown, field: SpaceField, path: string): StoredValue {

@@ -1,20 +1,12 @@
 import type { Clock } from '../clock.js';
-import { BadInputError } from '../errors.js';
 import { OutcomeUnknownError } from '../replicaset/errors.js';
 import type { ReplicaSet, WriteOptions } from '../replicaset/replica-set.js';
-import { replyTooLarge } from '../tarantool/connection.js';
 import type { Reply } from '../tarantool/reply.js';
 import { encodeBookmark } from './bookmark.js';
-import {
-  BytesExceededError,
-  IdempotencyKeyReusedError,
-  IdsExhaustedError,
-  MutationOutcomeUnknownError,
-  RecordError,
-  recordErrorMessages,
-} from './errors.js';
-import { camelCase, pascalCase } from './names.js';
+import { MutationOutcomeUnknownError } from './errors.js';
+import type { Id } from './ids.js';
 import { parseRows } from './reader.js';
+import { errorOf } from './rejection.js';
 import type { Row } from './row.js';
 import type { Space } from './space.js';
 import type { StoredValue } from './stored-value.js';
@@ -39,7 +31,7 @@ export interface NewRow {
 }
 
 export interface RowUpdate {
-  readonly id: number;
+  readonly id: Id;
   /** Other fields stay. */
   readonly changes: FieldValues;
   /** The values that the row must still have; otherwise nothing is changed. */
@@ -50,7 +42,7 @@ export interface RowUpdate {
 export type RowWrite = { readonly space: Space } & (
   | { readonly operation: 'add'; readonly row: NewRow }
   | { readonly operation: 'update'; readonly update: RowUpdate }
-  | { readonly operation: 'remove'; readonly id: number }
+  | { readonly operation: 'remove'; readonly id: Id }
 );
 
 /** The call of a mutation that computes its writes. Its name and its arguments identify a retry. */
@@ -105,7 +97,7 @@ export class RecordWriter {
   }
 
   /** Resolves to the removed row. */
-  remove(space: Space, id: number, call: WriteCall): Promise<Written<Row>> {
+  remove(space: Space, id: Id, call: WriteCall): Promise<Written<Row>> {
     const request = { space, operation: 'remove', arguments: { id } };
     return this.#write(request, call, (rows) => parseOnlyRow(space, rows));
   }
@@ -188,7 +180,8 @@ export class RecordWriter {
     }
     if (reply.status === 'rejected') {
       const path = pathAt(Number(reply['place']));
-      throw errorOf(reply, { idempotencyKey, path });
+      const idField = (request.operation === 'add' ? request.space?.key[0].graphqlName : null) ?? 'id';
+      throw errorOf(reply, { idempotencyKey, path, idField, maxUpdates });
     }
     const { rows, applied_at: appliedAt } = reply;
     if (typeof appliedAt !== 'number') throw new TypeError('A written reply without its place in the order');
@@ -203,31 +196,6 @@ function messageOf(write: RowWrite): object {
   if (write.operation === 'add')
     return { ...head, arguments: { rows: [withoutTrailingNulls(write.row.values)] } };
   return { ...head, arguments: write.operation === 'update' ? write.update : { id: write.id } };
-}
-
-/** `path` names the rejected input. */
-function errorOf(
-  { code, id, field, max }: Extract<Reply, { status: 'rejected' }>,
-  { idempotencyKey, path }: { idempotencyKey: string; path: string },
-): Error {
-  if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(idempotencyKey);
-  if (code === 'IDS_EXHAUSTED') return new IdsExhaustedError();
-  if (code === 'ROW_TOO_LARGE') return new BytesExceededError('rowBytes', Number(max));
-  if (code === replyTooLarge) return new BytesExceededError('mutationBytes', Number(max));
-  if (code === 'TOO_MANY_WRITES') return new BadInputError(path, `would change more than ${maxUpdates} rows`);
-  if (code === 'INVALID_WRITE')
-    return new BadInputError(path, `would store an invalid value in row ${Number(id)}`);
-  const [end, message] = Object.entries(recordErrorMessages).find(([each]) => code.endsWith(each)) ?? [];
-  if (end === undefined) return new Error(`records.write rejected a write: ${code}`);
-  // For a reference to a missing row, the code names the other space.
-  const type = pascalCase(code.slice(0, -end.length).toLowerCase());
-  const given = typeof field === 'string' ? camelCase(field) : undefined;
-  const text = end === '_EXISTS' && given !== undefined ? `has the same ${given}` : message;
-  return new RecordError(`${type} ${Number(id)} ${text}`, {
-    code,
-    id: Number(id),
-    field: `${path}.${given ?? (end === '_CHANGED' ? 'expected' : 'id')}`,
-  });
 }
 
 /** A node that does not have the newest fields yet accepts a row without them. */

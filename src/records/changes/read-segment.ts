@@ -4,6 +4,7 @@ import type { Clock } from '../../clock.js';
 import { ClusterUnavailableError, OverloadedError } from '../../replicaset/errors.js';
 import type { ReplicaSet } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
+import { NotAvailableError } from '../errors.js';
 import { rowClassOf } from '../row.js';
 import type { Space } from '../space.js';
 import { parsePosition, type Position } from './position.js';
@@ -50,6 +51,7 @@ export async function readSegment(
 
 function parseSegment(space: Space, reply: Reply): Segment {
   if (reply.status === 'rejected') {
+    if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
     throw reply.code === 'NOT_RECORDED'
       ? notRecorded(space)
       : new Error(`A read of changes was rejected: ${reply.code}`);

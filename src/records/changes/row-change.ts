@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { Row } from '../row.js';
 import type { Space, SpaceField } from '../space.js';
 import { encodeChangesCursor } from './position.js';
@@ -21,7 +22,7 @@ export class RowChange {
     this.previous = kind === 'ADDED' ? null : entry.previous;
   }
 
-  get id(): number | undefined {
+  get id(): number | string | undefined {
     return (this.row ?? this.previous)?.id;
   }
 }
@@ -49,7 +50,9 @@ function kindOf({ previous, row }: Entry, { fields, matches }: Visible): ChangeK
   const [before, after] = [previous, row].map((each) => (each !== null && matches(each) ? each : null));
   if (before == null) return after == null ? null : 'ADDED';
   if (after == null) return 'REMOVED';
-  return fields.some((field) => !Object.is(Row.readOrDefault(before, field), Row.readOrDefault(after, field)))
+  return fields.some(
+    (field) => !isDeepStrictEqual(Row.readOrDefault(before, field), Row.readOrDefault(after, field)),
+  )
     ? 'UPDATED'
     : null;
 }

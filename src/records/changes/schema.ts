@@ -70,7 +70,7 @@ enum ${name} {
   REMOVED
 }`;
 
-const defineChange = ({ names }: Space, { name, kind }: { name: string; kind: string }): string => `
+const defineChange = ({ names, isSync }: Space, { name, kind }: { name: string; kind: string }): string => `
 "A committed change of one ${names.one}. Relations of its rows are read when it is sent."
 type ${name} {
   "Pass it as \`after\` to continue behind this change, on any gateway."
@@ -88,7 +88,7 @@ type ${name} {
 extend type Subscription {
   """
   Sends every change of ${names.many} once, in commit order, also through a change of the leader. Ends with
-  CURSOR_EXPIRED if it cannot: load the list again.
+  CURSOR_EXPIRED if it cannot: load the list again.${isSync ? '' : ' The space is asynchronous: a failover can undo a change that was sent.'}
   """
   ${names.changed}(
     "The \`changesCursor\` of a list, or the \`cursor\` of a change. The default is about now."

@@ -1,0 +1,90 @@
+import { BadInputError } from '../errors.js';
+import { idTypeOf } from './field-types.js';
+import type { RowFilter } from './filter.js';
+import { formatId, toIdPart } from './ids.js';
+import { Row } from './row.js';
+import { orderNameOf, type Space, type SpaceField } from './space.js';
+import { isStoredValue, type StoredValue } from './stored-value.js';
+import { hasType, toStored } from './values.js';
+
+/** An order that an index serves. */
+export interface Order {
+  /** The value of `orderBy.field`. */
+  readonly name: string;
+  readonly field: SpaceField;
+  /** The fields before `field` in the index: the filter must have `eq` on them. */
+  readonly fixed: readonly SpaceField[];
+  /** The fields behind it. Null unless the index is one of `indexes` or `unique`. */
+  readonly following: readonly SpaceField[] | null;
+  /** The fields of a `Key`. */
+  readonly parts: readonly SpaceField[];
+}
+
+/** The position of a row in an order: the values of the ordered fields, then the primary key. */
+export type Key = readonly StoredValue[];
+
+export const keyOrderOf = ({ key }: Space): Order => ({
+  name: 'ID',
+  field: key[0],
+  fixed: [],
+  following: null,
+  parts: key,
+});
+
+/** The orders by one field. A list uses the first that its filter allows. */
+export function ordersBy(space: Space, field: SpaceField): readonly Order[] {
+  const { key, indexes, unique } = space;
+  const name = orderNameOf(field);
+  if (field === key[0]) return [{ ...keyOrderOf(space), name }];
+  if (field.isIndexed) return [{ name, field, fixed: [], following: null, parts: [field, ...key] }];
+  return [...indexes, ...unique].flatMap((index) => {
+    const place = index.indexOf(field);
+    const [fixed, following] = [index.slice(0, place), index.slice(place + 1)];
+    return place === -1 ? [] : { name, field, fixed, following, parts: [field, ...following, ...key] };
+  });
+}
+
+const knownOrders = new WeakMap<Space, ReadonlyMap<string, readonly Order[]>>();
+
+/** All orders of a space, by name. */
+export function ordersOf(space: Space): ReadonlyMap<string, readonly Order[]> {
+  const known = knownOrders.get(space);
+  if (known !== undefined) return known;
+  const all = [keyOrderOf(space), ...space.fields.flatMap((field) => ordersBy(space, field))];
+  const orders = new Map(all.map(({ name }) => [name, all.filter((order) => order.name === name)]));
+  knownOrders.set(space, orders);
+  return orders;
+}
+
+/** What a filter needs for one of these orders, such as `eq on status`. Null if every filter will do. */
+export function conditionOf(orders: readonly Order[]): string | null {
+  const needs = orders.map(({ fixed }) => fixed.map(({ graphqlName }) => graphqlName).join(' and '));
+  return needs.includes('') ? null : `eq on ${needs.join(', or on ')}`;
+}
+
+/** @throws BadInputError if no index serves the order with this filter */
+export function findOrder(space: Space, name: string, filter: RowFilter): Order {
+  const orders = ordersOf(space).get(name);
+  if (orders === undefined) throw new Error(`There is no order ${name}`);
+  const found = orders.find(({ fixed }) => fixed.every((field) => filter[field.name]?.['eq'] !== undefined));
+  if (found !== undefined) return found;
+  throw new BadInputError('orderBy.field', `can be ${name} only if the filter has ${conditionOf(orders)}`);
+}
+
+export const keyOf = (row: Row, { parts }: Order): Key =>
+  parts.map((field) => (field.isKey ? Row.idPart(row, field) : toStored(Row.read(row, field))));
+
+function isValueOf(value: StoredValue, field: SpaceField): boolean {
+  const { type, isKey, isSerial, isExisting, isNullable } = field;
+  // A row that is older than a field with a default can have null.
+  if (value === null) return !isKey && (isNullable || isExisting || field.default !== null);
+  if (!isKey) return hasType(value, type);
+  if (isSerial) return Number.isSafeInteger(value) && Number(value) >= 0;
+  return idTypeOf(field).checkOperand?.(formatId(value), field) === null && toIdPart(field, value) === value;
+}
+
+/** Returns null if the values are not a key of this order. */
+export function parseKey(values: readonly unknown[], { parts }: Order): Key | null {
+  if (values.length !== parts.length || !values.every(isStoredValue)) return null;
+  return parts.every((field, index) => isValueOf(values[index] ?? null, field)) ? values : null;
+}
