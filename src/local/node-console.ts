@@ -34,7 +34,7 @@ export async function runReloadStep(
 }
 
 /** A console replies to each line with a YAML document. */
-async function evaluate(line: string, options: { path: string; signal: AbortSignal }): Promise<string> {
+export async function evaluate(line: string, options: { path: string; signal: AbortSignal }): Promise<string> {
   const socket = connect(options).setEncoding('utf8');
   socket.write(`${line}\n`);
   let output = '';

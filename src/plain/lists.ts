@@ -1,7 +1,8 @@
 /* Pages and counts. An index selects the candidates, and the gateway tests each against the filter. */
 import { matcherOf, type RowFilter } from '../records/filter.js';
 import type { Scan } from '../records/reader.js';
-import { type Key, rowClassOf } from '../records/row.js';
+import type { Key } from '../records/order.js';
+import { rowClassOf } from '../records/row.js';
 import type { Space, SpaceField } from '../records/space.js';
 import type { Tuple } from '../tarantool/msgpack.js';
 import { comparatorOf } from './order.js';

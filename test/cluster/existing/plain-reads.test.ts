@@ -1,0 +1,152 @@
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { evaluate } from '../../../src/local/node-console.js';
+import { adopt, ask, run, withRelations } from '../../support/adopted.js';
+import { GatewayProcess } from '../../support/gateway-process.js';
+import { RealTarantool } from '../../support/real-tarantool.js';
+
+const folder = await mkdtemp(join(tmpdir(), 'library-'));
+const login = { user: 'reader', password: 'reader-secret' };
+const environment = { CLUSTER_CONFIG: join(folder, 'config.yaml'), TARANTOOL_PASSWORD: login.password };
+let node: RealTarantool;
+let gateway: GatewayProcess;
+let printed: { stdout: string; stderr: string };
+
+beforeAll(async () => {
+  const script = await readFile(new URL('library.lua', import.meta.url), 'utf8');
+  node = await RealTarantool.start(`${script} require('console').listen('${folder}/console')`);
+  printed = await adopt([node.port], login);
+  await writeFile(environment.CLUSTER_CONFIG, withRelations(printed.stdout));
+  gateway = await GatewayProcess.start(environment.CLUSTER_CONFIG, environment);
+});
+afterAll(async () => {
+  await Promise.all([gateway?.end('SIGKILL'), node?.stop()]);
+  await rm(folder, { recursive: true });
+});
+
+const onNode = (line: string) => evaluate(line, { path: `${folder}/console`, signal: AbortSignal.timeout(10_000) });
+
+/** The ids of all pages. `list` is open, such as `books(first: 7`. */
+async function walk(list: string, onPage: (ids: string[]) => unknown = () => {}): Promise<string[]> {
+  const isForwards = list.includes('first');
+  const info = isForwards ? 'more: hasNextPage next: endCursor' : 'more: hasPreviousPage next: startCursor';
+  const pages: string[][] = [];
+  for (let [more, next] = [true, null]; more; ) {
+    const cursor = `${isForwards ? 'after' : 'before'}: ${JSON.stringify(next)}`;
+    const { data, errors } = await ask(gateway, `{ page: ${list} ${cursor}) { nodes { id } pageInfo { ${info} } } }`);
+    if (errors !== undefined) throw new Error(errors[0].message);
+    const ids = data.page.nodes.map(({ id }: { id: string }) => id);
+    pages.push(ids);
+    await onPage(ids);
+    ({ more, next } = data.page.pageInfo);
+  }
+  return (isForwards ? pages : pages.toReversed()).flat();
+}
+
+test('adopt lists every space, with the reason for those that are not served, and prints no password', () => {
+  expect(printed.stderr).toMatch(/^fines +full +2 rows; id is card:amount/m);
+  expect(printed.stderr).toMatch(/^old: books +not served +its name must have letters/m);
+  expect(printed.stderr).toMatch(/^inbox +not served .*grant\("reader", "read", "space", "inbox"\)/m);
+  expect(printed.stdout + printed.stderr).not.toContain(login.password);
+});
+
+test('rows are read by id and through relations, with any name and type', async () => {
+  const query = `{
+    book(id: 3) { author { fullName books(first: 2) { totalCount nodes { id } } } }
+    none: book(id: 999) { id }
+    kv(id: "c") { field2 field3 }
+    queryRow(id: "18446744073709551615") { no aB field4 constructorValue }
+    fine(id: "6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234:-0.05") { amount details }
+    fines(filter: { rate: { lt: 2 }, amount: { gt: "0" } }) { nodes { amount details } }
+    events { totalCount }
+  }`;
+  expect(await ask(gateway, query)).toMatchObject({
+    data: {
+      book: { author: { fullName: 'bo', books: { totalCount: 50, nodes: [{ id: '3' }, { id: '6' }] } } },
+      none: null,
+      kv: { field2: 3, field3: true },
+      queryRow: { no: 'n', aB: 'a', field4: 'i', constructorValue: 'c' },
+      fine: { amount: '-0.050', details: { days: [1, 2] } },
+      fines: { nodes: [{ amount: '120', details: null }] },
+      events: { totalCount: 12_000 },
+    },
+    errors: [{ path: ['fines', 'nodes', 0, 'details'] }],
+  });
+});
+
+const bookIds = Array.from({ length: 150 }, (_, at) => at + 1);
+const shelfOf = (id: number) => (id % 4 === 0 ? '' : `s${id % 11}`);
+const orders = {
+  ID: () => '',
+  AUTHOR_ID: (id: number) => `${id % 3}`,
+  SHELF: shelfOf,
+  STATE: (id: number) => `${id % 2} ${id % 7}`,
+};
+
+test.each<[string, (id: number) => boolean]>([
+  ['', () => true],
+  ['authorId: { eq: 1 }', (id) => id % 3 === 1],
+  ['authorId: { in: [2, 0, 2] }, note: { eq: "n" }', (id) => id % 3 !== 1],
+  ['shelf: { isNull: true }', (id) => id % 4 === 0],
+  ['shelf: { startsWith: "s1" }', (id) => shelfOf(id).startsWith('s1')],
+  ['state: { eq: "in" }, year: { gt: -2, lte: 1 }', (id) => id % 2 === 0 && id % 7 > 1 && id % 7 <= 4],
+])('pages with the filter {%s} have each row once, in each order and direction', async (filter, matches) => {
+  for (const [field, valueOf] of Object.entries(orders)) {
+    const sorted = bookIds.filter(matches).toSorted((a, b) => valueOf(a).localeCompare(valueOf(b)));
+    for (const size of ['first: 13', 'last: 13'])
+      expect(await walk(`books(${size} filter: {${filter}} orderBy: {field: ${field}}`), field).toEqual(sorted.map(String));
+  }
+});
+
+test('pages follow a collation, a hash index, a composite key, and rows that suddenly grow', async () => {
+  expect(await walk('authors(first: 1 orderBy: {field: FULL_NAME}')).toEqual(['1', '0', '2', '3']);
+  expect(await walk('authors(first: 1 filter: {fullName: {eq: "BO"}}')).toEqual(['2']);
+  expect((await walk('kvs(first: 1')).toSorted()).toEqual(['a', 'b', 'c']);
+  expect(await walk('fines(last: 1 orderBy: {field: RATE}')).toEqual((await walk('fines(first: 1')).toReversed());
+  expect(await walk('scans(first: 20')).toHaveLength(20);
+});
+
+test.each([
+  ['{ books(filter: {note: {eq: "n"}}) { nodes { id } } }', "create_index('by_note'"],
+  ['{ kvs(last: 1) { nodes { id } } }', 'needs a tree index'],
+  ['{ events(filter: {kind: {contains: "x"}}) { nodes { id } } }', 'more than 10000 rows'],
+  ['{ book(id: 1, read: {consistency: LINEARIZABLE}) { id } }', 'roles.records'],
+  ['mutation { removeBook(input: {id: 1}) { bookmark } }', 'roles.records'],
+])('%s is refused with what it needs', async (query, need) => {
+  expect((await ask(gateway, query)).errors).toMatchObject([
+    { message: expect.stringContaining(need), extensions: { code: 'NOT_AVAILABLE' } },
+  ]);
+});
+
+test('a tree continues after the row of a cursor is removed, and a hash index says that it cannot', async () => {
+  const ids = await walk('books(first: 9 filter: {authorId: {eq: 2}}', (page) => onNode(`box.space.books:delete(${page.at(-1)})`));
+  expect(ids).toEqual(bookIds.filter((id) => id % 3 === 2).map(String));
+  await expect(walk('kvs(first: 1', ([id]) => onNode(`box.space.kv:delete('${id}')`))).rejects.toThrow('start the list again');
+});
+
+test('check and requests name a dropped index, and the printed statement restores it', async () => {
+  await onNode('box.space.authors.index[1]:drop()');
+  const { code, output } = await run(['check'], environment);
+  const [statement = 'none'] = /box\.space.*create_index.*/.exec(output) ?? [];
+  expect(code).toBe(1);
+  await expect(walk('authors(first: 9 orderBy: {field: FULL_NAME}')).rejects.toThrow(statement);
+  await onNode(statement);
+  expect(await walk('authors(first: 9 orderBy: {field: FULL_NAME}')).toEqual(['1', '2', '3', '0']);
+  expect(await run(['check'], environment)).toMatchObject({ code: 0 });
+});
+
+test('the gateway is ready, topology has a leader, and start starts no nodes', async () => {
+  expect((await fetch(`${gateway.url}/readyz`)).status).toBe(200);
+  expect(await run(['topology'], environment)).toMatchObject({ code: 0 });
+  expect(await run(['start'], environment)).toEqual({ code: 1, output: expect.stringContaining('runs elsewhere') });
+});
+
+test('adopt reports a wrong password, and guest needs none', async () => {
+  await expect(adopt([node.port], { ...login, password: 'wrong' })).rejects.toThrow('as user "reader"');
+  await onNode("box.schema.user.grant('guest', 'read', 'space', 'authors')");
+  const path = join(folder, 'guest.yaml');
+  await writeFile(path, (await adopt([node.port], { user: 'guest', password: '' })).stdout);
+  expect((await run(['check'], { CLUSTER_CONFIG: path })).output).toContain('guest can read authors\n');
+});

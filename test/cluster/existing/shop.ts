@@ -1,0 +1,81 @@
+import { mkdtempSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parse, stringify } from 'yaml';
+import { type ConfigMap, mergeScopes } from '../../../src/config/scopes.js';
+import { evaluate } from '../../../src/local/node-console.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { Launched } from '../../support/launched.js';
+
+export const names = ['north', 'south', 'west'];
+
+/** Three nodes with `failover: manual`, which know nothing of this project. */
+export class Shop {
+  readonly folder = mkdtempSync(join(tmpdir(), 'shop-'));
+  readonly configPath = join(this.folder, 'config.yaml');
+  readonly ports: readonly number[];
+  readonly #binary: string;
+  readonly #processes = new Map<string, Launched>();
+
+  constructor(binary: string, ports: readonly number[]) {
+    this.#binary = binary;
+    this.ports = ports;
+  }
+
+  async open(master: string): Promise<void> {
+    await this.configure({ leader: master });
+    await Promise.all(names.map((name) => this.start(name)));
+    await this.console(master, `dofile('${import.meta.dirname}/shop-spaces.lua')`);
+    for (const name of names)
+      await waitFor(`${name} has the spaces`, () => this.console(name, 'box.func.opening_hours ~= nil'));
+  }
+
+  /** Writes config.yaml, with more options of the replica set. */
+  async configure(options: ConfigMap): Promise<void> {
+    const instances = names.map((name, at) => [name, { iproto: { listen: [{ uri: `127.0.0.1:${this.ports[at]}` }] } }]);
+    const own = {
+      credentials: { users: { copier: { password: 'copier-secret', roles: ['replication'] } } },
+      iproto: { advertise: { peer: { login: 'copier' } } },
+      replication: { failover: 'manual' },
+      instances: Object.fromEntries(instances),
+    };
+    const config = { groups: { all: { replicasets: { shop: mergeScopes(own, options) } } } };
+    await writeFile(this.configPath, stringify(config), { mode: 0o600 });
+  }
+
+  async start(name: string, environment: NodeJS.ProcessEnv = {}): Promise<void> {
+    this.#launch(name, ['--name', name, '--config', this.configPath], environment);
+    const isReady = "box.info.status == 'running' and not require('config'):info().status:find('progress')";
+    await waitFor(`${name} runs`, () => this.console(name, isReady), { timeoutMs: 40_000 });
+  }
+
+  startApplication(): Launched {
+    return this.#launch('application', [`${import.meta.dirname}/shop-application.lua`, ...this.ports.map(String)], {});
+  }
+
+  async stop(name: string, signal: NodeJS.Signals): Promise<void> {
+    this.#processes.get(name)?.signal(signal);
+    await this.#processes.get(name)?.exit();
+  }
+
+  /** Resolves to the first result; rejects with the error of the line. */
+  async console(name: string, line: string): Promise<unknown> {
+    const path = join(this.folder, 'var/run', name, 'tarantool.control');
+    const output = await evaluate(line, { path, signal: AbortSignal.timeout(20_000) });
+    const [result] = parse(output.slice(output.indexOf('---'))) ?? [];
+    if (result?.error !== undefined) throw new Error(String(result.error));
+    return result;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#processes.keys()].map((name) => this.stop(name, 'SIGKILL')));
+    await rm(this.folder, { recursive: true });
+  }
+
+  #launch(name: string, args: readonly string[], environment: NodeJS.ProcessEnv): Launched {
+    const launched = new Launched([this.#binary, ...args], { PATH: process.env['PATH'], ...environment }, this.folder);
+    this.#processes.set(name, launched);
+    return launched;
+  }
+}

@@ -1,0 +1,31 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { packageRoot } from '../../src/package-root.js';
+import { Launched } from './launched.js';
+
+const program = `${packageRoot}dist/bundled/employee-gateway.js`;
+
+/** Resolves to the config.yaml and the report. */
+export const adopt = (ports: readonly number[], { user, password }: { user: string; password: string }) =>
+  promisify(execFile)(process.execPath, [program, 'adopt', '--user', user, ...ports.map((port) => `127.0.0.1:${port}`)], {
+    env: { TARANTOOL_PASSWORD: password },
+  });
+
+/** Runs a command to its end. */
+export async function run(args: readonly string[], environment: NodeJS.ProcessEnv) {
+  const command = new Launched([process.execPath, program, ...args], environment);
+  return { code: await command.exit(), output: command.output };
+}
+
+/** Accepts the proposed relations that have an index. */
+export const withRelations = (config: string): string => config.replace(/ \} # (references: \w+)$/gm, ', $1 }');
+
+/** Resolves to the whole response. */
+export async function ask({ url }: { url: string }, query: string) {
+  const response = await fetch(`${url}/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ query }),
+  });
+  return Object(await response.json());
+}
