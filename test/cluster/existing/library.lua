@@ -1,5 +1,6 @@
 -- The spaces of a node that box.cfg configures. `reader` can only read.
 local decimal, ffi, uuid = require('decimal'), require('ffi'), require('uuid')
+box.cfg({memtx_memory = 128 * 2 ^ 20})
 box.schema.user.create('reader', {password = 'reader-secret'})
 
 local function space(name, format, indexes, rows)
