@@ -150,13 +150,17 @@ const float: FieldType = {
   checkOperand: checkFinite,
   // Tarantool sends whole numbers as integers.
   read: (value) => (typeof value === 'bigint' ? Number(value) : value),
-  parseId: (text) => {
-    const number = Number(text);
-    // A `number` of Tarantool can be an integer of 64 bits, which JavaScript would round.
-    if (isPlainInteger(text)) return BigInt(number) === BigInt(text) ? number : text;
-    return Number.isFinite(number) && String(number) === text ? number : null;
-  },
+  parseId: parseFloatId,
 };
+
+function parseFloatId(text: string): number | null {
+  const number = Number(text);
+  const isExact = isPlainInteger(text) ? BigInt(number) === BigInt(text) : String(number) === text;
+  return isExact && Number.isFinite(number) ? number : null;
+}
+
+const unsigned = integerType(0n, 2n ** 64n - 1n);
+const integer = integerType(-(2n ** 63n), 2n ** 63n - 1n);
 
 /** Its values travel as JSON text. */
 function jsonType(noun: string, example: string, has: (value: unknown) => boolean): FieldType {
@@ -202,9 +206,13 @@ export const fieldTypes = table({
     checkOperand: (value, limits) => problemWithSearchText(String(value), limits),
     normalize: (value) => normalText(String(value)),
   },
-  unsigned: integerType(0n, 2n ** 64n - 1n),
-  integer: { ...integerType(-(2n ** 63n), 2n ** 63n - 1n), alias: 'int' },
-  number: float,
+  unsigned,
+  integer: { ...integer, alias: 'int' },
+  number: {
+    ...float,
+    // It can be an integer of 64 bits, which JavaScript would round.
+    parseId: (text) => parseFloatId(text) ?? unsigned.parseId?.(text) ?? integer.parseId?.(text) ?? null,
+  },
   double: { ...float, alias: 'float' },
   boolean: {
     scalar: GraphQLBoolean,

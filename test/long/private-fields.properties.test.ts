@@ -7,7 +7,7 @@ import { allowAll, type Identity } from '../../src/auth/identity.js';
 import { defaultLimits } from '../../src/graphql/limits/limits.js';
 import { Pipeline } from '../../src/graphql/pipeline.js';
 import { executePrepared } from '../../src/graphql/run-operation.js';
-import { fieldTypeOf, typeNames } from '../../src/records/field-types.js';
+import { fieldTypeOf, fieldTypes, typeNames } from '../../src/records/field-types.js';
 import type { Space, SpaceField } from '../../src/records/space.js';
 import { FakeRecords, type Row, type Value } from '../support/fake-records.js';
 import { FakeReplicaSet } from '../support/fake-replica-set.js';
@@ -111,7 +111,7 @@ function declarationsOfTwo(): fc.Arbitrary<readonly Space[]> {
     { unique: true },
   );
   const type = fc.constantFrom(
-    ...typeNames.map((name) => ({ type: name })),
+    ...typeNames.filter((name) => fieldTypes[name].operators.length > 0).map((name) => ({ type: name })),
     { type: 'unsigned', max: 2 ** 60 },
     { type: 'integer', max: 2 ** 60 },
   );

@@ -53,7 +53,7 @@ export class EmployeeStore {
 
 function written(row: Row | undefined, bookmark: string): WrittenEmployee {
   if (row === undefined) throw new Error('The write returned no row');
-  return { id: row.id, salary: salaryIn(row), bookmark };
+  return { id: Number(row.id), salary: salaryIn(row), bookmark };
 }
 
 const salaryIn = (row: Row): number => Object(row).salary;

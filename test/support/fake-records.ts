@@ -1,4 +1,5 @@
-import type { Space, SpaceField } from '../../src/records/space.js';
+import { formatId, type Id } from '../../src/records/ids.js';
+import { uniqueKeysOf, type Space, type SpaceField } from '../../src/records/space.js';
 import type { Reply } from '../../src/tarantool/reply.js';
 import { FakeChangeLog } from './fake-change-log.js';
 
@@ -8,7 +9,7 @@ import { FakeChangeLog } from './fake-change-log.js';
  */
 
 export type Value = string | number | boolean | null;
-export type Row = readonly [id: number, ...values: Value[]];
+export type Row = readonly Value[];
 type Key = readonly Value[];
 type Tests = Readonly<Record<string, Value | readonly Value[]>>;
 export type Filter = Readonly<Record<string, Tests>>;
@@ -21,6 +22,7 @@ interface Scan {
 
 interface PageRequest extends Scan {
   readonly order: string;
+  readonly then?: readonly string[];
   readonly descending: boolean;
   readonly before?: Key | null;
   readonly limit: number;
@@ -31,7 +33,7 @@ interface Write {
   readonly operation: 'add' | 'update' | 'remove' | 'batch';
   readonly arguments: {
     readonly rows?: readonly (readonly Value[])[];
-    readonly id?: number;
+    readonly id?: Id;
     readonly changes?: Readonly<Record<string, Value>>;
     readonly expected?: Readonly<Record<string, Value>>;
     readonly writes?: readonly Write[];
@@ -78,10 +80,13 @@ function passes(value: Value, test: string, wanted: Value | readonly Value[], fi
 
 const valueOf = (row: readonly Value[], field: SpaceField): Value => row[field.index] ?? field.default;
 
+/** The key of a row in `FakeSpace.rows`. */
+const slotOf = (id: Id): number | string => (typeof id === 'number' ? id : formatId(id));
+
 /** The rows of one space. */
 class FakeSpace {
   readonly space: Space;
-  readonly rows = new Map<number, Row>();
+  readonly rows = new Map<number | string, Row>();
   readonly log = new FakeChangeLog();
   /** The last one that was generated. */
   lastId = 0;
@@ -94,6 +99,15 @@ class FakeSpace {
     const field = this.space.fields.find((each) => each.name === name);
     if (field === undefined) throw new Error(`${this.space.name} has no field ${name}`);
     return field;
+  }
+
+  idOf(row: Row): Id {
+    const { key } = this.space;
+    return key.length === 1 ? valueOf(row, key[0]) : key.map((field) => valueOf(row, field));
+  }
+
+  put(row: Row): void {
+    this.rows.set(slotOf(this.idOf(row)), row);
   }
 
   matches(row: Row, filter: Filter): boolean {
@@ -121,7 +135,7 @@ export class FakeRecords {
   constructor(spaces: readonly Space[], rows: Readonly<Record<string, readonly Row[]>> = {}) {
     this.#spaces = new Map(spaces.map((space) => [space.name, new FakeSpace(space)]));
     for (const [name, own] of Object.entries(rows)) {
-      for (const row of own) this.space(name).rows.set(row[0], row);
+      for (const row of own) this.space(name).put(row);
     }
   }
 
@@ -148,10 +162,10 @@ export class FakeRecords {
     }
   }
 
-  #get({ space, ids }: { readonly space: string; readonly ids: readonly number[] }): Reply {
+  #get({ space, ids }: { readonly space: string; readonly ids: readonly Id[] }): Reply {
     if (ids.length > 500) throw new Error('At most 500 ids per call');
     const { rows } = this.space(space);
-    return { status: 'ok', rows: ids.flatMap((id) => (rows.has(id) ? [rows.get(id)] : [])) };
+    return { status: 'ok', rows: ids.map(slotOf).flatMap((id) => (rows.has(id) ? [rows.get(id)] : [])) };
   }
 
   /** One page for each request, or for as many of the first as one call may examine rows for. */
@@ -178,25 +192,30 @@ export class FakeRecords {
 
   #count({ space, filter, after }: Scan): Reply {
     let count = 0;
-    const scannedTo = this.#scan({ space, after, order: 'id', descending: false }, (row) => {
-      if (this.space(space).matches(row, filter)) count += 1;
-      return false;
-    });
+    const scannedTo = this.#scan(
+      { space, after, order: this.space(space).space.key[0].name, descending: false },
+      (row) => {
+        if (this.space(space).matches(row, filter)) count += 1;
+        return false;
+      },
+    );
     return { status: 'ok', count, scanned_to: scannedTo };
   }
 
   /** Returns the place of the last row that was examined; null if there are no more. */
   #scan(
-    { space, order, descending, after, before = null }: Omit<PageRequest, 'filter' | 'limit'>,
+    { space, order, then = [], descending, after, before = null }: Omit<PageRequest, 'filter' | 'limit'>,
     isEnough: (row: Row) => boolean,
   ): Key | null {
     const own = this.space(space);
-    const field = own.fieldOf(order);
+    const { key } = own.space;
+    const parts =
+      order === key[0].name ? key : [...[order, ...then].map((name) => own.fieldOf(name)), ...key];
     const direction = descending ? -1 : 1;
-    const keyOf = (row: Row): Key => (field.index === 0 ? [row[0]] : [row[field.index] ?? null, row[0]]);
+    const keyOf = (row: Row): Key => parts.map(({ index }) => row[index] ?? null);
     const compare = (a: Key, b: Key): number =>
       direction *
-      (compareValues(a[0] ?? null, b[0] ?? null, field.type) || Number(a.at(-1)) - Number(b.at(-1)));
+      parts.reduce((found, { type }, i) => found || compareValues(a[i] ?? null, b[i] ?? null, type), 0);
     const rows = [...own.rows.values()]
       .toSorted((a, b) => compare(keyOf(a), keyOf(b)))
       .filter((row) => after === null || compare(keyOf(row), after) > 0)
@@ -252,13 +271,15 @@ export class FakeRecords {
   #add({ space, arguments: { rows = [] } }: Write): Reply {
     const own = this.space(space);
     const added: Row[] = [];
-    for (const [place, [id = null, ...given]] of rows.entries()) {
-      if (own.rows.has(Number(id))) return rejected(own.space, 'EXISTS', { id, place });
-      const values = own.space.fields.slice(1).map((field) => given[field.index - 1] ?? field.default);
-      const row: Row = [id === null ? own.nextId() : Number(id), ...values];
+    for (const [place, given] of rows.entries()) {
+      const row = own.space.fields.map(
+        (field) => valueOf(given, field) ?? (field.isKey ? own.nextId() : null),
+      );
+      const id = own.idOf(row);
+      if (own.rows.has(slotOf(id))) return rejected(own.space, 'EXISTS', { id, place });
       const conflict = this.#conflictOf(own, row);
       if (conflict !== null) return { ...conflict, place };
-      own.rows.set(row[0], row);
+      own.put(row);
       added.push(row);
     }
     return { status: 'ok', rows: added };
@@ -266,21 +287,20 @@ export class FakeRecords {
 
   #update({ space, arguments: { id = 0, changes = {}, expected = {} } }: Write): Reply {
     const own = this.space(space);
-    const row = own.rows.get(id);
+    const row = own.rows.get(slotOf(id));
     if (row === undefined) return rejected(own.space, 'NOT_FOUND', { id });
     const isExpected = Object.entries(expected).every(([name, value]) => {
       const field = own.fieldOf(name);
       return compareValues(valueOf(row, field), value, field.type) === 0;
     });
     if (!isExpected) return rejected(own.space, 'CHANGED', { id });
-    const values = own.space.fields.slice(1).map((field) => {
+    const updated = own.space.fields.map((field) => {
       const change = changes[field.name];
       return change === undefined ? valueOf(row, field) : change;
     });
-    const updated: Row = [id, ...values];
     const conflict = this.#conflictOf(own, updated);
     if (conflict !== null) return conflict;
-    own.rows.set(id, updated);
+    own.put(updated);
     return { status: 'ok', rows: [updated] };
   }
 
@@ -288,13 +308,13 @@ export class FakeRecords {
     const own = this.space(space);
     const isUsed = own.space.referrers.some(({ space: name, field }) =>
       [...this.space(name).rows.values()].some(
-        (row) => row[field.index] === id && (name !== space || row[0] !== id),
+        (row) => row[field.index] === id && (name !== space || own.idOf(row) !== id),
       ),
     );
     if (isUsed) return rejected(own.space, 'IN_USE', { id });
-    const row = own.rows.get(id);
+    const row = own.rows.get(slotOf(id));
     if (row === undefined) return rejected(own.space, 'NOT_FOUND', { id });
-    own.rows.delete(id);
+    own.rows.delete(slotOf(id));
     return { status: 'ok', rows: [row] };
   }
 
@@ -309,20 +329,25 @@ export class FakeRecords {
   }
 
   /** A value that another row has, where it must be unique; or a reference to nothing. */
-  #conflictOf({ space, rows }: FakeSpace, row: Row): Reply | null {
-    for (const field of space.fields.slice(1)) {
+  #conflictOf(own: FakeSpace, row: Row): Reply | null {
+    const { space, rows } = own;
+    const itself = rows.get(slotOf(own.idOf(row)));
+    for (const key of uniqueKeysOf(space)) {
+      const isEqual = (each: Row) =>
+        key.every(
+          ({ index, type }) =>
+            row[index] != null && compareValues(each[index] ?? null, row[index], type) === 0,
+        );
+      const other = [...rows.values()].find((each) => each !== itself && isEqual(each));
+      const field = key.length === 1 ? key[0].name : key.map(({ name }) => name);
+      if (other !== undefined) return rejected(space, 'EXISTS', { id: own.idOf(other), field });
+    }
+    for (const field of space.fields) {
       const value = row[field.index] ?? null;
-      if (value === null) continue;
-      const other = [...rows.values()].find(
-        (each) => each[0] !== row[0] && compareValues(each[field.index] ?? null, value, field.type) === 0,
-      );
-      if (field.isUnique && other !== undefined) {
-        return rejected(space, 'EXISTS', { id: other[0], field: field.name });
-      }
-      if (field.references === null) continue;
+      if (value === null || field.references === null) continue;
       const target = this.space(field.references);
-      const isItself = target.space === space && value === row[0];
-      if (!isItself && !target.rows.has(Number(value))) {
+      const isItself = target.space === space && value === own.idOf(row);
+      if (!isItself && !target.rows.has(slotOf(value))) {
         return rejected(target.space, 'NOT_FOUND', { id: value, field: field.name });
       }
     }

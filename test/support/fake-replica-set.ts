@@ -58,7 +58,7 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     };
   }
 
-  get employees(): { readonly rows: Map<number, Row> } {
+  get employees(): { readonly rows: Map<number | string, Row> } {
     return this.records.space('employees');
   }
 

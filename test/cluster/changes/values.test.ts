@@ -25,6 +25,11 @@ const values: Record<TypeName, string> = {
   decimal: `map(require('decimal').new, {'0', '-0.0', '1.5', '1.50', '-0.5', '100', '1e2', '1e-7', '1e-38', ('9'):rep(38)})`,
   datetime: `map(require('datetime').new, {{}, {nsec = 1}, {msec = 1}, {hour = 2, tzoffset = 120}, {year = -1}, {year = 12026},
                {year = 1950, nsec = 999999999}, {year = 1950, sec = 1}})`,
+  varbinary: `map(require('varbinary').new, {'', 'a', '\\255\\0'})`,
+  map: `{{a = 1}, {b = {1, 'é'}}}`,
+  array: '{{}, {1, {2}}}',
+  any: `{'a', 1.5, {a = true}}`,
+  scalar: `{'1', 1, true}`,
 };
 const options: Partial<Record<TypeName, object>> = {
   string: { multiline: true, min: 0 },
@@ -33,7 +38,9 @@ const options: Partial<Record<TypeName, object>> = {
 };
 
 const { engine } = await findTestTarantool();
-const types = typeNames.filter((type) => type !== 'datetime' || engine === 'tarantool3');
+const types = typeNames.filter(
+  (type) => !['datetime', 'varbinary'].includes(type) || engine === 'tarantool3',
+);
 const fields = [
   { name: 'id', type: 'unsigned' },
   ...types.map((type) => ({ name: type, type, is_nullable: true, ...options[type] })),

@@ -62,6 +62,7 @@ const fixtures: readonly Fixture[] = [
       ['123456', 'must be 1 to 5 characters long'],
     ],
   },
+  { name: 'blob', type: 'varbinary', values: ['', 'AA==', 'aGk=', '/wA='], operators: equality, invalid: [] },
   {
     name: 'count',
     type: 'unsigned',
@@ -280,7 +281,7 @@ describe.each(fixtures)('$name: a field of type $type', ({ name, values, operato
 
 test('the fixtures have every field type with all of its operators, so the nodes lack none', () => {
   for (const type of typeNames) {
-    const tested = [datetime, ...fixtures].find((fixture) => fixture.type === type)?.operators;
+    const tested = [datetime, ...fixtures].find((fixture) => fixture.type === type)?.operators ?? [];
     expect(tested, type).toEqual(operatorsOf(fieldWith({ type })).map(({ graphqlName }) => graphqlName));
   }
 });

@@ -12,6 +12,7 @@ import type { TypeName } from '../../../src/records/field-types.js';
 import { normalText } from '../../../src/records/texts.js';
 import { hasType, keyOfValue, toNormal, toStored } from '../../../src/records/values.js';
 import { findTestTarantool } from '../../support/tarantool.js';
+import { fieldWith } from '../../unit/records/declared.js';
 
 /* The gateway and records/types.lua, with generated values: what goes in comes out equal. */
 
@@ -103,7 +104,9 @@ describe('a value is equal after its way to a node and back', () => {
       expect(isValid, `${type} ${value}`).toBe(hasType(value, type));
       if (isValid === false) continue;
       const read = type === 'integer' ? String(text).replace(/U?LL$/, '') : String(text);
-      expect(keyOfValue(read, { type }), `${type} ${value}`).toBe(keyOfValue(value, { type }));
+      expect(keyOfValue(read, fieldWith({ type })), `${type} ${value}`).toBe(
+        keyOfValue(value, fieldWith({ type })),
+      );
     }
   });
 });
@@ -193,9 +196,9 @@ describe('texts have the same stored form on nodes and gateways', () => {
 });
 
 test('every way in gives one stored value: a default, a row and a variable', () => {
-  expect(toNormal(' Cafe\u0301 ', 'string')).toBe('Café');
-  expect(toNormal(1e-7, 'decimal')).toBe('0.0000001');
-  expect(toNormal('2026-01-01T01:00:00.000001+01:00', 'datetime')).toBe(
+  expect(toNormal(' Cafe\u0301 ', fieldWith({ type: 'string' }))).toBe('Café');
+  expect(toNormal(1e-7, fieldWith({ type: 'decimal' }))).toBe('0.0000001');
+  expect(toNormal('2026-01-01T01:00:00.000001+01:00', fieldWith({ type: 'datetime' }))).toBe(
     toStored(dateTime.parseValue('2026-01-01T00:00:00.000001Z')),
   );
 });

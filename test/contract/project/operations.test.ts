@@ -14,6 +14,14 @@ const cluster = useCluster({
     const { spaces } = Object(config['roles_cfg'])['roles.records'];
     const id = { name: 'id', type: 'unsigned' };
     spaces.teams = { fields: [id, { name: 'title', type: 'string' }] };
+    spaces.options = {
+      key: ['owner', 'name'],
+      fields: [
+        { name: 'owner', type: 'uuid' },
+        { name: 'name', type: 'string' },
+        { name: 'value', type: 'any' },
+      ],
+    };
     spaces.numbers = {
       fields: [{ ...id }, { name: 'value', type: 'unsigned' }],
       rows: Array.from({ length: 201 }, (_, index) => [index + 1, 0]),
@@ -170,4 +178,12 @@ test('a function that never returns fails at the deadline', async () => {
     code: 'DEADLINE_EXCEEDED',
   });
   expect(await teams('Failed')).toEqual({ totalCount: 0 });
+});
+
+test('a function reads and writes rows with a composite key and JSON', async () => {
+  const owner = '6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234';
+  const append = (item: string) =>
+    ask(`mutation { append(owner: "${owner}", name: "a:b", item: ${item}) { id value } }`);
+  await append('{ dark: true }');
+  expect(await append('"x"')).toEqual({ id: `${owner}:a%3Ab`, value: [{ dark: true }, 'x'] });
 });

@@ -42,7 +42,7 @@ describe('a public error', () => {
       { code: 'BAD_USER_INPUT', field: 'read.node', reason: 'must be one of a, b' },
     ],
     [
-      new RecordError('Room 7 exists already', { code: 'ROOM_EXISTS', field: 'input.id', id: 7 }),
+      new RecordError('Room 7 exists already', { code: 'ROOM_EXISTS', field: 'input.id', id: '7' }),
       { code: 'ROOM_EXISTS', field: 'input.id', id: '7' },
     ],
     [new IdempotencyKeyReusedError('k'), { code: 'IDEMPOTENCY_KEY_REUSED', idempotencyKey: 'k' }],

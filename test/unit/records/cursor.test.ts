@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { decodeCursor, encodeCursor, fingerprintOf } from '../../../src/records/cursor.js';
 import { parsePageRequest, type PageArgs } from '../../../src/records/page.js';
-import type { Key } from '../../../src/records/row.js';
+import type { Key } from '../../../src/records/order.js';
 import { findSpace, type SpaceField } from '../../../src/records/space.js';
 import { spaces } from '../../support/spaces.js';
-import { fieldWith, spaceWith } from './declared.js';
+import { fieldWith, orderBy, spaceWith } from './declared.js';
 
 const filterFingerprint = fingerprintOf({});
-const scope = (order: SpaceField) => ({ order, filterFingerprint });
+const scope = (field: SpaceField) => ({ order: orderBy(field), filterFingerprint });
 const [id] = spaceWith({ name: 'value', type: 'string' }).fields;
 const forged = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
 
@@ -37,7 +37,7 @@ describe('a cursor', () => {
     expect(() => decodeCursor(cursor, scope(fieldWith({ type: 'string' })), 'before')).toThrow(
       'before must be a cursor from the same order',
     );
-    const filtered = { order: id, filterFingerprint: fingerprintOf({ value: { eq: 'x' } }) };
+    const filtered = { order: orderBy(id), filterFingerprint: fingerprintOf({ value: { eq: 'x' } }) };
     expect(() => decodeCursor(cursor, filtered, 'after')).toThrow(
       'after must be a cursor from the same filter',
     );

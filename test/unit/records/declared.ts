@@ -1,3 +1,4 @@
+import { ordersBy, type Order } from '../../../src/records/order.js';
 import type { Space, SpaceField } from '../../../src/records/space.js';
 import { declare } from '../../support/spaces.js';
 
@@ -13,4 +14,12 @@ export function fieldWith(keys: object): SpaceField {
   const field = spaceWith({ name: 'value', ...keys }).fields[1];
   if (field === undefined) throw new Error('There is no field');
   return field;
+}
+
+/** The order by such a field, or by the id. */
+export function orderBy(field: SpaceField): Order {
+  const space = spaceWith();
+  const [order] = ordersBy(space, field.isKey ? space.key[0] : { ...field, isIndexed: true });
+  if (order === undefined) throw new Error('There is no order');
+  return order;
 }

@@ -18,7 +18,7 @@ test.each(likeVersion0_3)('the singular of %s is the one of version 0.3.0', (nam
 });
 
 test('the names of a space come from its name and its singular', () => {
-  expect(namesOf({ name: 'office_rooms', singular: 'office_room' })).toEqual({
+  expect(namesOf({ plural: 'office_rooms', singular: 'office_room' })).toEqual({
     changed: 'officeRoomChanged',
     changedRow: 'officeRoom',
     one: 'officeRoom',
@@ -48,10 +48,26 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
       ?.getFields() ?? {};
   const names = [...types.map(({ name }) => name), ...Object.keys(queries).map((name) => `Query.${name}`)];
   const givingWay = ['ChangeKind', 'ThingChange', 'DeclarationProblem', 'TopologySnapshot'];
+  const takenIfUsed = ['JSON', 'Base64', 'Base64Filter', 'NullableBase64Filter'];
   const expected = [
     ...builtInNames,
     ...givingWay,
+    ...takenIfUsed,
     ...spaces.flatMap(({ names: own }) => graphqlNamesOf(own)),
   ];
   expect(names.toSorted()).toEqual(expected.toSorted());
+});
+
+test.each([
+  ['user', {}, 'user users USER'],
+  ['KV', {}, 'kv kvs KV'],
+  ['category', {}, 'category categories CATEGORY'],
+  ['Order_Details', {}, 'orderDetail orderDetails ORDER_DETAIL'],
+  ['chatRooms', {}, 'chatRoom chatRooms CHAT_ROOM'],
+  ['address', { existing: true }, 'address addresses ADDRESS'],
+  ['person', { plural: 'people' }, 'person people PERSON'],
+  ['staff', { singular: 'member' }, 'member staff MEMBER'],
+])('the space %s with %j has the names %s', (name, keys, expected) => {
+  const spaces = declare({ [name]: { ...keys, fields: [{ name: 'ID', type: 'string' }] } });
+  expect(spaces.map(({ names }) => `${names.one} ${names.many} ${names.code}`)).toEqual([expected]);
 });

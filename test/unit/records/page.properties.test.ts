@@ -122,7 +122,7 @@ test('all pages forwards, and all pages backwards, are the sorted list', async (
         const page: Awaited<ReturnType<typeof read>> = await read({ ...list, first, after });
         expect(await page.pageInfo.hasPreviousPage()).toBe(forwards.length > 0);
         expect(await page.totalCount()).toBe(expected.length);
-        forwards.push(...page.nodes.map(({ id }) => id));
+        forwards.push(...page.nodes.map(({ id }) => Number(id)));
         hasNext = await page.pageInfo.hasNextPage();
         expect(hasNext).toBe(forwards.length < expected.length);
         after = page.pageInfo.endCursor;
@@ -133,7 +133,7 @@ test('all pages forwards, and all pages backwards, are the sorted list', async (
       for (let before: string | null = null, hasPrevious = true; hasPrevious;) {
         const page: Awaited<ReturnType<typeof read>> = await read({ ...list, last: first, before });
         expect(await page.pageInfo.hasNextPage()).toBe(backwards.length > 0);
-        backwards.unshift(...page.nodes.map(({ id }) => id));
+        backwards.unshift(...page.nodes.map(({ id }) => Number(id)));
         hasPrevious = await page.pageInfo.hasPreviousPage();
         before = page.pageInfo.startCursor;
       }

@@ -15,7 +15,7 @@ import { dateTime } from '../../../src/records/date-time.js';
 import { bigIntScalar, decimalScalar } from '../../../src/records/scalars.js';
 import { problemWithText } from '../../../src/records/texts.js';
 import { keyOfValue, parseValue } from '../../../src/records/values.js';
-import { fieldWith, spaceWith } from './declared.js';
+import { fieldWith, orderBy, spaceWith } from './declared.js';
 
 const text = fc
   .string({ unit: 'binary', minLength: 1, maxLength: 20 })
@@ -39,7 +39,7 @@ test.each<[declared: object, scalar: GraphQLScalarType, values: fc.Arbitrary<unk
 ])('%j: a value is equal by every way in and out', (declared, scalar, values) => {
   const field = fieldWith(declared);
   const space = spaceWith({ name: 'value', ...declared });
-  const scope = { order: field, filterFingerprint: fingerprintOf({}) };
+  const scope = { order: orderBy(field), filterFingerprint: fingerprintOf({}) };
   fc.assert(
     fc.property(values, (value) => {
       const json = JSON.stringify(value);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { StoredValue } from '../../../src/records/stored-value.js';
-import { parseId, parseValue } from '../../../src/records/values.js';
+import { parseSerialId } from '../../../src/records/ids.js';
+import { parseValue } from '../../../src/records/values.js';
 import { fieldWith } from './declared.js';
 
 const badInput = (field: string, reason: string) =>
@@ -16,7 +17,7 @@ describe('an id', () => {
     ['1', 1],
     ['9007199254740991', Number.MAX_SAFE_INTEGER],
   ])('may be %s', (text, id) => {
-    expect(parseId(text, 'id')).toBe(id);
+    expect(parseSerialId(text, 'id')).toBe(id);
   });
 
   test.each([
@@ -33,7 +34,7 @@ describe('an id', () => {
     '99999999999999999',
     'x',
   ])('may not be %j', (text) => {
-    expect(() => parseId(text, 'input.id')).toThrow(
+    expect(() => parseSerialId(text, 'input.id')).toThrow(
       badInput('input.id', 'must be a whole number from 1 to 9007199254740991'),
     );
   });

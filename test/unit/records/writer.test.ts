@@ -108,7 +108,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
       () => writer.add(rooms, newRows([3, 'Green'], [2, 'Pink']), callWith('a')),
       {
         code: 'OFFICE_ROOM_EXISTS',
-        id: 2,
+        id: '2',
         field: 'input.rows[1].id',
         message: 'OfficeRoom 2 exists already',
       },
@@ -118,7 +118,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
       () => writer.add(rooms, newRows([3, 'Blue']), callWith('a')),
       {
         code: 'OFFICE_ROOM_EXISTS',
-        id: 1,
+        id: '1',
         field: 'input.rows[0].roomTitle',
         message: 'OfficeRoom 1 has the same roomTitle',
       },
@@ -128,7 +128,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
       () => writer.update(desks, { id: 7, changes: { office_room_id: 5 }, expected: {} }, callWith('a')),
       {
         code: 'OFFICE_ROOM_NOT_FOUND',
-        id: 5,
+        id: '5',
         field: 'input.officeRoomId',
         message: 'OfficeRoom 5 does not exist',
       },
@@ -136,17 +136,17 @@ describe('a rejection has its code, the id of the row, and the path of the input
     [
       'a row that does not exist',
       () => writer.remove(desks, 8, callWith('a')),
-      { code: 'DESK_NOT_FOUND', id: 8, field: 'input.id' },
+      { code: 'DESK_NOT_FOUND', id: '8', field: 'input.id' },
     ],
     [
       'a row that is not as expected',
       () => writer.update(desks, { id: 7, changes: {}, expected: { colour: 'red' } }, callWith('a')),
-      { code: 'DESK_CHANGED', id: 7, field: 'input.expected' },
+      { code: 'DESK_CHANGED', id: '7', field: 'input.expected' },
     ],
     [
       'a row that others refer to',
       () => writer.remove(rooms, 1, callWith('a')),
-      { code: 'OFFICE_ROOM_IN_USE', id: 1, field: 'input.id' },
+      { code: 'OFFICE_ROOM_IN_USE', id: '1', field: 'input.id' },
     ],
   ])('%s', async (_name, write, expected) => {
     await expect(write()).rejects.toMatchObject({ name: 'RecordError', ...expected });

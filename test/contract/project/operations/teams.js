@@ -62,3 +62,13 @@ export const fail = mutation(
   },
   () => true,
 );
+
+export const append = mutation(
+  { args: { owner: t.uuid, name: t.string, item: t.json }, returns: t.row('options'), writes: ['options'] },
+  async ({ owner, name, item }, db) => {
+    const [row] = await db.options.find({ filter: { owner: { eq: owner }, name: { eq: name } } });
+    if (row === undefined) db.options.add({ owner, name, value: [item] });
+    else db.options.update(row.id, { value: [...row.value, item] }, { expected: { value: row.value } });
+  },
+  ({ options }) => options[0],
+);
