@@ -1,4 +1,4 @@
-import { wordsOf, type FieldDescription, type SpaceDescription } from './spaces.js';
+import { isSerialId, wordsOf, type FieldDescription, type SpaceDescription } from './spaces.js';
 
 /** An operation that GraphiQL and Playground open in a tab. */
 export interface Example {
@@ -18,7 +18,7 @@ export function examplesFor(spaces: readonly SpaceDescription[]): readonly Examp
   const space = spaces.find(({ fields }) => fields.some(({ relation }) => relation !== null)) ?? spaces[0];
   return space === undefined
     ? [watchLeader]
-    : [listRows(space), addRow(space), watchRows(space), watchLeader];
+    : [listRows(space), ...(space.isReadOnly ? [] : [addRow(space)]), watchRows(space), watchLeader];
 }
 
 function listRows(space: SpaceDescription): Example {
@@ -46,8 +46,7 @@ function addRow(space: SpaceDescription): Example {
   );
   return {
     name: `Add ${/^[aeiou]/.test(one) ? 'an' : 'a'} ${wordsOf(one)}`,
-    query: `# The cluster generates the id.
-mutation Add${type} {
+    query: `${fields.some(isSerialId) ? '# The cluster generates the id.\n' : ''}mutation Add${type} {
   add${type}(
     input: {
 ${values.join('\n')}
@@ -84,8 +83,7 @@ ${selectionOf(space)}
 }
 
 const selectionOf = ({ fields }: SpaceDescription): string =>
-  fields
-    .filter(({ isReadable }) => isReadable)
+  [{ name: 'id', relation: null }, ...fields.filter(({ name, isReadable }) => isReadable && name !== 'id')]
     .map(({ name, relation }) =>
       relation === null
         ? `      ${name}`
@@ -98,6 +96,7 @@ function exampleValue({ name, input, example, min, max }: FieldDescription): str
   if (input === 'text') {
     return JSON.stringify(`New ${wordsOf(name)}`.slice(0, max ?? undefined).padEnd(min ?? 0, '.'));
   }
+  if (input === 'json') return example ?? '{}';
   if (input === 'boolean') return 'true';
   if (example !== null && input !== 'decimal') return JSON.stringify(example);
   return String(Math.min(Math.max(1000, min ?? 0), max ?? Infinity));

@@ -1,5 +1,7 @@
 /* What `/spaces.json` describes, and how pages write its names. */
 
+import type { FieldDescription } from '../src/records/description.js';
+
 export type { FieldDescription, RelationDescription, SpaceDescription } from '../src/records/description.js';
 
 /** `officeRooms` becomes `office rooms`. */
@@ -8,3 +10,6 @@ export const wordsOf = (name: string): string =>
 
 /** `officeRooms` becomes `Office rooms`. */
 export const titleOf = (name: string): string => `${name.charAt(0).toUpperCase()}${wordsOf(name.slice(1))}`;
+
+/** True for an id that the nodes count up: nobody has to enter it. */
+export const isSerialId = ({ name, input }: FieldDescription): boolean => name === 'id' && input === 'id';

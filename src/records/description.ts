@@ -87,7 +87,7 @@ export function describeSpaces(
   function describeField(space: Space, field: SpaceField): FieldDescription {
     const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
     const { scalar, input, example = null } = fieldTypeOf(field);
-    const order = orderNameOf(field);
+    const order = field === space.key[0] ? 'ID' : orderNameOf(field);
     const canOrder =
       conditionOf(ordersBy(space, field)) === null && isAllowed(`${space.names.type}OrderField.${order}`);
     return {

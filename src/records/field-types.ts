@@ -34,7 +34,17 @@ export interface FieldType extends Comparison {
   readonly operators: readonly OperatorGroup[];
   /** The input of the console: web/console/state/inputs.ts. */
   readonly input:
-    'bigInteger' | 'boolean' | 'code' | 'decimal' | 'float' | 'id' | 'integer' | 'json' | 'text' | 'time';
+    | 'bigInteger'
+    | 'boolean'
+    | 'code'
+    | 'decimal'
+    | 'float'
+    | 'id'
+    | 'integer'
+    | 'json'
+    | 'key'
+    | 'text'
+    | 'time';
   /** The name of the type in other programs, for the message about a mistake. */
   readonly alias?: string;
   /** For messages and example operations, if the name of the type does not tell how a value is written. */
@@ -325,7 +335,7 @@ function asId(name: TypeName): FieldType {
     parseId(String(value)) === null ? `must be of type ${name}, such as "${example}"` : null;
   return {
     ...serialId,
-    input: 'code',
+    input: 'key',
     example: name === 'string' ? 'a' : example,
     accepts,
     compare,

@@ -1,6 +1,5 @@
 import { BadInputError } from '../errors.js';
 import { fieldTypeOf } from './field-types.js';
-import type { Input } from './inputs.js';
 import { camelCase } from './names.js';
 import { maxListLength, operators, type Operator } from './operators.js';
 import { fits, Row } from './row.js';
@@ -70,7 +69,7 @@ export function withEqual(filter: RowFilter, { name }: SpaceField, value: Stored
   return { ...filter, [name]: { ...conditions, ...(contradicts ? { in: [] } : { eq: value }) } };
 }
 
-function parseConditions(given: Input, field: SpaceField): Conditions {
+function parseConditions(given: Readonly<Record<string, unknown>>, field: SpaceField): Conditions {
   const conditions: Record<string, Operand> = {};
   for (const { name, graphqlName, operand } of named) {
     const value = given[graphqlName];

@@ -128,6 +128,7 @@ function declarationsOfTwo(): fc.Arbitrary<readonly Space[]> {
       fc.array(reference, { minLength: 1, maxLength: 2 }),
     )
     .map(([fields, references]) => ({
+      indexes: [['field_0', 'relation_0_id']],
       fields: [
         { name: 'id', type: 'unsigned' },
         ...fields.map((each, index) => ({ name: `field_${index}`, ...each })),

@@ -209,7 +209,7 @@ export class FakeRecords {
   ): Key | null {
     const own = this.space(space);
     const { key } = own.space;
-    const parts =
+    const parts: readonly SpaceField[] =
       order === key[0].name ? key : [...[order, ...then].map((name) => own.fieldOf(name)), ...key];
     const direction = descending ? -1 : 1;
     const keyOf = (row: Row): Key => parts.map(({ index }) => row[index] ?? null);

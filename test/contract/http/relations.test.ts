@@ -19,7 +19,7 @@ beforeEach(async () => {
 });
 afterEach(() => gateway.stop());
 
-const idsOf = (name: string): readonly number[] => [...gateway.replicaSet.records.space(name).rows.keys()];
+const idsOf = (name: string) => [...gateway.replicaSet.records.space(name).rows.keys()];
 const callsOf = (): readonly string[] => gateway.replicaSet.calls.map(({ fn }) => fn);
 
 test('equal reads of two spaces do not share a result', async () => {

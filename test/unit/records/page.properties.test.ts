@@ -87,8 +87,8 @@ function expectedIds(all: readonly Row[], { filter, orderBy }: PageArgs): readon
         passes(row[names.indexOf(field)] ?? null, tests),
       ),
     )
-    .toSorted((a, b) => compareValues(a[column] ?? null, b[column] ?? null) || a[0] - b[0])
-    .map(([id]) => id);
+    .toSorted((a, b) => compareValues(a[column] ?? null, b[column] ?? null) || Number(a[0]) - Number(b[0]))
+    .map(([id]) => Number(id));
   return orderBy?.direction === 'DESC' ? ids.toReversed() : ids;
 }
 

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/description.js';
 import { examplesFor } from '../../../web/examples.js';
+import { spaces as library } from '../../support/library.js';
 import { spaces as shipped } from '../../support/spaces.js';
 import { describeWithout, spaces } from './console-spaces.js';
 
@@ -19,4 +20,10 @@ test.each([
 test('without a readable space there is only the example for the cluster', () => {
   const examples = examplesFor(describeWithout('people:read', 'departments:read'));
   expect(examples.map(({ name }) => name)).toEqual(['Watch the leader']);
+});
+
+test('the examples are valid with any key, with JSON, and without mutations', () => {
+  const schema = buildGatewaySchema(library);
+  const examples = describeSpaces(library, { has: () => true }).flatMap((space) => examplesFor([space]));
+  expect(examples.flatMap(({ query }) => validate(schema, parse(query)))).toEqual([]);
 });

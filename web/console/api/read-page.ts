@@ -1,8 +1,9 @@
 import type { SpaceDescription } from '../../spaces.js';
-import type { Address } from '../state/address.js';
+import { type Address, fromAddress } from '../state/address.js';
 import { readOptionsOf, variablesOf } from '../state/list-request.js';
 import { query } from './query.js';
 import { changesSubscription, listOperation, type Page, rowOperation } from './records.js';
+import { ApiError } from './response.js';
 import type { Subscription } from './transports.js';
 
 export interface PageRequest {
@@ -25,7 +26,7 @@ export async function readPage(request: PageRequest, signal: AbortSignal): Promi
   const read = readOptionsOf(address, bookmark);
   // For a single row, the list only gives the cursors.
   const variables = address.id === '' ? variablesOf(space, address) : { first: 1, filter: {} };
-  const result = await query(listOperation(space), { ...variables, read }, signal);
+  const result = await readList(space, { ...variables, read }, signal);
   const { page } = result;
   const subscriptions = [
     // Without a cursor, too: the error then says why there is none.
@@ -36,7 +37,14 @@ export async function readPage(request: PageRequest, signal: AbortSignal): Promi
     }),
   ];
   if (address.id === '') return { page, subscriptions };
-  const { row } = await query(rowOperation(space), { id: address.id, read }, signal);
+  const { row } = await query(rowOperation(space), { id: fromAddress(address.id), read }, signal);
   const nodes = row === null ? [] : [row];
   return { page: { nodes, totalCount: nodes.length, answeredBy: null }, subscriptions };
 }
+
+/** A cluster without the role of the gateway can list rows that it cannot count. */
+const readList = (space: SpaceDescription, variables: object, signal: AbortSignal) =>
+  query(listOperation(space), variables, signal).catch((error: unknown) => {
+    if (!(error instanceof ApiError && error.code === 'NOT_AVAILABLE')) throw error;
+    return query(listOperation(space, { isCounted: false }), variables, signal);
+  });

@@ -1,5 +1,6 @@
-import type { RelationDescription, SpaceDescription } from '../../spaces.js';
+import type { FieldDescription, RelationDescription, SpaceDescription } from '../../spaces.js';
 import type { Operation } from './operations.js';
+import { invalidMarkOf } from './response.js';
 import type { Subscription } from './transports.js';
 
 export type Value = string | number | boolean | null;
@@ -16,6 +17,13 @@ export function valueOf(row: Row, name: string): Value {
   return typeof value === 'object' ? null : value;
 }
 
+/** The same, with JSON as its text. */
+export const fieldValueOf = (row: Row, { name, input }: FieldDescription): Value =>
+  input === 'json' && row[name] != null ? JSON.stringify(row[name]) : valueOf(row, name);
+
+/** True if the stored value does not fit the field. */
+export const isInvalid = (row: Row, { name }: FieldDescription): boolean => invalidMarkOf(name) in row;
+
 export interface Page {
   readonly nodes: readonly Row[];
   /** Missing for a row that was read by its id. */
@@ -25,7 +33,8 @@ export interface Page {
     readonly startCursor: string | null;
     readonly endCursor: string | null;
   };
-  readonly totalCount: number;
+  /** Missing if the cluster cannot count these rows. */
+  readonly totalCount?: number;
   readonly answeredBy: string | null;
 }
 
@@ -46,15 +55,14 @@ export interface Written {
 
 /** The fields that the user may read. */
 const selectionOf = ({ fields }: SpaceDescription): string =>
-  fields
-    .filter(({ isReadable }) => isReadable)
+  [{ name: 'id', relation: null }, ...fields.filter(({ name, isReadable }) => isReadable && name !== 'id')]
     .map(({ name, relation }) =>
       relation === null ? name : `${name} ${relation.name} { id ${relation.label ?? ''} }`,
     )
     .join(' ');
 
 /** All operations are pure functions of a space. */
-export function listOperation(space: SpaceDescription): Operation<Listed, object> {
+export function listOperation(space: SpaceDescription, { isCounted = true } = {}): Operation<Listed, object> {
   const { type, types, many } = space;
   const variables = [
     ['first', 'Int'],
@@ -75,7 +83,7 @@ export function listOperation(space: SpaceDescription): Operation<Listed, object
   );
   return {
     name: types,
-    text: `query ${types}(${declared}) { ${cursors.join(' ')} page: ${many}(${passed}) { nodes { ${selectionOf(space)} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor } totalCount answeredBy changesCursor } }`,
+    text: `query ${types}(${declared}) { ${cursors.join(' ')} page: ${many}(${passed}) { nodes { ${selectionOf(space)} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor } ${isCounted ? 'totalCount' : ''} answeredBy changesCursor } }`,
   };
 }
 

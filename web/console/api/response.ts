@@ -26,12 +26,21 @@ export interface GraphQLResponse<Result> {
 
 interface ResponseError {
   readonly message: string;
+  readonly path?: readonly (string | number)[] | undefined;
   readonly extensions?: Readonly<Record<string, unknown>>;
 }
 
-/** Pure. @throws ApiError for the first error */
-export function readResponse<Result>({ data, errors: [error] = [] }: GraphQLResponse<Result>): Result {
-  if (error !== undefined) throw toApiError(error);
+/** The property that a row gets if the stored value of this field does not fit. No field has such a name. */
+export const invalidMarkOf = (field: string): string => `${field} is invalid`;
+
+/** @throws ApiError for the first error, except those of stored values: these are marked in their rows */
+export function readResponse<Result>({ data, errors = [] }: GraphQLResponse<Result>): Result {
+  for (const error of errors) {
+    const { path = [], extensions } = error;
+    const row = path.slice(0, -1).reduce<unknown>((parent, key) => Object(parent)[key], data);
+    if (extensions?.['code'] !== 'INVALID_STORED_VALUE' || row == null) throw toApiError(error);
+    Object.assign(row, { [invalidMarkOf(String(path.at(-1)))]: true });
+  }
   if (data == null) throw noResponse('The response has no data');
   return data;
 }

@@ -55,3 +55,7 @@ export const inSpace = ({ read, node }: Address, space: string): Address => ({
   node,
   space,
 });
+
+/** An id that would mean no row, or a new one, gets a `~` in front. */
+export const toAddress = (id: string): string => (/^(new$|~|$)/.test(id) ? `~${id}` : id);
+export const fromAddress = (text: string): string => text.replace(/^~/, '');

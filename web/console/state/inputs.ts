@@ -5,7 +5,7 @@ import { readNumber } from './number-text.js';
 /* The kinds of inputs. Each field type names one of them (src/records/field-types.ts). */
 
 interface InputKind {
-  readonly control: 'choice' | 'number' | 'text' | 'time';
+  readonly control: 'choice' | 'lines' | 'number' | 'text' | 'time';
   /** A filter asks for a part of the text, for a range, or for one value. */
   readonly filter: 'part' | 'range' | 'value';
   /** Returns null if the text is no such value. The gateway checks the limits. */
@@ -56,9 +56,24 @@ function parseTime(typed: string): string | null {
   return isValid ? time.toISOString().replace('Z', `${text.slice(23)}Z`) : null;
 }
 
+function compactJson(text: string): string | null {
+  try {
+    return JSON.stringify(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
 const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
   text: { control: 'text', filter: 'part', parse: (text) => text },
   code: { control: 'text', filter: 'value', parse: (text) => text.trim() },
+  key: { control: 'text', filter: 'value', parse: (text) => text },
+  json: {
+    control: 'lines',
+    filter: 'value',
+    parse: compactJson,
+    problem: () => 'Must be JSON, such as {"size": 2} or "a text".',
+  },
   boolean: {
     control: 'choice',
     filter: 'value',

@@ -35,8 +35,7 @@ export interface FilterInput {
 /** Texts by a part, numbers and times by a range, others by their value. Pure. */
 export const filterInputsOf = ({ fields }: SpaceDescription): readonly FilterInput[] =>
   fields
-    .slice(1)
-    .filter(({ isReadable }) => isReadable)
+    .filter(({ isReadable, isFilterable }) => isReadable && isFilterable)
     .flatMap((field): readonly FilterInput[] => {
       const { filter } = inputOf(field);
       const title = fieldTitle(field);

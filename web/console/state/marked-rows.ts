@@ -51,7 +51,8 @@ function shiftedIds({ before, after, isBackward }: Update): ReadonlySet<string> 
   }
   const [left, entered] = [atEdge(before, after), atEdge(after, before)];
   // If rows at the edge were replaced, the total tells the cause from the effect.
-  const growth = left.length > 0 && entered.length > 0 ? after.totalCount - before.totalCount : 0;
+  const growth =
+    left.length > 0 && entered.length > 0 ? (after.totalCount ?? 0) - (before.totalCount ?? 0) : 0;
   return new Set([...(growth < 0 ? [] : left), ...(growth > 0 ? [] : entered)]);
 }
 

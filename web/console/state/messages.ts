@@ -88,6 +88,8 @@ export function describeError({ code, message, reason }: ApiError): string {
       return 'The query scans too many rows. Narrow the filter.';
     case 'BAD_USER_INPUT':
       return reason === null ? `${message}.` : sentence(reason);
+    case 'NOT_AVAILABLE':
+      return message;
     case 'GRAPHQL_VALIDATION_FAILED':
       return 'This page and the gateway differ in their version or declaration. Reload the page.';
     case 'INTERNAL_SERVER_ERROR':
@@ -101,6 +103,7 @@ const interruptions: Readonly<Record<string, string>> = {
   NO_RESPONSE: 'no connection',
   CLUSTER_UNAVAILABLE: 'no node responds',
   CHANGES_NOT_RECORDED: 'changes are not recorded',
+  NOT_AVAILABLE: 'changes are not recorded',
   NODE_OUTDATED: 'a node is outdated',
 };
 

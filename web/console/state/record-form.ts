@@ -1,5 +1,5 @@
-import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import { type Row, type Value, valueOf } from '../api/records.js';
+import { isSerialId, type FieldDescription, type SpaceDescription } from '../../spaces.js';
+import { fieldValueOf, isInvalid, type Row, type Value } from '../api/records.js';
 import type { ApiError } from '../api/response.js';
 import { describeError, sentence } from './messages.js';
 import { inputText, parseValue, problemOf } from './values.js';
@@ -10,8 +10,9 @@ export type Edits = Readonly<Record<string, { readonly text: string; readonly se
 /** Error messages by field. The one with the empty name belongs to no field. */
 export type FormProblems = Readonly<Record<string, string>>;
 
-/** The fields of a form: all but the id. */
-export const inputsOf = ({ fields }: SpaceDescription) => fields.slice(1);
+/** The fields of a form. Only that of a new row has the key. */
+export const inputsOf = ({ fields }: SpaceDescription, row: Row | null) =>
+  fields.filter((field) => !field.isKey || (row === null && !isSerialId(field)));
 
 /** A row with the edits of the user. `row` is null for a new one. All functions of a form are pure. */
 export interface Form {
@@ -27,27 +28,33 @@ export function withText(
   { row, edits }: Form,
   { field, text }: { field: FieldDescription; text: string },
 ): Edits {
-  const { [field.name]: before = { seen: row && valueOf(row, field.name) }, ...others } = edits;
+  const { [field.name]: before = { seen: row && fieldValueOf(row, field) }, ...others } = edits;
   return text === textOf({ row, edits: {} }, field)
     ? others
     : { ...others, [field.name]: { text, seen: before.seen } };
 }
 
 /** The same texts, after the user has seen a newer state of the row. */
-export const rebase = (edits: Edits, row: Row): Edits =>
+export const rebase = ({ fields }: SpaceDescription, { edits, row }: Form): Edits =>
   Object.fromEntries(
-    Object.entries(edits).map(([name, { text }]) => [name, { text, seen: valueOf(row, name) }]),
+    fields.flatMap((field) => {
+      const edit = edits[field.name];
+      return edit === undefined ? [] : [[field.name, { ...edit, seen: row && fieldValueOf(row, field) }]];
+    }),
   );
+
+const toVariable = (value: Value, { input }: FieldDescription): unknown =>
+  input === 'json' ? JSON.parse(String(value)) : value;
 
 /** The input of the mutation, and the problems with its types. A change sends and compares only the edited fields. */
 export function parseForm(
   space: SpaceDescription,
   { row, edits }: Form,
 ): { readonly input: object; readonly problems: FormProblems } {
-  const values: Record<string, Value> = {};
-  const expected: Record<string, Value> = {};
+  const values: Record<string, unknown> = {};
+  const expected: Record<string, unknown> = {};
   const problems: Record<string, string> = {};
-  for (const field of inputsOf(space)) {
+  for (const field of inputsOf(space, row)) {
     const { name, isNullable, isReadable, isRequired } = field;
     if (row !== null && !Object.hasOwn(edits, name)) continue;
     const { text = '', seen = null } = edits[name] ?? {};
@@ -55,17 +62,18 @@ export function parseForm(
     // A new row gets the default. A hidden value is kept.
     if (isEmpty && (row === null ? !isRequired : !isReadable)) continue;
     const isNull = isEmpty && isNullable;
-    values[name] = isNull ? null : parseValue(text, field);
+    values[name] = isNull ? null : toVariable(parseValue(text, field), field);
     if (values[name] === null && !isNull) problems[name] = problemOf(field, text);
     // Bytes that are no UTF-8 are read as U+FFFD: such a text never equals the stored one.
-    if (isReadable && !String(seen).includes('\ufffd')) expected[name] = seen;
+    const isKnown = isReadable && !String(seen).includes('\ufffd') && !(row && isInvalid(row, field));
+    if (isKnown) expected[name] = toVariable(seen, field);
   }
   return { input: row === null ? values : { id: row.id, ...values, expected }, problems };
 }
 
 /** Assigns an error of the gateway to its field: `input.title` belongs to `title`. Pure. */
 export function problemsOf(space: SpaceDescription, error: ApiError): FormProblems {
-  const field = inputsOf(space).find(({ name }) => error.field === `input.${name}`);
+  const field = inputsOf(space, null).find(({ name }) => error.field === `input.${name}`);
   if (field === undefined) return { '': describeError(error) };
   return { [field.name]: error.reason === null ? describeError(error) : sentence(error.reason) };
 }

@@ -1,5 +1,5 @@
 import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { type Row, type Value, valueOf } from '../api/records.js';
+import { fieldValueOf, isInvalid, type Row, type Value, valueOf } from '../api/records.js';
 import { inputOf } from './inputs.js';
 import { beginningOf } from './messages.js';
 
@@ -11,8 +11,8 @@ type Typed = Pick<FieldDescription, 'input'>;
 export const parseValue = (text: string, field: Typed): Value => inputOf(field).parse(text);
 
 /** The label of a column or input. */
-export const fieldTitle = ({ name, relation, input }: FieldDescription): string =>
-  `${titleOf(relation?.name ?? name)}${input === 'time' ? ' (UTC)' : ''}`;
+export const fieldTitle = ({ name, relation, input, type }: FieldDescription): string =>
+  `${titleOf(relation?.name ?? name.replace(/_$/, ''))}${input === 'time' ? ' (UTC)' : ''}${type === 'Base64' ? ' (Base64)' : ''}`;
 
 /** Why `parseValue` returned null. */
 export const problemOf = (field: Typed, text: string): string =>
@@ -20,11 +20,12 @@ export const problemOf = (field: Typed, text: string): string =>
 
 export const isNumber = (field: Typed): boolean => inputOf(field).control === 'number';
 
-/** The text of an input, which `parseValue` reads. References are `1 · Research`. */
+/** The text of an input, which `parseValue` reads. References to generated ids are `1 · Research`. */
 export function inputText(row: Row, field: FieldDescription): string {
-  const value = valueOf(row, field.name);
+  const value = fieldValueOf(row, field);
   if (value === null) return '';
-  if (field.relation !== null) return referenceText(String(value), relatedLabel(row, field));
+  if (field.input === 'json') return JSON.stringify(row[field.name], null, 2);
+  if (field.input === 'id') return referenceText(String(value), relatedLabel(row, field));
   return field.input === 'time' ? String(value).replace('Z', '') : String(value);
 }
 
@@ -40,10 +41,10 @@ function relatedLabel(row: Row, { relation }: FieldDescription): string | null {
 
 /** The text for readers: of a long one, the beginning. */
 export function formatValue(row: Row, field: FieldDescription): string {
-  const { name, input, isReadable } = field;
-  const value = valueOf(row, name);
+  const { input, isReadable } = field;
+  const value = fieldValueOf(row, field);
   if (!isReadable) return 'hidden';
-  if (value === null) return '–';
+  if (value === null) return isInvalid(row, field) ? 'invalid value' : '–';
   if (typeof value === 'boolean') return value ? 'Yes' : 'No';
   return input === 'time'
     ? String(value)

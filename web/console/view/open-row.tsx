@@ -3,7 +3,7 @@ import { titleOf, wordsOf } from '../../spaces.js';
 import { query } from '../api/query.js';
 import { type Row, rowOperation } from '../api/records.js';
 import { ApiError } from '../api/response.js';
-import type { Address } from '../state/address.js';
+import { type Address, fromAddress } from '../state/address.js';
 import { describeError } from '../state/messages.js';
 import { Button } from './button.js';
 import { Dialog, type RowDialogProps } from './dialog.js';
@@ -21,8 +21,9 @@ interface Props extends RowDialogProps {
 /** The dialog that the address names. Its row is loaded unless the list has it. */
 export function OpenRow({ address: { edit, remove }, records, ...shared }: Props) {
   const { space, live } = shared;
-  const id = edit || remove;
-  const listed = records.isLoading ? null : records.page?.nodes.find((each) => each.id === id);
+  const id = fromAddress(edit || remove);
+  const listed =
+    records.isLoading || edit === 'new' ? null : records.page?.nodes.find((each) => each.id === id);
   const [row, setRow] = useState(listed ?? null);
   const [problem, setProblem] = useState<string | null>(null);
 

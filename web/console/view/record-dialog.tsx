@@ -1,6 +1,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { wordsOf } from '../../spaces.js';
 import { type Row, writeOperation } from '../api/records.js';
+import { toAddress } from '../state/address.js';
 import {
   type Edits,
   type FormProblems,
@@ -29,9 +30,9 @@ interface Props extends RowDialogProps {
 
 /** Adds or changes a row. A change fails if another user has changed one of the edited fields. */
 export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
-  const draftName = `${space.many} edit ${row?.id ?? 'new'}`;
+  const draftName = `${space.many} edit ${row === null ? 'new' : toAddress(row.id)}`;
   const [edits, setEdits] = useState(readDraft(draftName).edits);
-  const edited = inputsOf(space).filter(({ name }) => Object.hasOwn(edits, name));
+  const edited = inputsOf(space, row).filter(({ name }) => Object.hasOwn(edits, name));
   const [notice, setNotice] = useState<'restored' | 'conflict' | null>(edited.length > 0 ? 'restored' : null);
   /** Replace the error of the last mutation. */
   const [ownProblems, setOwnProblems] = useState<FormProblems | null>(null);
@@ -43,7 +44,7 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
 
   // Focuses the first invalid field before the error is painted.
   useLayoutEffect(() => {
-    const invalid = inputsOf(space).find(({ name }) => problems[name] !== undefined);
+    const invalid = inputsOf(space, row).find(({ name }) => problems[name] !== undefined);
     if (invalid !== undefined) document.getElementById(`field-${invalid.name}`)?.focus();
   }, [error, ownProblems]);
 
@@ -84,7 +85,7 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
   async function showCurrent(): Promise<void> {
     const current = await reloadRow();
     if (current === null) return;
-    edit(rebase(readDraft(draftName).edits, current));
+    edit(rebase(space, { edits: readDraft(draftName).edits, row: current }));
     setOwnProblems({});
     setNotice('conflict');
   }
@@ -99,7 +100,7 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
           if (!isPending) void save();
         }}
       >
-        {inputsOf(space).map((field) => {
+        {inputsOf(space, row).map((field) => {
           const { name, isReadable, isRequired } = field;
           const isHidden = row !== null && !isReadable;
           return (

@@ -1,5 +1,5 @@
 import { wordsOf, type SpaceDescription } from '../../spaces.js';
-import { type Address, allRows, firstPage, inSpace } from '../state/address.js';
+import { type Address, allRows, firstPage, fromAddress, inSpace } from '../state/address.js';
 import type { LiveState } from '../state/live-state.js';
 import { describeError } from '../state/messages.js';
 import { Button } from './button.js';
@@ -64,7 +64,10 @@ function Explanation({ space, address: { id, filter }, records: { page, isLoadin
   if (page === null || isLoading) return null;
   const [one, many] = [wordsOf(space.one), wordsOf(space.many)];
   if (id !== '') {
-    const text = page.totalCount === 0 ? `There is no ${one} ${id}.` : `Only ${one} ${id} is listed.`;
+    const text =
+      page.totalCount === 0
+        ? `There is no ${one} ${fromAddress(id)}.`
+        : `Only ${one} ${fromAddress(id)} is listed.`;
     return (
       <p class="empty">
         {text} {showAll('Show all')}
@@ -72,8 +75,13 @@ function Explanation({ space, address: { id, filter }, records: { page, isLoadin
     );
   }
   if (page.nodes.length > 0) return null;
-  if (page.totalCount > 0) return <p class="empty">No {many} are left on this page.</p>;
-  if (Object.keys(filter).length === 0) return <p class="empty">No {many} yet. Add the first one.</p>;
+  if ((page.totalCount ?? 0) > 0) return <p class="empty">No {many} are left on this page.</p>;
+  if (Object.keys(filter).length === 0)
+    return (
+      <p class="empty">
+        No {many} yet.{!space.isReadOnly && ' Add the first one.'}
+      </p>
+    );
   return (
     <p class="empty">
       No {many} match this filter. {showAll('Clear filter')}

@@ -1,6 +1,6 @@
-import { titleOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { type Row, valueOf } from '../api/records.js';
-import { type Address, firstPage, formatAddress, inSpace } from '../state/address.js';
+import { isSerialId, titleOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
+import { fieldValueOf, type Row } from '../api/records.js';
+import { type Address, firstPage, formatAddress, inSpace, toAddress } from '../state/address.js';
 import { filterKey } from '../state/list-request.js';
 import type { MarkedRow } from '../state/marked-rows.js';
 import { fieldTitle, formatValue, isNumber, nameOf, referenceText } from '../state/values.js';
@@ -13,7 +13,7 @@ interface Props {
   readonly records: RecordsState;
 }
 
-const classOf = (field: FieldDescription): string => (field.name === 'id' || isNumber(field) ? 'number' : '');
+const classOf = (field: FieldDescription): string => (isSerialId(field) || isNumber(field) ? 'number' : '');
 
 export function RecordTable({ space, address, records: { page, rows, isLoading } }: Props) {
   const { order: orderedBy, direction } = address;
@@ -64,6 +64,7 @@ export function RecordTable({ space, address, records: { page, rows, isLoading }
 }
 
 function RecordRow({ space, address, row, mark }: Omit<Props, 'records'> & MarkedRow) {
+  const reference = space.fields.some(isSerialId) ? referenceText(row.id, nameOf(space, row)) : row.id;
   const hiddenName = <span class="visually-hidden"> {nameOf(space, row)}</span>;
   return (
     <tr data-mark={mark}>
@@ -86,7 +87,7 @@ function RecordRow({ space, address, row, mark }: Omit<Props, 'records'> & Marke
             onClick={() =>
               navigate({
                 ...inSpace(address, many),
-                filter: { [filterKey(field, 'eq')]: referenceText(row.id, nameOf(space, row)) },
+                filter: { [filterKey(field, 'eq')]: reference },
               })
             }
           >
@@ -94,15 +95,25 @@ function RecordRow({ space, address, row, mark }: Omit<Props, 'records'> & Marke
             {hiddenName}
           </button>
         ))}
-        <button type="button" class="small" onClick={() => navigate({ edit: row.id })}>
-          Edit{hiddenName}
-        </button>
-        <button type="button" class="small" onClick={() => navigate({ remove: row.id })}>
-          Remove{hiddenName}
-        </button>
+        {actionsOf(space).map((action) => (
+          <button
+            key={action}
+            type="button"
+            class="small"
+            onClick={() => navigate({ [action]: toAddress(row.id) })}
+          >
+            {titleOf(action)}
+            {hiddenName}
+          </button>
+        ))}
       </td>
     </tr>
   );
+}
+
+function actionsOf({ isReadOnly, fields }: SpaceDescription): readonly ('edit' | 'remove')[] {
+  if (isReadOnly) return [];
+  return fields.every(({ isKey }) => isKey) ? ['remove'] : ['edit', 'remove'];
 }
 
 interface CellProps {
@@ -116,14 +127,16 @@ interface CellProps {
 function Cell({ field, row, isName, address }: CellProps) {
   const text = formatValue(row, field);
   if (isName) return <th scope="row">{text}</th>;
-  const { name, relation } = field;
-  const value = valueOf(row, name);
+  const { relation } = field;
+  const value = fieldValueOf(row, field);
   return (
     <td class={classOf(field)} data-label={fieldTitle(field)}>
       {relation !== null && value !== null ? (
-        <a href={formatAddress({ ...inSpace(address, relation.many), id: String(value) })}>{text}</a>
+        <a href={formatAddress({ ...inSpace(address, relation.many), id: toAddress(String(value)) })}>
+          {text}
+        </a>
       ) : (
-        <span class={name === 'id' || value === null ? 'muted' : ''}>{text}</span>
+        <span class={isSerialId(field) || value === null ? 'muted' : ''}>{text}</span>
       )}
     </td>
   );

@@ -44,7 +44,7 @@ export function RecordsPanel({ spaces, live }: Props) {
     closeDialog();
   }
 
-  const isOpen = address.edit !== '' || address.remove !== '';
+  const isOpen = !space.isReadOnly && (address.edit !== '' || address.remove !== '');
   // Screen readers announce the next status only if it is a change.
   useLayoutEffect(() => {
     if (isOpen) setStatus('');
@@ -85,15 +85,19 @@ export function RecordsPanel({ spaces, live }: Props) {
           aria-live={records.isUpdate ? 'off' : 'polite'}
           data-testid="count"
         >
-          {records.page !== null && countOf(space, records.page.totalCount)}
+          {records.page?.totalCount !== undefined && countOf(space, records.page.totalCount)}
         </span>
         <FeedStatus live={live} records={records} />
         <p class="muted success" role="status">
           {status}
         </p>
-        <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
-          Add {wordsOf(space.one)}
-        </Button>
+        {space.isReadOnly ? (
+          <span class="muted">Read-only</span>
+        ) : (
+          <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
+            Add {wordsOf(space.one)}
+          </Button>
+        )}
       </div>
       <RecordList space={space} address={address} records={records} live={live} onReload={reload} />
       {isOpen && (

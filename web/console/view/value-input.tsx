@@ -27,6 +27,8 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   const { relation } = field;
   const { control } = inputOf(field);
   const [isUsed, setIsUsed] = useState(false);
+  // Texts of other programs can have line breaks, which an `input` would drop.
+  const [hadLines] = useState(value.includes('\n'));
   const suggestions = useSuggestions(isUsed ? relation : null, value);
   const input = ({
     currentTarget,
@@ -43,7 +45,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
     );
   }
   // Filters look for a part of a line.
-  if (field.isMultiline && type === 'text')
+  if ((field.isMultiline || control === 'lines' || hadLines) && type === 'text')
     return <textarea {...attributes} rows={5} value={value} onInput={input} />;
   if (control === 'time') return <TimeInput {...attributes} value={value} onInput={onInput} />;
   const listId = `${attributes.name}-suggestions`;
@@ -61,9 +63,13 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
       />
       {relation !== null && (
         <datalist id={listId}>
-          {suggestions.map((suggestion) => (
-            <option key={suggestion} value={suggestion} />
-          ))}
+          {suggestions.map(({ id, label }) =>
+            field.input === 'id' ? (
+              <option key={id} value={referenceText(id, label)} />
+            ) : (
+              <option key={id} value={id} label={label} />
+            ),
+          )}
         </datalist>
       )}
     </>
@@ -101,9 +107,14 @@ function TimeInput({ value, onInput, ...attributes }: Omit<Props, 'field' | 'typ
   );
 }
 
+interface Suggestion {
+  readonly id: string;
+  readonly label: string;
+}
+
 /** The first rows with this text in their label. */
-function useSuggestions(relation: RelationDescription | null, text: string): readonly string[] {
-  const [suggestions, setSuggestions] = useState<readonly string[]>([]);
+function useSuggestions(relation: RelationDescription | null, text: string): readonly Suggestion[] {
+  const [suggestions, setSuggestions] = useState<readonly Suggestion[]>([]);
   const isChosen = parseValue(text, { input: 'id' }) !== null;
   useEffect(() => {
     const label = relation?.label ?? null;
@@ -112,7 +123,7 @@ function useSuggestions(relation: RelationDescription | null, text: string): rea
     const timer = window.setTimeout(() => {
       query(searchOperation(relation), { contains: text }, controller.signal).then(
         ({ page }) =>
-          setSuggestions(page.nodes.map((row) => referenceText(row.id, String(valueOf(row, label))))),
+          setSuggestions(page.nodes.map((row) => ({ id: row.id, label: String(valueOf(row, label)) }))),
         // Without suggestions, an id can be entered.
         () => {},
       );
