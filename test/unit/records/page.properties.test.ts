@@ -87,8 +87,8 @@ function expectedIds(all: readonly Row[], { filter, orderBy }: PageArgs): readon
         passes(row[names.indexOf(field)] ?? null, tests),
       ),
     )
-    .toSorted((a, b) => compareValues(a[column] ?? null, b[column] ?? null) || a[0] - b[0])
-    .map(([id]) => id);
+    .toSorted((a, b) => compareValues(a[column] ?? null, b[column] ?? null) || Number(a[0]) - Number(b[0]))
+    .map(([id]) => Number(id));
   return orderBy?.direction === 'DESC' ? ids.toReversed() : ids;
 }
 
@@ -122,7 +122,7 @@ test('all pages forwards, and all pages backwards, are the sorted list', async (
         const page: Awaited<ReturnType<typeof read>> = await read({ ...list, first, after });
         expect(await page.pageInfo.hasPreviousPage()).toBe(forwards.length > 0);
         expect(await page.totalCount()).toBe(expected.length);
-        forwards.push(...page.nodes.map(({ id }) => id));
+        forwards.push(...page.nodes.map(({ id }) => Number(id)));
         hasNext = await page.pageInfo.hasNextPage();
         expect(hasNext).toBe(forwards.length < expected.length);
         after = page.pageInfo.endCursor;
@@ -133,7 +133,7 @@ test('all pages forwards, and all pages backwards, are the sorted list', async (
       for (let before: string | null = null, hasPrevious = true; hasPrevious;) {
         const page: Awaited<ReturnType<typeof read>> = await read({ ...list, last: first, before });
         expect(await page.pageInfo.hasNextPage()).toBe(backwards.length > 0);
-        backwards.unshift(...page.nodes.map(({ id }) => id));
+        backwards.unshift(...page.nodes.map(({ id }) => Number(id)));
         hasPrevious = await page.pageInfo.hasPreviousPage();
         before = page.pageInfo.startCursor;
       }
