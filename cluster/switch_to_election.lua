@@ -76,7 +76,7 @@ local function is_candidate(peer)
     local connection = require('net.box').connect(address.host, address.service, {connect_timeout = TIMEOUT, fetch_schema = false})
     local done, ballot = pcall(connection.watch_once, connection, 'internal.ballot', {timeout = TIMEOUT})
     connection:close()
-    return done and ballot[box.iproto.ballot_key.CAN_LEAD]
+    return done and ballot[box.iproto.key.BALLOT][box.iproto.ballot_key.CAN_LEAD]
 end
 
 local function assert_candidates()

@@ -29,7 +29,7 @@ function summaryOf(space: SurveyedSpace, { key, fields }: SpaceEntry): string {
   const { length } = space.sample;
   const indexed = new Set(usableIndexesOf(space).flatMap(({ parts }) => parts.map(({ field }) => fields[field]?.name)));
   const rows = `${length} ${length === 1 ? 'row' : 'rows'}${length === sampleSize ? ' or more' : ''}`;
-  return `${rows}; id is ${key.join(':')}; filters on ${[...indexed].join(', ')}`;
+  return `${rows}; key ${key.join(':')}; filters on ${[...indexed].join(', ')}`;
 }
 
 function notesOn(space: SurveyedSpace, { fields, plural }: SpaceEntry): readonly string[] {

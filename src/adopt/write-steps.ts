@@ -12,8 +12,8 @@ const shippedConfig = defaultClusterConfigIn(packageRoot);
 const script = `dofile(${JSON.stringify(join(packageRoot, 'cluster/switch_to_election.lua'))})`;
 
 /** What must change in the cluster for writes, and what that means. docs/existing-data.md has the same steps. */
-export async function renderWriteSteps({ nodes, entries }: Findings, spaces: readonly SurveyedSpace[]): Promise<string> {
-  const asynchronous = spaces.filter(({ name, isSync, isReplicated }) => entries.has(name) && isReplicated && !isSync);
+export async function renderWriteSteps({ nodes }: Findings, spaces: readonly SurveyedSpace[]): Promise<string> {
+  const asynchronous = spaces.filter(({ isSync, isReplicated }) => isReplicated && !isSync);
   const steps = [
     !nodes.every((node) => isAtLeast(node, '3.3')) && ['Upgrade to Tarantool 3.3 or later, configured by a config.yaml.'],
     !nodes.some(({ canLead }) => canLead) && [
@@ -23,7 +23,7 @@ export async function renderWriteSteps({ nodes, entries }: Findings, spaces: rea
     asynchronous.length > 0 && [
       'Make the spaces synchronous there, and remove their is_sync: false. Each write then waits for a majority.',
       'If one stays asynchronous, a failover can lose its acknowledged writes, and the old leader must then be rebuilt.',
-      ...asynchronous.map(({ name }) => `  box.space['${name}']:alter({is_sync = true})`),
+      ...asynchronous.map(({ name }) => `  box.space[${JSON.stringify(name)}]:alter({is_sync = true})`),
     ],
     [
       "In the nodes' config.yaml, remove leader and database.mode, and add the printed roles_cfg and these lines.",
@@ -34,12 +34,12 @@ export async function renderWriteSteps({ nodes, entries }: Findings, spaces: rea
       'Restart the replicas one by one, with this at the start of LUA_PATH. The role adds spaces and functions of its own.',
       `  ${dirname(shippedConfig)}/?.lua;`,
     ],
-    ['Have the master resign, unless it is the only node. Then restart it in the same way.', `  ${script}.resign()`],
-    ["Run check and serve with the nodes' config.yaml."],
+    ['Have the master resign, unless it is the only node. When it prints the new leader, restart it in the same way.', `  ${script}.resign()`],
+    ["Run check and serve with the nodes' config.yaml, as the user gateway."],
   ].filter((step) => step !== false);
   return [
     'Reads work now: save the output as config.yaml in a new folder, and run employee-gateway serve there.',
-    'Writes, live changes and other filters need these steps (docs/existing-data.md):',
+    'Writes, live changes and other filters need these steps (docs/existing-data.md). The nodes need a copy of the named files.',
     '',
     ...steps.map((lines, at) => `${at + 1}. ${lines.join('\n   ')}`),
   ].join('\n');

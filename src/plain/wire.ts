@@ -48,7 +48,7 @@ function toJsonKey(key: Value): string {
 export function toKeyPart(value: unknown, { type }: SpaceField): Buffer | undefined {
   if (value === null) return nil;
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  if (type === 'unsigned' || type === 'integer' || type === 'number') {
+  if (type === 'unsigned' || type === 'integer' || type === 'number' || type === 'scalar') {
     if (fieldTypes.unsigned.accepts(text) || (type !== 'unsigned' && fieldTypes.integer.accepts(text)))
       return encodeInteger(BigInt(text));
   }

@@ -1,4 +1,5 @@
 import { GraphQLError } from 'graphql';
+import { NotAvailableError } from '../replicaset/errors.js';
 import type { Space, SpaceField } from './space.js';
 
 /** A write conflicts with the stored rows. Nothing was applied. */
@@ -97,13 +98,6 @@ export class BytesExceededError extends GraphQLError {
   constructor(limit: keyof typeof byteRules, max: number) {
     const text = max % 2 ** 20 === 0 ? `${max / 2 ** 20} MiB` : `${max} bytes`;
     super(byteRules[limit](text), { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
-  }
-}
-
-/** The cluster lacks something, such as an index or a right. The message of the reply says what to add. Nothing was applied. */
-export class NotAvailableError extends GraphQLError {
-  constructor({ message }: Readonly<Record<string, unknown>>) {
-    super(String(message), { extensions: { code: 'NOT_AVAILABLE' } });
   }
 }
 

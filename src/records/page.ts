@@ -2,7 +2,7 @@ import { BadInputError } from '../errors.js';
 import type { Operation } from './batcher.js';
 import { encodeChangesCursor, type Position } from './changes/position.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from './cursor.js';
-import { NotAvailableError } from './errors.js';
+import { NotAvailableError } from '../replicaset/errors.js';
 import { parseFilter, withEqual, type RowFilter } from './filter.js';
 import { findOrder, keyOf, type Key, type Order } from './order.js';
 import type { ReadMode } from './read-mode.js';

@@ -1,12 +1,12 @@
 import type { Clock } from '../clock.js';
 import { BadInputError } from '../errors.js';
-import { NodeOutdatedError } from '../replicaset/errors.js';
+import { NodeOutdatedError, NotAvailableError } from '../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../replicaset/replica-set.js';
 import { replyTooLarge } from '../tarantool/connection.js';
 import type { Reply } from '../tarantool/reply.js';
 import { Batcher, type Operation, type ReadCall, type PendingRead } from './batcher.js';
 import { parsePosition, type Position } from './changes/position.js';
-import { BytesExceededError, NotAvailableError, ScanTooLongError, ScanUnfinishedError } from './errors.js';
+import { BytesExceededError, ScanTooLongError, ScanUnfinishedError } from './errors.js';
 import { matchesNothing, type RowFilter } from './filter.js';
 import { keyOfId, type Id } from './ids.js';
 import type { Key } from './order.js';

@@ -1,5 +1,13 @@
+import { GraphQLError } from 'graphql';
 import type { NodeError } from '../tarantool/errors.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
+
+/** The cluster lacks something, such as an index or a right. The message of the reply says what to add. Nothing was applied. */
+export class NotAvailableError extends GraphQLError {
+  constructor({ message }: Readonly<Record<string, unknown>>) {
+    super(String(message), { extensions: { code: 'NOT_AVAILABLE' } });
+  }
+}
 
 /** There was no leader until the deadline, or the named node did not reply. Nothing was applied, and nothing will be. */
 export class ClusterUnavailableError extends Error {

@@ -15,7 +15,7 @@ import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import {
   ClusterUnavailableError,
-  NodeOutdatedError,
+  NodeOutdatedError, NotAvailableError,
   StoppingError,
   TransferRefusedError,
   TransferUnconfirmedError,
@@ -115,6 +115,7 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
       const reply = await nodes
         .get(leader)
         ?.call('replicaset.transfer_leadership', [{ to, timeout }], deadlineAt);
+      if (reply?.['code'] === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
       if (reply?.status === 'rejected') throw this.#refusedBy(reply, to);
       return `${leader} confirmed the transfer`;
     } catch (error) {

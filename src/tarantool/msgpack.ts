@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { contentOf, lengthOf } from './decoded-size.js';
 import { decodeExtension, type Extension } from './extensions.js';
-import { packer, packIntegers, unpacker } from './iproto.js';
+import { packer, unpacker } from './iproto.js';
 
 /** Encoded fields, by position. */
 export type Tuple = readonly (Buffer | undefined)[];
@@ -19,7 +19,7 @@ const maxDepth = 128;
 
 export const nil: Buffer = Buffer.of(0xc0);
 
-export const encodeValue = (value: unknown): Buffer => Buffer.from(packer.pack(packIntegers(value)));
+export const encodeValue = (value: unknown): Buffer => Buffer.from(packer.pack(value));
 
 /** An index of the type `double` refuses integers. */
 export function encodeDouble(value: number): Buffer {
@@ -28,8 +28,9 @@ export function encodeDouble(value: number): Buffer {
   return bytes;
 }
 
-/** Tarantool takes a signed 64-bit integer for a negative one. */
+/** In the shortest form, and unsigned if possible: Tarantool 2.6 compares the forms of two integers first. */
 export function encodeInteger(value: bigint): Buffer {
+  if (value >= -(2 ** 31) && value < 2 ** 32) return encodeValue(Number(value));
   const bytes = Buffer.alloc(9, value < 0 ? 0xd3 : 0xcf);
   bytes.writeBigUInt64BE(BigInt.asUintN(64, value), 1);
   return bytes;

@@ -1,10 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { GraphQLError } from 'graphql';
 import type { Clock } from '../../clock.js';
-import { ClusterUnavailableError, OverloadedError } from '../../replicaset/errors.js';
+import { ClusterUnavailableError, NotAvailableError, OverloadedError } from '../../replicaset/errors.js';
 import type { ReplicaSet } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
-import { NotAvailableError } from '../errors.js';
 import { rowClassOf } from '../row.js';
 import type { Space } from '../space.js';
 import { parsePosition, type Position } from './position.js';

@@ -46,7 +46,7 @@ async function walk(list: string, onPage: (ids: string[]) => unknown = () => {})
 }
 
 test('adopt lists every space, with the reason for those that are not served, and prints no password', () => {
-  expect(printed.stderr).toMatch(/^fines +full +2 rows; id is card:amount/m);
+  expect(printed.stderr).toMatch(/^fines +full +2 rows; key card:amount/m);
   expect(printed.stderr).toMatch(/^old: books +not served +its name must have letters/m);
   expect(printed.stderr).toMatch(/^inbox +not served .*grant\("reader", "read", "space", "inbox"\)/m);
   expect(printed.stdout + printed.stderr).not.toContain(login.password);
