@@ -1,5 +1,4 @@
 import { GraphQLError } from 'graphql';
-import { NotAvailableError } from '../replicaset/errors.js';
 import type { Space, SpaceField } from './space.js';
 
 /** A write conflicts with the stored rows. Nothing was applied. */

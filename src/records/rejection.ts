@@ -1,11 +1,11 @@
 import { BadInputError } from '../errors.js';
+import { NotAvailableError } from '../replicaset/errors.js';
 import { replyTooLarge } from '../tarantool/connection.js';
 import type { Reply } from '../tarantool/reply.js';
 import {
   BytesExceededError,
   IdempotencyKeyReusedError,
   IdsExhaustedError,
-  NotAvailableError,
   RecordError,
   recordErrorMessages,
 } from './errors.js';
