@@ -131,6 +131,7 @@ const scanOf = (
 ): Scan => ({
   space: space.name,
   order: scope.order.field.name,
+  // oxlint-disable-next-line unicorn/no-thenable -- a list, which `await` does not call
   ...(scope.order.following && { then: scope.order.following.map(({ name }) => name) }),
   descending: direction === 'forwards' ? descending : !descending,
   filter,

@@ -33,6 +33,7 @@ export type GeneratedOperation = (cursors: readonly string[]) => Operation;
 
 /** As input, and as nodes store them. */
 export const values: Readonly<Record<string, readonly (string | number | boolean)[]>> = {
+  Base64: ['AA==', 'AQ==', 'Ag==', 'Aw==', 'BA=='],
   BigInt: [0, 1, 2, 3, '9007199254740993'],
   Boolean: [false, true],
   DateTime: [1, 2, 3, 4, 5].map((day) => `2030-01-0${day}T00:00:00.000Z`),

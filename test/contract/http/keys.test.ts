@@ -72,8 +72,9 @@ test.each([
   });
 });
 
+const list = (args: string) => ask(`{ copies(${args}) { nodes { shelf } pageInfo { endCursor } } }`);
+
 test('an index over several fields orders by a later one only if those before it are fixed', async () => {
-  const list = (args: string) => ask(`{ copies(${args}) { nodes { shelf } pageInfo { endCursor } } }`);
   const { nodes, pageInfo } = await list('orderBy: { field: ROOM }, first: 2');
   expect(nodes).toEqual([{ shelf: 5 }, { shelf: 3 }]);
   expect((await list(`orderBy: { field: ROOM }, after: "${pageInfo.endCursor}"`)).nodes).toEqual([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeCursor, encodeCursor } from '../../../src/records/cursor.js';
 import { formatId, keyOfId, parseId } from '../../../src/records/ids.js';
