@@ -3,7 +3,7 @@ import { type ClusterDefinition, readConfigText } from '../config/cluster-config
 import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../errors.js';
-import type { Space } from '../records/space.js';
+import { uniqueKeysOf, type Space } from '../records/space.js';
 import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
 import { type ReloadStep, runReloadStep } from './node-console.js';
@@ -36,7 +36,7 @@ export class NodeReloader {
     const { leader } = observer.view;
     if (leader === null)
       throw new OperatorError('There is no leader', ['the change is applied after the next election']);
-    const prepared = await this.#run(leader, 'prepare', cluster.spaces.map(formatOf));
+    const prepared = await this.#run(leader, 'prepare', cluster.spaces.filter(({ isExisting }) => !isExisting).map(formatOf));
     try {
       await this.#onFollowers(leader, 'wait_for_position', prepared);
       await this.#reloadAll(leader, text);
@@ -106,14 +106,14 @@ function withoutRoleSettings(scope: unknown): unknown {
   return Object.fromEntries(others.map(([key, value]) => [key, withoutRoleSettings(value)]));
 }
 
-/** As `format_of` in records/spaces.lua, with `is_unique`. */
-const formatOf = ({ name, fields }: Space) => ({
-  name,
-  format: fields.map((field) => ({
+/** As `format_of` in records/layout.lua, with the unique keys. */
+const formatOf = (space: Space) => ({
+  name: space.name,
+  unique: uniqueKeysOf(space).map((fields) => fields.map(({ name }) => name)),
+  format: space.fields.map((field) => ({
     name: field.name,
     type: field.type,
     is_nullable: field.isNullable || field.default !== null,
-    is_unique: field.isUnique,
     references: field.references,
   })),
 });

@@ -7,7 +7,7 @@ import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { Launched } from '../../support/launched.js';
 
-/* Spaces that were created by hand, before they were declared. */
+/* Spaces that were created by hand, and are handed over with `existing: false`. */
 
 const id = { name: 'id', type: 'unsigned' };
 const title = { name: 'title', type: 'string' };
@@ -81,6 +81,7 @@ beforeAll(async () => {
     spaces.teams = { fields: [id, { ...title, is_nullable: true }] };
     spaces.tools = { fields: [id, { ...title, index: true }] };
     spaces.visits = { fields: [id, title, { name: 'at', type: 'unsigned' }] };
+    for (const name of Object.keys(spaces)) spaces[name].existing = false;
   });
   await cluster().killAll('SIGTERM');
   await cluster().restart(...cluster().names);

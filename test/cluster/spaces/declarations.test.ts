@@ -5,8 +5,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
-import { createNodeDirectories } from '../../../src/local/data-directory.js';
-import { nodeCommand } from '../../../src/local/node-command.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseDeclaration } from '../../../src/records/declaration.js';
 import { typeNames } from '../../../src/records/field-types.js';
@@ -394,7 +392,8 @@ const script = `
   local declaration = require('records.declaration')
   local problems = {}
   for i, text in ipairs(require('json').decode(os.getenv('DECLARATIONS'))) do
-      problems[i] = setmetatable(select(2, declaration.parse(require('yaml').decode(text))), {__serialize = 'seq'})
+      local _, mistakes = declaration.parse(require('yaml').decode(text))
+      problems[i] = setmetatable(require('records.problems').texts(mistakes), {__serialize = 'seq'})
   end
   print(require('json').encode(problems))
   os.exit()
@@ -435,7 +434,7 @@ describe('the node and the gateway report all problems of a declaration, with th
   );
 });
 
-describe('with an invalid declaration, every program exits and lists all problems', () => {
+describe('with an invalid declaration, a command exits and lists all problems', () => {
   const name = 'instance001';
   const command = join(packageRoot, 'dist/src/cli/employee-gateway.js');
   let dataDir: string;
@@ -455,22 +454,12 @@ describe('with an invalid declaration, every program exits and lists all problem
         );
       },
     });
-    await createNodeDirectories(dataDir, [name]);
   });
   afterAll(() => rm(dataDir, { recursive: true }));
 
-  test.each(['a node', 'the gateway', 'employee-gateway check'])('%s', async (what) => {
-    const node = nodeCommand(await findTestTarantool(), { name, dataDir, configPath }, process.env);
-    const { program, args, cwd, environment } =
-      what === 'a node'
-        ? node
-        : {
-            program: process.execPath,
-            args: [command, what === 'the gateway' ? 'serve' : 'check'],
-            cwd: packageRoot,
-            environment: { CLUSTER_CONFIG: configPath },
-          };
-    const running = promisify(execFile)(program, args, { cwd, env: environment });
+  test.each(['the gateway', 'employee-gateway check'])('%s', async (what) => {
+    const args = [command, what === 'the gateway' ? 'serve' : 'check'];
+    const running = promisify(execFile)(process.execPath, args, { cwd: packageRoot, env: { CLUSTER_CONFIG: configPath } });
     const { stdout, stderr } = await running.then(
       () => expect.fail('It did not fail'),
       (error: { stdout: string; stderr: string }) => error,

@@ -36,7 +36,7 @@ async function redeclare(spaces: object): Promise<void> {
   await cluster().restart(...cluster().names);
 }
 
-test('not in a space that others have created: ids go on behind its last row', async () => {
+test('not in a space that others have handed over: ids go on behind its last row', async () => {
   const leader = await cluster().waitForLeader();
   await cluster().evaluate(
     leader,
@@ -46,7 +46,7 @@ test('not in a space that others have created: ids go on behind its last row', a
      visits:create_index('pk')
      for _, id in ipairs({1, 2, 10}) do visits:insert({id, 'A'}) end`,
   );
-  await redeclare({ employees: { fields }, movies: { fields }, visits: { fields } });
+  await redeclare({ employees: { fields }, movies: { fields }, visits: { existing: false, fields } });
   expect(await add('visits')).toBe(11);
 });
 
@@ -92,8 +92,8 @@ test('not after `singular` was changed, nor with the sequence of version 0.3.0',
      box.space._schema:delete('employees_sequence')
      box.sequence.movie_ids:drop()
      box.sequence.employee_ids:drop()
-     box.schema.sequence.create('movy_ids'):set(300)
-     box.schema.sequence.create('worker_ids'):set(400)`,
+     box.schema.sequence.create('movy_ids', {max = 2 ^ 53 - 1}):set(300)
+     box.schema.sequence.create('worker_ids', {max = 2 ^ 53 - 1}):set(400)`,
   );
   await redeclare({ employees: { fields }, movies: { fields } });
   expect([await add('movies'), await add('employees')]).toEqual([301, 401]);

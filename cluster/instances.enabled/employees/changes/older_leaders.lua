@@ -2,6 +2,7 @@
 -- leader writes, so the LSN of a node grows only while it leads. The database has the LSN of each node that is older than
 -- the log, until that node has led with this version.
 local leadership = require('replicaset.leadership')
+local ownership = require('records.ownership')
 
 local older_leaders = {}
 
@@ -33,7 +34,7 @@ end
 
 -- Must be called before the log is created. Every older version has created `requests`.
 function older_leaders.remember(timeout)
-    if box.space.requests ~= nil then
+    if ownership.requests() ~= nil then
         box.begin()
         store(box.space._cluster:select())
         leadership.commit(timeout)

@@ -5,10 +5,13 @@ local consistency = require('records.consistency')
 local garbage = require('records.garbage')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
+local needs = require('records.needs')
 local older_leaders = require('changes.older_leaders')
+local readiness = require('replicaset.readiness')
 local recorder = require('changes.recorder')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
+local wire = require('records.wire')
 
 -- As for a page of rows (records/query.lua).
 local LIMITS = {entries = 500, bytes = 2 ^ 20}
@@ -23,17 +26,17 @@ local function parse(request)
     validation.check_keys(request.changes, CHANGES, 'a read of changes')
     if spaces.declared[request.space] ~= nil and box.space[request.space] == nil then
         -- Dropped: its subscribers must get the reset.
-        return {name = request.space, texts = {}}
+        return {name = request.space, is_sent_as_stored = true}
     end
     return spaces.find(request.space) or validation.refuse('the space %s', request.space)
 end
 
 local function to_wire(space, entries)
-    for i, entry in ipairs(next(space.texts) ~= nil and entries or {}) do
+    for i, entry in ipairs(not space.is_sent_as_stored and entries or {}) do
         entries[i] = box.tuple.is(entry) and entry:totable() or entry
         for number = 5, 6 do
             if entries[i][number] ~= nil then
-                spaces.convert_to_wire(space, entries[i][number])
+                entries[i][number] = wire.row(space, entries[i][number])
             end
         end
     end
@@ -44,8 +47,9 @@ local function read_entries(request)
     local space, refusal = validation.parse(parse, request)
     if space == nil then
         return refusal
-    elseif not recorder.is_recorded(space.name) then
-        return {status = 'rejected', code = 'NOT_RECORDED'}
+    elseif not recorder.is_recorded(space.name) or readiness.problem() then
+        local need = readiness.problem() or (space.is_existing and needs.for_changes(space))
+        return need and validation.not_available(need) or {status = 'rejected', code = 'NOT_RECORDED'}
     elseif recorder.position(space.name) == nil or older_leaders.have_written() then
         return {status = 'not_applied', code = 'TRY_AGAIN', message = 'This leader has not prepared the change log yet'}
     end

@@ -4,6 +4,7 @@ local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
 local older_leaders = require('changes.older_leaders')
+local ownership = require('records.ownership')
 local triggers = require('changes.triggers')
 
 local recorder = {}
@@ -11,13 +12,15 @@ local recorder = {}
 -- Seconds.
 local COMMIT_TIMEOUT = 5
 
--- The spaces to record: {name -> {changed: a condition, latest: {transaction, first, last} of its newest entries}}.
+-- The spaces to record: {name -> {declared, changed: a condition, latest: {transaction, first, last} of its newest entries}}.
 local wanted = {}
 
 -- A transaction cannot write to both vinyl and the log, and other nodes do not have the rows of a local or temporary space.
+-- The log is synchronous, and would make the writes to an asynchronous space wait for a quorum.
 function recorder.is_recorded(name)
     local space = box.space[name]
-    return wanted[name] ~= nil and (space == nil or (space.engine == 'memtx' and not space.is_local and not space.temporary))
+    return wanted[name] ~= nil and (space == nil or (space.engine == 'memtx' and not space.is_local and not space.temporary
+        and (space.is_sync or not leadership.has_synchronous_spaces() or not ownership.is_existing(wanted[name].declared))))
 end
 
 -- Once per transaction and space: Tarantool 2.6 searches all triggers of a transaction for each new one.
@@ -47,9 +50,9 @@ local function record_or_invalidate(name, ...)
 end
 
 local function attach(name)
-    triggers.set(name, wanted[name] and function(previous, row)
+    triggers.set(name, recorder.is_recorded(name) and function(previous, row)
         (row == nil and record_or_invalidate or record)(name, log.append_change, previous, row)
-    end)
+    end or nil)
 end
 
 -- `space` is nil, or has a name.
@@ -82,6 +85,8 @@ local SCHEMA_TRIGGERS = {
         if previous ~= nil and (row == nil or row.name ~= previous.name or not keeps_fields(previous.format, row.format)) then
             reset(previous)
             reset(row)
+        elseif previous ~= nil and previous.flags.is_sync and not row.flags.is_sync then
+            log.invalidate(row.name)
         end
     end,
 }
@@ -127,8 +132,9 @@ local space_trigger
 function recorder.configure(declared)
     local before = wanted
     wanted = {}
-    for name in pairs(declared) do
+    for name, space in pairs(declared) do
         wanted[name] = before[name] or {changed = fiber.cond()}
+        wanted[name].declared = space
     end
     for _, names in ipairs({before, wanted}) do
         for name in pairs(names) do

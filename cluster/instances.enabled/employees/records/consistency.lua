@@ -11,6 +11,8 @@ local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local outcomes = require('records.outcomes')
+local ownership = require('records.ownership')
+local readiness = require('replicaset.readiness')
 local validation = require('records.validation')
 
 local consistency = {}
@@ -38,6 +40,17 @@ function consistency.check(options)
     validation.check_keys(options and options.bookmark, BOOKMARK, 'a bookmark')
     if options ~= nil and options.consistency ~= nil and LEVELS[options.consistency] == nil then
         validation.refuse('the consistency %s', options.consistency)
+    elseif options ~= nil and options.consistency == 'linearizable' and readiness.problem() then
+        validation.lack(readiness.problem())
+    end
+end
+
+-- Refuses a read of a space whose rows on this node can be unconfirmed, or missing.
+function consistency.check_space(space)
+    if not space.is_existing and readiness.problem() then
+        validation.lack(readiness.problem())
+    elseif not space.is_replicated and not leadership.may_write() then
+        error({status = 'not_applied', code = 'READ_ONLY', message = 'Only the leader has the rows of ' .. space.name}, 0)
     end
 end
 
@@ -51,7 +64,7 @@ local function wait_for_bookmark(bookmark)
     end
     -- A leader has every acknowledged write. If `requests` is empty, any bookmark is accepted: older versions removed all outcomes.
     local is_known = leadership.read_as_leader(function()
-        return is_applied() or box.space.requests:len() == 0
+        return is_applied() or ownership.requests() == nil or ownership.requests():len() == 0
     end, CONFIRMATION_TIMEOUT)
     if is_known ~= nil then
         return not is_known and {status = 'rejected', code = 'BOOKMARK_UNKNOWN'} or nil

@@ -2,8 +2,10 @@
 -- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
 local fiber = require('fiber')
 local garbage = require('records.garbage')
+local indexes = require('records.indexes')
+local key_def = require('key_def')
 local problems = require('records.problems')
-local key_of = require('records.rows').key_of
+local values = require('records.values')
 
 local contradictions = {}
 
@@ -16,19 +18,27 @@ local function collect_and_yield()
     fiber.yield()
 end
 
+local function name_rows(space, rows, count)
+    local ids = {}
+    for i, row in ipairs(rows) do
+        ids[i] = values.key_of(space.key, row)
+    end
+    return problems.rows(ids, count)
+end
+
 -- Returns a message if rows refer to a missing row, or nil.
 function contradictions.in_reference(space, field)
-    local index, target = box.space[space.name].index[field.name], box.space[field.references]
+    local index, target = indexes.beginning_with(box.space[space.name], {field}), box.space[field.references]
     if target == nil then
         return ('%s refers to %s, which does not exist yet'):format(field.name, field.references)
     end
-    local ids, count, examined = {}, 0, 0
+    local dangling, count, examined = {}, 0, 0
     local row = index:min()
     while row ~= nil do
         local value = row[field.number]
-        if value ~= nil and target:get(value) == nil then
-            for _, found in ipairs(index:select({value}, {limit = problems.MAX_IDS - #ids})) do
-                table.insert(ids, found[1])
+        if value ~= nil and target:get({value}) == nil then
+            for _, found in ipairs(index:select({value}, {limit = problems.MAX_IDS - #dangling})) do
+                table.insert(dangling, found)
             end
             count = count + index:count({value})
         end
@@ -40,36 +50,35 @@ function contradictions.in_reference(space, field)
         row = index:select({value == nil and box.NULL or value}, {iterator = 'GT', limit = 1})[1]
     end
     return count > 0
-        and ('%s of %s refers to no row of %s'):format(field.name, problems.rows(ids, count), field.references) or nil
+        and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
 end
 
--- Returns a message that names the first groups of rows with equal values, or nil.
-function contradictions.in_unique(space, field)
-    local index, named, groups = box.space[space.name].index[field.name], {}, 0
-    local key, ids, count = nil, {}, 0
+-- Returns a message that names the first groups of rows with equal values, or nil. `index` has the fields and the key.
+function contradictions.in_unique(space, fields, index)
+    local definition, named, groups = key_def.new(index.parts), {}, 0
+    local key, group, count = nil, {}, 0
     local function end_group()
         if count > 1 then
             groups = groups + 1
-            named[groups] = groups <= MAX_GROUPS and problems.rows(ids, count) or nil
+            named[groups] = groups <= MAX_GROUPS and name_rows(space, group, count) or nil
         end
         count = 0
     end
     local rows = index:select({}, {limit = CHUNK})
     while #rows > 0 do
         for _, row in ipairs(rows) do
-            local value = row[field.number]
-            local own = value ~= nil and field.type.key(value)
+            local own = values.key_of(fields, row)
             if not own or own ~= key then
                 end_group()
             end
             key, count = own, count + 1
-            ids[math.min(count, problems.MAX_IDS + 1)] = row[1]
+            group[math.min(count, problems.MAX_IDS + 1)] = row
         end
         collect_and_yield()
-        rows = index:select(key_of(field, rows[#rows]), {iterator = 'GT', limit = CHUNK})
+        rows = index:select(definition:extract_key(rows[#rows]), {iterator = 'GT', limit = CHUNK})
     end
     end_group()
-    named[1] = named[1] and ('%s is unique, but %s have equal values'):format(field.name, named[1])
+    named[1] = named[1] and ('%s is unique, but %s have equal values'):format(indexes.names_of(fields, ' with '), named[1])
     return named[1] and table.concat(named, '; so do ') .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
 end
 

@@ -1,6 +1,7 @@
 -- records.diagnosis(): the configuration and state of this node, for `employee-gateway check`. Changes nothing.
 local clock = require('clock')
 local leadership = require('replicaset.leadership')
+local ownership = require('records.ownership')
 local problems = require('records.problems')
 local public_role = require('records.public_role')
 local schema = require('records.schema')
@@ -29,9 +30,10 @@ end
 -- The spaces whose rows must not be lost: {name, is_synchronous}.
 local function durable_spaces()
     local list = {}
-    local names = {'requests'}
-    for name in pairs(spaces.declared) do
-        table.insert(names, name)
+    local names = {ownership.requests_name()}
+    for name, space in pairs(spaces.declared) do
+        -- For an existing space, the problems of the schema say what it lacks.
+        names[#names + 1] = not ownership.is_existing(space) and name or nil
     end
     table.sort(names)
     for _, name in ipairs(names) do
@@ -43,14 +45,6 @@ local function durable_spaces()
         end
     end
     return list
-end
-
-local function problem_texts()
-    local texts = {}
-    for i, problem in ipairs(schema.problems()) do
-        texts[i] = problems.text(problem)
-    end
-    return texts
 end
 
 local function diagnosis()
@@ -65,7 +59,7 @@ local function diagnosis()
         -- Privileges that every user has, even without a login.
         public_rights = public_role.excess_privileges(),
         spaces = durable_spaces(),
-        schema = {version = schema.version, stored = schema.stored_version(), problems = problem_texts()},
+        schema = {version = schema.version, stored = schema.stored_version(), problems = problems.texts(schema.problems())},
         fencing = leadership.fencing(),
         quorum = box.info.synchro and box.info.synchro.quorum,
         replication_timeout = box.cfg.replication_timeout,

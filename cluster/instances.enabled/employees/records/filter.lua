@@ -42,7 +42,8 @@ end
 
 -- Returns the Unicode forms of a part of a text.
 local function parse_part(field, part)
-    return (texts.forms(parse_value(field, part), true))
+    local text = parse_value(field, part)
+    return field.type.forms and texts.forms(text, true) or {text}
 end
 
 local function has_any_form(has_part)
@@ -115,9 +116,9 @@ local OPERATORS = {
     },
 }
 
--- Compiles the conditions of one field. Null operands are ignored.
+-- Compiles the conditions of one field. Null operands are ignored. `matches_any` is for a stored value of another type.
 local function compile_field(field, given)
-    local compiled = {field = field, conditions = {}, bounds = {}, matches_null = true}
+    local compiled = {field = field, conditions = {}, bounds = {}, matches_null = true, matches_any = true}
     for name, operand in pairs(given) do
         local operator = OPERATORS[name]
         if operator == nil or (operator.group ~= nil and not field.type.operators[operator.group]) then
@@ -126,6 +127,7 @@ local function compile_field(field, given)
             local parsed = (operator.parse or parse_value)(field, operand)
             table.insert(compiled.conditions, {matches = operator.matches, operand = parsed})
             compiled.matches_null = compiled.matches_null and operator.matches_null ~= nil and operator.matches_null(parsed)
+            compiled.matches_any = compiled.matches_any and name == 'is_null' and not parsed
             if operator.narrow ~= nil then
                 operator.narrow(compiled.bounds, parsed)
             end
@@ -141,6 +143,8 @@ local function matches_value(compiled, value)
     end
     if value == nil then
         return compiled.matches_null
+    elseif compiled.is_untyped and not field.type.has(value) then
+        return compiled.matches_any
     end
     for _, condition in ipairs(compiled.conditions) do
         if not condition.matches(value, condition.operand, field.type) then
@@ -150,39 +154,63 @@ local function matches_value(compiled, value)
     return true
 end
 
--- False if the index cannot have this value. An untrimmed text is looked up: it is rare, and a range costs more than the lookup.
-local function can_have(index, field_type, value)
-    if type(value) == 'string' and (value:match('^ .') or value:match('. $')) then
-        return #index:select({value}, {limit = 1}) > 0
+-- False if the column cannot have this value. An untrimmed text is looked up: it is rare, and a range costs more than the lookup.
+local function can_have(index, column, value)
+    if value == nil then
+        return column.is_nullable
+    elseif column.field.type.forms and column == index.columns[1] and index.is_tree and (value:match('^ .') or value:match('. $')) then
+        return #index.handle:select({value}, {limit = 1}) > 0
     end
-    return type(value) ~= 'number' or field_type.parse(value) ~= nil
+    return type(value) ~= 'number' or column.field.type.parse(value) ~= nil
 end
 
--- Returns the index ranges (records/rows.lua) that contain all matches: {} if no row can match, nil if any row can.
-local function ranges_of(compiled, index)
-    local field, bounds, ranges = compiled.field, compiled.bounds, {}
+-- With a collation, different values can be one range.
+local function sort_distinct(ranges, compare)
+    table.sort(ranges, function(a, b) return compare(a.low.value, b.low.value) < 0 end)
+    for i = #ranges, 2, -1 do
+        if compare(ranges[i - 1].low.value, ranges[i].low.value) == 0 then
+            table.remove(ranges, i)
+        end
+    end
+    return ranges
+end
+
+local function ranges_of(compiled, index, column)
+    local bounds, ranges = compiled.bounds, {}
     if bounds.values ~= nil then
+        ranges.are_values = true
         for _, value in pairs(bounds.values) do
-            if matches_value(compiled, value) and can_have(index, field.type, value) then
-                table.insert(ranges, {low = {value = value}, high = {value = value}, is_one_value = true})
+            if matches_value(compiled, value) and can_have(index, column, value) then
+                table.insert(ranges, {low = {value = value}, high = {value = value}})
             end
         end
-    elseif bounds.prefixes ~= nil then
+    elseif bounds.prefixes ~= nil and column.collation == nil then
         for i, prefix in ipairs(bounds.prefixes) do
             -- No UTF-8 text has this byte. With '\255', LuaJIT of Tarantool 2.6 crashes when it compiles the concatenation.
             ranges[i] = {low = {value = prefix}, high = {value = prefix .. '\254'}}
         end
     else
-        local low, high, lowest = bounds.low, bounds.high, field.type.lowest
+        local low, high, lowest = bounds.low, bounds.high, column.field.type.lowest
         if lowest ~= nil and high ~= nil and high.value < lowest then
             return {}
         elseif low == nil or (lowest ~= nil and low.value < lowest) then
-            low = field.is_nullable and not compiled.matches_null and {value = box.NULL, is_exclusive = true} or nil
+            low = column.is_nullable and not compiled.matches_null and {value = box.NULL, is_exclusive = true} or nil
         end
         return (low or high) and {{low = low, high = high}}
     end
-    table.sort(ranges, function(a, b) return field.type.less(a.low.value, b.low.value) end)
-    return ranges
+    return sort_distinct(ranges, column.compare)
+end
+
+-- The ascending ranges (records/rows.lua) of a column of an index that contain all matches: {} if no row can match, nil if
+-- any row can. The list has `are_values` if each range is one value.
+function filter.ranges(compiled, index, position)
+    local column = position <= index.width and index.columns[position]
+    local one = column and compiled.by_number[column.number]
+    if not one then
+        return nil
+    end
+    compiled.ranges[column] = compiled.ranges[column] or ranges_of(one, index, column)
+    return compiled.ranges[column]
 end
 
 -- True if the row matches all conditions.
@@ -195,16 +223,14 @@ function filter.matches(compiled, row)
     return true
 end
 
--- Returns {fields, ranges, is_empty}. `ranges` has ascending ranges by the name of an indexed field; `is_empty` is true if no row can match.
+-- Returns a filter for the functions above. `fields` is empty if it has no conditions.
 function filter.compile(space, given)
     validation.check_keys(given, space.by_name, 'a filter')
-    local compiled = {fields = {}, ranges = {}, is_empty = false}
+    local compiled = {fields = {}, by_number = {}, ranges = {}}
     for name, conditions in pairs(given ~= nil and given or {}) do
         local one = compile_field(space.by_name[name], conditions)
         table.insert(compiled.fields, one)
-        local ranges = one.field.is_indexed and ranges_of(one, box.space[space.name].index[name]) or nil
-        compiled.ranges[name] = ranges
-        compiled.is_empty = compiled.is_empty or (ranges ~= nil and #ranges == 0)
+        compiled.by_number[one.field.number], one.is_untyped = one, space.is_existing
     end
     return compiled
 end

@@ -1,27 +1,31 @@
 -- Checks the initial `rows` of each space for duplicates, as src/records/first-rows.ts does. A row is a list of stored values,
 -- or false if it is invalid. References are checked later, in the database: they can point to rows that clients have added.
+local values = require('records.values')
+
 local first_rows = {}
 
--- Reports rows with the same id, or with equal values in a unique field.
+-- Reports rows with the same id, or with equal values in a unique key.
 local function check_duplicates(space, report)
     local seen, generated = {}, 0
-    local function check(i, number, key, what)
-        seen[number] = seen[number] or {}
-        local first = seen[number][key]
-        report(('spaces.%s.rows[%d][%d]'):format(space.name, i - 1, number - 1),
+    local function check(i, row, fields)
+        local key = values.key_of(fields, row)
+        if key == nil then
+            return
+        end
+        seen[fields] = seen[fields] or {}
+        local first = seen[fields][key]
+        local what = #fields > 1 and 'these values' or (fields == space.key and 'the id ' .. key or 'this value')
+        report(('spaces.%s.rows[%d][%d]'):format(space.name, i - 1, fields[1].number - 1),
             first and ('rows[%d] has %s already'):format(first - 1, what))
-        seen[number][key] = first or i
+        seen[fields][key] = first or i
     end
-    for i, row in ipairs(space.rows or {}) do
-        for number, field in ipairs(row and space.fields or {}) do
-            local value = row[number]
-            if number == 1 then
-                generated = value == nil and generated + 1 or generated
-                local id = field.type.key(value == nil and generated or value)
-                check(i, number, id, 'the id ' .. id)
-            elseif field.is_unique and value ~= nil then
-                check(i, number, field.type.key(value), 'this value')
-            end
+    for i, row in ipairs(space.rows) do
+        if row and row[space.key[1].number] == nil then
+            generated = generated + 1
+            row = {generated, unpack(row, 2)}
+        end
+        for _, fields in ipairs(row and {space.key, unpack(space.unique)} or {}) do
+            check(i, row, fields)
         end
     end
 end

@@ -4,6 +4,7 @@
 -- of removed rows that the sequence has not reached yet (clients can choose ids). Version 0.3.0 names the sequence
 -- after `singular`, and its nodes can lead during an upgrade, so an existing sequence keeps that name.
 local leadership = require('replicaset.leadership')
+local ownership = require('records.ownership')
 local spaces = require('records.spaces')
 
 local ids = {}
@@ -35,29 +36,10 @@ local function store_entry(space, name, removed)
     box.space._schema:replace({space.name .. '_sequence', name, removed})
 end
 
--- As version 0.3.0 derived it: movies -> movy.
-local function old_singular(name)
-    if name:match('[^aeiou]ies$') then
-        return name:sub(1, -4) .. 'y'
-    end
-    if name:match('sses$') or name:match('xes$') or name:match('[cs]hes$') then
-        return name:sub(1, -3)
-    end
-    return (name:gsub('s$', ''))
-end
-
 -- Nil if the space has no sequence yet.
 local function sequence_name(space)
     local found = entry_of(space)
-    if found ~= nil then
-        return found[2]
-    end
-    for _, singular in ipairs({space.singular, old_singular(space.name)}) do
-        if box.sequence[singular .. '_ids'] ~= nil then
-            return singular .. '_ids'
-        end
-    end
-    return nil
+    return found ~= nil and found[2] or ownership.sequence_of(space)
 end
 
 -- Raises a retryable error if there is no sequence yet: a new leader creates it within milliseconds.
@@ -99,7 +81,7 @@ local function last_abandoned_id()
     end
     for _, sequence in box.space._sequence:pairs() do
         local stored = box.space._sequence_data:get(sequence.id)
-        if stored ~= nil and sequence.name:match('_ids$') and not used[sequence.name] then
+        if stored ~= nil and ownership.is_own_sequence(sequence) and not used[sequence.name] then
             last = math.max(last, tonumber(stored.value))
         end
     end
@@ -113,7 +95,7 @@ function ids.ensure(space, is_new)
     end
     local name = sequence_name(space)
     local last = is_new and 0 or math.max(last_id(space), name and 0 or last_abandoned_id())
-    name = name or space.singular .. '_ids'
+    name = name or (box.sequence[space.singular .. '_ids'] and 'records.' or '') .. space.singular .. '_ids'
     -- `start` is needed because clients can write before the transaction below.
     local sequence = box.schema.sequence.create(name, {start = last + 1, max = MAX_ID, if_not_exists = true})
     box.begin()

@@ -10,15 +10,22 @@ local BUILT_IN = {
     'PageInfo', 'Query', 'ReadOptions', 'ReplicationLink', 'ReplicationStream', 'Subscription', 'Topology',
     'Query.topology', 'Query.leadershipHistory',
 }
+-- Older declarations can have spaces with these names.
+local RESERVED_IF_USED = {Base64 = true, JSON = true}
 -- Used by the primary key, by the inputs of mutations, and by every JavaScript object.
 local RESERVED_FIELDS = {
     'id', 'expected', 'idempotencyKey', 'constructor', 'hasOwnProperty', 'isPrototypeOf', 'propertyIsEnumerable', 'toLocaleString',
     'toString', 'valueOf',
 }
 
+-- userID, User_Id and USER_ID -> user_id
+function names.snake(name)
+    return name:gsub('(%l%d*)(%u)', '%1_%2'):lower()
+end
+
 -- department_id -> departmentId
 local function camel(name)
-    return (name:gsub('_(%w)', string.upper))
+    return (names.snake(name):gsub('_(%w)', string.upper))
 end
 
 -- office_room -> OfficeRoom
@@ -75,31 +82,72 @@ function names.singular(name)
     return (name:gsub('s$', ''))
 end
 
+-- As version 0.3.0 derived it: movies -> movy.
+function names.old_singular(name)
+    if name:match('[^aeiou]ies$') then
+        return name:sub(1, -4) .. 'y'
+    end
+    if name:match('sses$') or name:match('xes$') or name:match('[cs]hes$') then
+        return name:sub(1, -3)
+    end
+    return (name:gsub('s$', ''))
+end
+
+-- For a space whose name is a singular: user -> users; category -> categories.
+function names.plural(name)
+    if name:match('[^aeiou]y$') then
+        return name:sub(1, -2) .. 'ies'
+    end
+    return name .. ((name:match('[sxz]$') or name:match('[cs]h$')) and 'es' or 's')
+end
+
+-- Endings of singular words that look like plurals.
+local NO_PLURALS = 'sis ss us ^alias ^atlas ^axis ^bias ^canvas ^chaos ^gas ^iris ^lens ^means ^news ^series ^species'
+
+function names.has_certain_singular(name)
+    for ending in NO_PLURALS:gmatch('%S+') do
+        if without(name, ending) ~= nil then
+            return false
+        end
+    end
+    return true
+end
+
 -- The types and queries of a space.
 local function names_of(space)
-    local one, many = pascal(space.singular), pascal(space.name)
+    local one, many = pascal(space.singular), pascal(space.plural)
     return {
         one, one .. 'Connection', one .. 'Edge', one .. 'Filter', one .. 'Order', one .. 'OrderField',
         'New' .. one .. 'Input', 'Expected' .. one .. 'Input', 'Add' .. one .. 'Input', 'Update' .. one .. 'Input',
         'Remove' .. one .. 'Input', 'Add' .. many .. 'Input', 'Add' .. one .. 'Payload', 'Update' .. one .. 'Payload',
-        'Remove' .. one .. 'Payload', 'Add' .. many .. 'Payload', 'Query.' .. camel(space.singular), 'Query.' .. camel(space.name),
+        'Remove' .. one .. 'Payload', 'Add' .. many .. 'Payload', 'Query.' .. camel(space.singular), 'Query.' .. camel(space.plural),
     }
 end
 
 -- {name -> 'the gateway'}. `declared` has the names of all spaces.
-local function reserved_names(declared)
+local function reserved_names(spaces, declared)
     local owners = {}
     for _, name in ipairs(BUILT_IN) do
         owners[name] = 'the gateway'
     end
-    for _, field_type in pairs(types) do
+    local function reserve(field_type)
         for _, name in ipairs(field_type.scalars) do
             owners[name], owners[name .. 'Filter'], owners['Nullable' .. name .. 'Filter'] = 'the gateway', 'the gateway', 'the gateway'
         end
     end
+    for _, field_type in pairs(types) do
+        if not RESERVED_IF_USED[field_type.scalars[1]] then
+            reserve(field_type)
+        end
+    end
+    for _, space in ipairs(spaces) do
+        for _, field in ipairs(space.fields) do
+            reserve(field.type)
+        end
+    end
     for space_name in pairs(declared) do
         for _, field_name in ipairs(RESERVED_FIELDS) do
-            owners[space_name .. '.' .. field_name] = 'the gateway'
+            owners[tostring(space_name) .. '.' .. field_name] = 'the gateway'
         end
     end
     return owners
@@ -111,7 +159,7 @@ end
 
 -- Reports references to unknown spaces, and conflicts of GraphQL names. `declared` has all spaces by name, including invalid ones.
 function names.check(spaces, declared, report)
-    local owners = reserved_names(declared)
+    local owners, has_composite_key = reserved_names(spaces, declared), {}
     local function take(name, path)
         local owner = owners[name]
         report(path, owner and ('the name %s in GraphQL is taken by %s; use another name'):format(name, owner))
@@ -119,6 +167,7 @@ function names.check(spaces, declared, report)
         return owner == nil
     end
     for _, space in ipairs(spaces) do
+        has_composite_key[space.name] = #space.key > 1
         for _, name in ipairs(names_of(space)) do
             if not take(name, 'spaces.' .. space.name) then
                 break
@@ -127,23 +176,23 @@ function names.check(spaces, declared, report)
     end
     for _, space in ipairs(spaces) do
         for _, field in ipairs(space.fields) do
-            if field.number > 1 or field.name ~= 'id' then
-                take(space.name .. '.' .. camel(field.name), path_of(space, field))
-            end
+            take(space.name .. '.' .. camel(field.name):gsub('^id$', 'id_'), path_of(space, field))
         end
     end
     for _, space in ipairs(spaces) do
         -- A second reference to the same space gets a longer name for its reverse.
         local seen = {}
         for _, field in ipairs(space.fields) do
-            local target, relation, path = field.references, field.name:match('^(.+)_id$'), path_of(space, field)
+            local target, relation, path = field.references, names.snake(field.name):match('^(.+)_id$'), path_of(space, field)
             if target ~= nil and declared[target] == nil then
                 report(path .. '.references', 'there is no space ' .. target)
+            elseif has_composite_key[target] then
+                report(path .. '.references', ('the key of %s must be a single field'):format(target))
             elseif target ~= nil then
                 report(path .. '.name', relation == nil and 'must end in _id: it refers to a space')
                 if relation ~= nil then
                     take(space.name .. '.' .. camel(relation), path)
-                    take(target .. '.' .. camel(space.name) .. (seen[target] and 'By' .. pascal(relation) or ''), path)
+                    take(target .. '.' .. camel(space.plural) .. (seen[target] and 'By' .. pascal(relation) or ''), path)
                 end
                 seen[target] = true
             end

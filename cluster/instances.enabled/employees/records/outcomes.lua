@@ -7,6 +7,7 @@ local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
+local ownership = require('records.ownership')
 
 local outcomes = {
     -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers
@@ -70,14 +71,14 @@ end
 function outcomes.next_applied_at()
     local now = math.floor(clock.time() * 1000)
     -- `last_applied_at` covers unconfirmed outcomes, which can be invisible.
-    last_applied_at = math.max(now, last_applied_at + 1, newest_in(box.space.requests) + 1)
+    last_applied_at = math.max(now, last_applied_at + 1, newest_in(ownership.requests()) + 1)
     return last_applied_at
 end
 
 -- True if this node has applied the write. Outcomes are added and removed in the order of `applied_at`, so a write that
 -- is older than all remaining outcomes was applied too.
 function outcomes.has(id, applied_at)
-    local requests = box.space.requests
+    local requests = ownership.requests()
     if requests == nil then
         return false
     end
@@ -86,7 +87,7 @@ function outcomes.has(id, applied_at)
 end
 
 local function exceeds(fraction)
-    return tonumber(box.space.requests:bsize()) > fraction * box.cfg.memtx_memory
+    return tonumber(ownership.requests():bsize()) > fraction * box.cfg.memtx_memory
 end
 
 -- True if there is no room for another outcome.
@@ -103,7 +104,7 @@ end
 -- have a maximum size. Returns false if its rows exceed MAX_BYTES. Raises an error for a large reply above the soft
 -- limit: large outcomes must not use up the memory that all writes need.
 function outcomes.store(request_id, reply)
-    local requests = box.space.requests
+    local requests = ownership.requests()
     local rows = reply.rows ~= nil and msgpack.encode(reply.rows) or ''
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     if #rows <= size then
@@ -131,7 +132,7 @@ function outcomes.reply_of(row)
     end
     local parts = {}
     for i = 1, reply.parts do
-        parts[i] = box.space.requests:get(part_id(row.id, i)).reply
+        parts[i] = ownership.requests():get(part_id(row.id, i)).reply
     end
     return {status = reply.status, applied_at = reply.applied_at, rows = (msgpack.decode(table.concat(parts)))}
 end
@@ -181,7 +182,7 @@ end
 -- Takes a sample on every node, because any node can lead next. On the leader, also removes expired outcomes. Returns
 -- true if more may have expired.
 local function sweep()
-    local requests = box.space.requests
+    local requests = ownership.requests()
     if requests == nil then
         return false
     end

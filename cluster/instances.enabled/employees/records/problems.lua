@@ -5,16 +5,22 @@ local problems = {
 }
 
 -- Bytes. The gateway accepts less than 500 for path and message together.
-local MAX_MESSAGE_BYTES = 400
+local MAX_PATH_BYTES, MAX_MESSAGE_BYTES = 90, 400
 
--- A problem of the field `number`, or of the whole space if that is nil. The message must not contain values of rows.
+-- Cuts at a UTF-8 character boundary.
+local function shorten(text, bytes)
+    return #text > bytes and text:sub(1, bytes):gsub('[\192-\255][\128-\191]*$', '') .. '...' or text
+end
+
+-- `space` is empty if the path names none. The message must not contain values of rows.
+function problems.at(path, message)
+    path = shorten(path, MAX_PATH_BYTES)
+    return {space = path:match('^spaces%.([^.]+)') or '', path = path, message = shorten(message, MAX_MESSAGE_BYTES)}
+end
+
+-- A problem of the field `number`, or of the whole space if that is nil.
 function problems.new(space, number, message)
-    local path = 'spaces.' .. space.name .. (number and ('.fields[%d]'):format(number - 1) or '')
-    if #message > MAX_MESSAGE_BYTES then
-        -- Cuts at a UTF-8 character boundary.
-        message = message:sub(1, MAX_MESSAGE_BYTES):gsub('[\192-\255][\128-\191]*$', '') .. '...'
-    end
-    return {space = space.name, path = path, message = message}
+    return problems.at('spaces.' .. space.name .. (number and ('.fields[%d]'):format(number - 1) or ''), message)
 end
 
 -- `path: message`
@@ -22,11 +28,19 @@ function problems.text(problem)
     return ('%s: %s'):format(problem.path, problem.message)
 end
 
+function problems.texts(list)
+    local texts = {}
+    for i, problem in ipairs(list) do
+        texts[i] = problems.text(problem)
+    end
+    return texts
+end
+
 -- Formats the first ids of `count` rows: 'row 7', 'rows 7 and 9', or 'rows 1, 2, ..., 10 and 90 more'.
 function problems.rows(ids, count)
     local texts = {}
     for i = 1, math.min(#ids, count, problems.MAX_IDS) do
-        texts[i] = (tostring(ids[i]):gsub('U?LL$', ''))
+        texts[i] = ids[i]
     end
     if count > #texts then
         table.insert(texts, ('%d more'):format(count - #texts))

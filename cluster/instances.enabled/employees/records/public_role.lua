@@ -1,24 +1,16 @@
 -- Every user has the role `public`, even without a login. By default it can read the catalog and write to _collation
 -- and _truncate. On Tarantool 2.6 it can also run any Lua code as admin, through the SQL function LUA.
+local ownership = require('records.ownership')
+
 local public_role = {}
 
--- Lower ids belong to system spaces.
-local FIRST_USER_SPACE = 512
-
--- True if an application has created a space in this cluster.
-local function has_spaces()
-    for _, space in box.space._space:pairs({FIRST_USER_SPACE}, {iterator = 'GE'}) do
-        -- On Tarantool 2.6, the election creates this space before there is a leader.
-        if space.name ~= 'election_terms' then
-            return true
-        end
+-- Revokes all privileges of the role, but only in a new cluster of this project alone: other applications may rely on them.
+function public_role.revoke_public_privileges(declared)
+    local is_shared = ownership.has_spaces() or next(declared) == nil
+    for _, space in pairs(declared) do
+        is_shared = is_shared or space.existing
     end
-    return false
-end
-
--- Revokes all privileges of the role, but only in a new cluster: in a used one, other applications may rely on them.
-function public_role.revoke_public_privileges()
-    if has_spaces() then
+    if is_shared then
         return
     end
     local public = box.space._user.index.name:get('public').id

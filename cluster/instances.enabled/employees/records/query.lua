@@ -1,15 +1,18 @@
 -- records.get, records.pages and records.count. A call examines a limited number of rows for a limited time, so it never
 -- blocks Tarantool's thread for long. It returns the key where it stopped, and the gateway continues from there. A scan does
--- not yield, so it sees a consistent snapshot. A linearizable read must fit in one call. docs/decisions/0017 has the costs.
+-- not yield, so it sees a consistent snapshot; records/indexes.lua has the exceptions.
+-- A linearizable read must fit in one call. docs/decisions/0017 has the costs.
 local clock = require('clock')
 local consistency = require('records.consistency')
 local fiber = require('fiber')
 local filter = require('records.filter')
 local garbage = require('records.garbage')
+local plans = require('records.plans')
 local recorder = require('changes.recorder')
 local rows = require('records.rows')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
+local wire = require('records.wire')
 
 local MAX_IDS = 500
 -- Limits of one call. `rows` take about 0.3 ms of Tarantool's thread. `seconds` covers the slow cases: LuaJIT compiles
@@ -24,12 +27,14 @@ local MIN_REPORTED_BYTES = 2 ^ 14
 
 local GET = validation.set({'space', 'ids'})
 -- Older gateways send `is_continued`, which is ignored.
-local PAGE = validation.set({'space', 'order', 'descending', 'filter', 'after', 'before', 'limit', 'is_continued'})
+local PAGE = validation.set({'space', 'order', 'then', 'descending', 'filter', 'after', 'before', 'limit', 'is_continued'})
 local COUNT = validation.set({'space', 'filter', 'after', 'is_continued'})
 
 local function parse_space(request, known)
     validation.check_keys(request, known, 'a read')
-    return spaces.find(request.space) or validation.refuse('the space %s', request.space)
+    local space = spaces.find(request.space) or validation.refuse('the space %s', request.space)
+    consistency.check_space(space)
+    return space
 end
 
 local function parse_ids(request)
@@ -41,21 +46,23 @@ local function parse_ids(request)
 end
 
 -- Returns a scan (records/rows.lua) that also has {filter, before, limit}.
-local function parse_page(request)
-    local space = parse_space(request, PAGE)
-    local order = space.by_name[request.order]
-    if order == nil or (order.number ~= 1 and not order.is_indexed) then
-        validation.refuse('the order %s', request.order)
-    end
-    return {
+local function new_scan(space, order, compiled, request)
+    local scan = {
         space = space,
         order = order,
-        descending = request.descending,
-        after = spaces.key_from_wire(order, request.after),
-        before = spaces.key_from_wire(order, request.before),
-        filter = filter.compile(space, request.filter),
+        descending = request.descending == true,
+        after = wire.parse_key(order, request.after),
+        before = wire.parse_key(order, request.before),
+        filter = compiled,
         limit = request.limit,
     }
+    scan.plan = plans.choose(scan)
+    return scan
+end
+
+local function parse_page(request)
+    local space = parse_space(request, PAGE)
+    return new_scan(space, plans.order_by(space, request.order, request['then']), filter.compile(space, request.filter), request)
 end
 
 local function parse_pages(requests)
@@ -66,53 +73,18 @@ local function parse_pages(requests)
     return pages
 end
 
--- The indexed field that the filter restricts to the fewest values; otherwise one that it restricts to a range; or nil.
-local function most_selective(space, ranges)
-    local found, fewest
-    for _, field in ipairs(space.fields) do
-        local field_ranges = ranges[field.name]
-        local value_count = field_ranges ~= nil and (field_ranges[1].is_one_value and #field_ranges or math.huge)
-        if value_count and (found == nil or value_count < fewest) then
-            found, fewest = field, value_count
-        end
-    end
-    return found
-end
-
 local function parse_count(request)
     local space = parse_space(request, COUNT)
     local compiled = filter.compile(space, request.filter)
-    local order = not compiled.is_empty and most_selective(space, compiled.ranges) or space.fields[1]
-    local after = spaces.key_from_wire(order, request.after)
-    return {space = space, order = order, descending = false, after = after, filter = compiled}
-end
-
--- Chooses an index. Returns an iterator over the rows that can match, in the order of the scan.
-local function candidates_of(scan)
-    local space, order, ranges = scan.space, scan.order, scan.filter.ranges
-    local bounded = order.number == 1 and most_selective(space, ranges)
-    local used = bounded and ranges[bounded.name][1].is_one_value and bounded or order
-    for name, field_ranges in pairs(ranges) do
-        local field = space.by_name[name]
-        if field ~= used and rows.are_few(space, field, field_ranges) then
-            return rows.sorted(scan, field, field_ranges)
-        end
-    end
-    if used ~= order then
-        return rows.merged(scan, used, ranges[used.name])
-    end
-    return rows.in_ranges(scan, order, ranges[order.name] or {{}}, scan.after)
+    return new_scan(space, plans.order_to_count(space, compiled), compiled, request)
 end
 
 -- Calls `visit` for each matching row until it returns true, or `max_rows` or the deadline is reached. Always examines
 -- some rows, so that each call makes progress. Returns the key where it stopped, or nil if no rows remain.
 local function run_scan(scan, max_rows, deadline, visit)
     scan.examined = 0
-    if scan.filter.is_empty then
-        return nil
-    end
     local order, taken = scan.order, 0
-    for row in candidates_of(scan) do
+    for row in plans.candidates(scan) do
         if scan.before ~= nil and not rows.is_before(scan, rows.key_of(order, row), scan.before) then
             return nil
         end
@@ -120,7 +92,7 @@ local function run_scan(scan, max_rows, deadline, visit)
         local is_enough = filter.matches(scan.filter, row) and visit(row)
         local is_at_limit = scan.examined >= max_rows or (taken % ROWS_PER_CLOCK_CHECK == 0 and clock.thread() >= deadline)
         if is_enough or is_at_limit then
-            return spaces.key_to_wire(order, rows.key_of(order, row))
+            return wire.key(order, row)
         end
     end
     return nil
@@ -148,7 +120,7 @@ local function select_page(scan, max_bytes)
         end
     end
     local is_full = #found >= scan.limit or bytes >= max_bytes
-    return found, bytes, is_full and spaces.key_to_wire(scan.order, rows.key_of(scan.order, found[#found])) or nil
+    return found, bytes, is_full and wire.key(scan.order, found[#found]) or nil
 end
 
 -- get(), read_pages() and count() return the reply, the number of examined rows, and the limit that cut the reply short, if any.
@@ -157,7 +129,8 @@ end
 local function get(request)
     local found, existing, bytes = {}, box.space[request.space.name], 0
     for i, id in ipairs(request.ids) do
-        local row = existing:get(id)
+        local key = wire.parse_id(request.space, id)
+        local row = key and existing:get(key)
         if row ~= nil then
             table.insert(found, row)
             bytes = bytes + row:bsize()
@@ -166,7 +139,7 @@ local function get(request)
             return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = LONG.bytes}, i, nil
         end
     end
-    return {rows = spaces.to_wire(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
+    return {rows = wire.rows(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
 end
 
 -- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.
@@ -177,12 +150,12 @@ local function read_pages(scans, limits)
         if i > 1 and (bytes >= limits.bytes or clock.thread() >= deadline) then
             return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
-        local is_plain = #scan.filter.fields == 0 and scan.before == nil and scan.limit > 0 and scan.limit <= limits.rows
+        positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
+        local is_plain = rows.can_select(scan) and scan.limit > 0 and scan.limit <= limits.rows
         local found, page_bytes, scanned_to = (is_plain and select_page or scan_page)(scan, limits.bytes - bytes, limits.rows, deadline)
         bytes = bytes + page_bytes
-        positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
         pages[i] = {
-            rows = spaces.to_wire(scan.space, found),
+            rows = wire.rows(scan.space, found),
             scanned_to = scanned_to,
             examined = scan.examined,
             bytes = page_bytes >= MIN_REPORTED_BYTES and page_bytes or nil,
@@ -195,9 +168,9 @@ local function read_pages(scans, limits)
     return {pages = pages, positions = positions}, examined, exceeded
 end
 
--- Counts matching rows until a limit is reached. Without a filter, no scan is needed.
+-- Counts matching rows until a limit is reached. Without a filter, no scan is needed, but vinyl only estimates its length.
 local function count(scan, limits)
-    if #scan.filter.fields == 0 then
+    if #scan.filter.fields == 0 and not scan.space.is_vinyl then
         return {count = box.space[scan.space.name]:len(), examined = 0}, 0, nil
     end
     local number = 0
@@ -226,7 +199,7 @@ end
 -- {exceeded limit -> code}. A linearizable read cannot be continued: a second call would see another snapshot.
 local REFUSALS = {rows = 'TOO_MANY_EXAMINED', bytes = 'REPLY_TOO_LARGE'}
 
--- Builds a stored function. `parse` validates the request; `read` must not yield.
+-- Builds a stored function. `parse` validates the request.
 local function stored_function(parse, read)
     local function parse_call(request, options)
         consistency.check(options)

@@ -3,6 +3,7 @@
 local fiber = require('fiber')
 local json = require('json')
 local leadership = require('replicaset.leadership')
+local ownership = require('records.ownership')
 local problems = require('records.problems')
 local schema = require('records.schema')
 local spaces = require('records.spaces')
@@ -26,12 +27,8 @@ local function own_position()
 end
 
 local function refuse_if_any(found)
-    local texts = {}
-    for i, problem in ipairs(problems.sorted(found, {})) do
-        texts[i] = problems.text(problem)
-    end
-    if #texts > 0 then
-        error(table.concat(texts, '\n'), 0)
+    if #found > 0 then
+        error(table.concat(problems.texts(problems.sorted(found, {})), '\n'), 0)
     end
 end
 
@@ -40,7 +37,8 @@ local function problems_of_incomplete_spaces()
     local found = {}
     for _, problem in ipairs(schema.problems()) do
         local existing, declared = box.space[problem.space], spaces.declared[problem.space]
-        if existing == nil or spaces.differences()[problem.space] or #existing:format() < #declared.fields then
+        local is_served = existing ~= nil and declared ~= nil and not spaces.differences()[problem.space]
+        if not is_served or (not ownership.is_existing(declared) and #existing:format() < #declared.fields) then
             table.insert(found, problem)
         end
     end
@@ -49,9 +47,12 @@ end
 
 local steps = {}
 
--- On the leader: makes room for `wanted`, a list of {name, format}. Changes nothing if rows are in the way.
-function steps.prepare(wanted)
-    local found = {}
+-- On the leader: makes room for `all`, a list of {name, format, unique}. Changes nothing if rows are in the way.
+function steps.prepare(all)
+    local wanted, found = {}, {}
+    for _, space in ipairs(all) do
+        wanted[#wanted + 1] = ownership.is_claimed(space.name) and space or nil
+    end
     for _, space in ipairs(wanted) do
         found[#found + 1] = unused_fields.find_obstacle(space)
     end

@@ -1,92 +1,118 @@
--- Iterators over indexes: functions that return the next row, or nil at the end. They never yield.
+-- Iterators over indexes (records/indexes.lua): functions that return the next row, or nil at the end.
 --
--- A scan is {space, order, descending, after, examined}. `order` is the id field, or a field whose index ends in the
--- id, so there are no ties. Nulls sort first. A key is a position in that order: {id} or {value, id}. The scan starts
--- after the key `after`, if there is one. `examined` counts the rows read from Tarantool.
+-- A scan is {space, order, plan, descending, after, examined}. `order` is a list of fields that ends in the primary key, so
+-- there are no ties. A key is a position in that order: a value for each field. The scan starts after the key `after`, if
+-- there is one. `examined` counts the rows read from Tarantool.
 --
--- A range of an index is {low, high, is_one_value}. Its bounds are {value, is_exclusive}, or nil.
+-- A plan (records/plans.lua) is {index, prefixes, ranges}. Each prefix has values for the first columns of the index; the
+-- ascending `ranges` are of the next column. A range is {low, high}. Its bounds are {value, is_exclusive}, or nil.
+local binary = require('records.binary')
+local indexes = require('records.indexes')
+
 local rows = {}
 
-local ASCENDING = {sign = 1, inclusive = 'GE', exclusive = 'GT', equal = 'EQ'}
-local DESCENDING = {sign = -1, inclusive = 'LE', exclusive = 'LT', equal = 'REQ'}
+local ASCENDING = {sign = 1, inclusive = 'GE', exclusive = 'GT', first = 'low', last = 'high'}
+local DESCENDING = {sign = -1, inclusive = 'LE', exclusive = 'LT', first = 'high', last = 'low'}
 -- Reading and sorting this many rows takes about 0.3 ms of Tarantool's thread.
 local MAX_SORTED_ROWS = 350
 
-local function index_of(space, field)
-    local indexes = box.space[space.name].index
-    return field.number == 1 and indexes[0] or indexes[field.name]
+function rows.key_of(order, row)
+    local key = {}
+    for i = 1, #order do
+        local value = row[order[i].number]
+        key[i] = value == nil and box.NULL or value
+    end
+    return key
 end
 
--- Negative when `a` comes before `b`, 0 when they are equal.
-local function compare(field, a, b)
-    if a == nil or b == nil then
-        return (a == nil and 0 or 1) - (b == nil and 0 or 1)
+-- True if the key `a` comes before `b` in the direction of the scan.
+function rows.is_before(scan, a, b)
+    local order, columns = scan.order, scan.plan.index.by_number
+    for i = 1, #order do
+        local difference = columns[order[i].number].compare(a[i], b[i])
+        if difference ~= 0 then
+            return (difference < 0) ~= scan.descending
+        end
     end
-    local less = field.type.less
-    return less(a, b) and -1 or (less(b, a) and 1 or 0)
+    return false
 end
 
 -- True if a value is outside a bound. `sign` is 1 for an upper bound, -1 for a lower bound.
-local function is_beyond(field, bound, value, sign)
+local function is_beyond(column, bound, value, sign)
     if bound == nil then
         return false
     end
-    local difference = sign * compare(field, value, bound.value)
+    local difference = sign * column.compare(value, bound.value)
     return difference > 0 or (difference == 0 and bound.is_exclusive == true)
 end
 
--- Returns the key and the iterator type with which to start reading a range.
-local function start_of(field, range, first, direction, after)
-    if after ~= nil and not is_beyond(field, first, after[1], -direction.sign) then
-        return after, direction.exclusive
-    end
-    if first == nil then
-        return {}, direction.inclusive
-    end
-    return {first.value}, range.is_one_value and direction.equal or (first.is_exclusive and direction.exclusive or direction.inclusive)
-end
-
--- Returns the first rows of a scan as a list. Faster than an iterator.
-function rows.first(scan)
-    local key, iterator = start_of(scan.order, {}, nil, scan.descending and DESCENDING or ASCENDING, scan.after)
-    local found = index_of(scan.space, scan.order):select(key, {iterator = iterator, limit = scan.limit})
-    scan.examined = #found
-    return found
-end
-
--- Iterates over the `ranges` of a field in index order, starting after the key `after`. `ranges` must be ascending.
-function rows.in_ranges(scan, field, ranges, after)
-    local index, number = index_of(scan.space, field), field.number
-    local direction = scan.descending and DESCENDING or ASCENDING
-    local opened = 0
-    local last, next_row, param, state
-
-    local function open_next_range()
-        while opened < #ranges do
-            opened = opened + 1
-            local range = ranges[scan.descending and #ranges + 1 - opened or opened]
-            local first = range.low
-            last = range.high
-            if scan.descending then
-                first, last = last, first
-            end
-            if after == nil or not is_beyond(field, last, after[1], direction.sign) then
-                local key, iterator = start_of(field, range, first, direction, after)
-                next_row, param, state = index:pairs(key, {iterator = iterator}):unwrap()
-                return true
-            end
+local function has_prefix(index, prefix, row)
+    for i = 1, #prefix do
+        local column = index.columns[i]
+        if column.compare(row[column.number], prefix[i]) ~= 0 then
+            return false
         end
-        return false
     end
+    return true
+end
 
+-- The key `after` as a value for each column of the index.
+local function position_of(scan, index, prefix)
+    local position = {}
+    for i = 1, #index.columns do
+        position[i] = i > #prefix and scan.after[scan.order.slots[index.columns[i].number]] or (i <= #prefix and prefix[i])
+    end
+    return position
+end
+
+-- Returns the key and the iterator type with which to start reading at a bound.
+local function start_of(index, prefix, bound, direction)
+    if bound == nil then
+        return prefix, index.is_tree and direction.inclusive or 'ALL'
+    end
+    local key = table.copy(prefix)
+    key[#key + 1] = bound.value
+    return key, bound.is_exclusive and direction.exclusive or direction.inclusive
+end
+
+-- Returns an iterator from the start of a range, or from the key `after`; nil if the range is before that key.
+local function open_range(scan, plan, prefix, range)
+    local index, direction = plan.index, scan.descending and DESCENDING or ASCENDING
+    local is_after = scan.after ~= nil and plan == scan.plan and function(row)
+        return rows.is_before(scan, scan.after, rows.key_of(scan.order, row))
+    end
+    if plan.is_lookup then
+        local next_row = indexes.open(index, prefix, {iterator = 'EQ'})
+        return is_after and indexes.skip(next_row, is_after) or next_row
+    elseif is_after then
+        local column, position = index.columns[#prefix + 1], position_of(scan, index, prefix)
+        if is_beyond(column, range[direction.last], position[#prefix + 1], direction.sign) then
+            return nil
+        elseif not is_beyond(column, range[direction.first], position[#prefix + 1], -direction.sign) then
+            return indexes.open_after(index, position, direction, is_after)
+        end
+    end
+    local key, iterator = start_of(index, prefix, range[direction.first], direction)
+    return indexes.open(index, key, {iterator = iterator})
+end
+
+-- Iterates over the ranges of one prefix.
+local function in_ranges(scan, plan, prefix)
+    local ranges, column = plan.ranges, plan.index.columns[#prefix + 1]
+    local direction = scan.descending and DESCENDING or ASCENDING
+    local opened, last, next_row = 0, nil, nil
     return function()
-        while next_row ~= nil or open_next_range() do
-            local row
-            state, row = next_row(param, state)
-            if row ~= nil then
+        while next_row ~= nil or opened < #ranges do
+            if next_row == nil then
+                opened = opened + 1
+                local range = ranges[scan.descending and #ranges + 1 - opened or opened]
+                next_row, last = open_range(scan, plan, prefix, range), range[direction.last]
+            end
+            local row = next_row and next_row()
+            if row ~= nil and has_prefix(plan.index, prefix, row) then
                 scan.examined = scan.examined + 1
                 -- Decodes the field only if there is a bound: decoding is most of the cost here.
-                if last == nil or not is_beyond(field, last, row[number], direction.sign) then
+                if last == nil or not is_beyond(column, last, row[column.number], direction.sign) then
                     return row
                 end
             end
@@ -96,80 +122,75 @@ function rows.in_ranges(scan, field, ranges, after)
     end
 end
 
--- Iterates in id order over the rows that have one of several values in a field. The index ends in the id, so the rows
--- of each value are sorted already, and only need to be merged.
-function rows.merged(scan, field, ranges)
-    local heads = {}
-    for _, range in ipairs(ranges) do
-        local after = scan.after and {range.low.value, scan.after[1]}
-        local head = {next_row = rows.in_ranges(scan, field, {range}, after)}
+-- Iterates over the plan of a scan. The rows of each prefix are sorted already, and only need to be merged.
+function rows.merged(scan)
+    local plan, heads = scan.plan, {}
+    if #plan.prefixes == 1 then
+        return in_ranges(scan, plan, plan.prefixes[1])
+    end
+    -- Keeps `heads` sorted, with the next row last.
+    local function advance(head)
         head.row = head.next_row()
         if head.row ~= nil then
-            -- Decodes the id once, not in each comparison.
-            head.id = head.row[1]
-            table.insert(heads, head)
+            head.key = rows.key_of(scan.order, head.row)
+            local low, high = 1, #heads + 1
+            while low < high do
+                local middle = math.floor((low + high) / 2)
+                local is_earlier = rows.is_before(scan, head.key, heads[middle].key)
+                low, high = is_earlier and middle + 1 or low, is_earlier and high or middle
+            end
+            table.insert(heads, low, head)
         end
     end
-
+    for _, prefix in ipairs(plan.prefixes) do
+        advance({next_row = in_ranges(scan, plan, prefix)})
+    end
     return function()
-        local first
-        for i, head in ipairs(heads) do
-            if first == nil or (head.id < heads[first].id) ~= scan.descending then
-                first = i
-            end
-        end
-        if first == nil then
-            return nil
-        end
-        local head = heads[first]
-        local row = head.row
-        head.row = head.next_row()
-        if head.row == nil then
-            table.remove(heads, first)
-        else
-            head.id = head.row[1]
+        local head = table.remove(heads)
+        local row = head and head.row
+        if head ~= nil then
+            advance(head)
         end
         return row
     end
 end
 
--- True if sorting the rows of the ranges is cheaper than a scan: they are few, and at most a tenth of the space. Probes
--- with `offset`, because Tarantool skips rows much faster than Lua reads them.
-function rows.are_few(space, field, ranges)
-    local index = index_of(space, field)
-    local left = math.floor(math.min(MAX_SORTED_ROWS, index:len() / 10))
+-- True if rows.first() can serve the scan.
+function rows.can_select(scan)
+    local index = scan.plan.index
+    return #scan.filter.fields == 0 and scan.before == nil and index.is_tree and (scan.after == nil or #index.columns == index.width)
+end
+
+-- Returns the first rows of a scan as a list. Faster than an iterator.
+function rows.first(scan)
+    local index, direction = scan.plan.index, scan.descending and DESCENDING or ASCENDING
+    local key = scan.after and binary.pack(position_of(scan, index, {}))
+    local found = index.handle:select(key, {iterator = key and direction.exclusive or direction.inclusive, limit = scan.limit})
+    scan.examined = #found
+    return found
+end
+
+-- True if sorting the rows in ranges of the first column is cheaper than a scan: they are few, and at most a tenth of the
+-- space. Probes with `offset`, because Tarantool skips rows much faster than Lua reads them.
+function rows.are_few(index, ranges)
+    local handle, column = index.handle, index.columns[1]
+    local left = math.floor(math.min(MAX_SORTED_ROWS, handle:len() / 10))
     for _, range in ipairs(ranges) do
-        local key, iterator = start_of(field, range, range.low, ASCENDING)
-        local row = index:select(key, {iterator = iterator, offset = left, limit = 1})[1]
-        if row ~= nil and not is_beyond(field, range.high, row[field.number], 1) then
+        local key, iterator = start_of(index, {}, range.low, ASCENDING)
+        key = binary.pack(key)
+        local row = handle:select(key, {iterator = iterator, offset = math.max(0, left), limit = 1})[1]
+        if row ~= nil and not is_beyond(column, range.high, row[column.number], 1) then
             return false
         end
-        left = range.is_one_value and left - index:count(key) or left
+        left = ranges.are_values and left - handle:count(key) or left
     end
     return true
 end
 
-function rows.key_of(order, row)
-    if order.number == 1 then
-        return {row[1]}
-    end
-    local value = row[order.number]
-    return {value == nil and box.NULL or value, row[1]}
-end
-
--- True if the key `a` comes before `b` in the direction of the scan.
-function rows.is_before(scan, a, b)
-    if scan.descending then
-        a, b = b, a
-    end
-    local difference = compare(scan.order, a[1], b[1])
-    return difference < 0 or (difference == 0 and #a > 1 and a[2] < b[2])
-end
-
--- Reads all rows in the `ranges` of a field, and iterates over them in the order of the scan.
-function rows.sorted(scan, field, ranges)
+-- Reads all rows in those ranges, and iterates over them in the order of the scan.
+function rows.sorted(scan, index, ranges)
     local entries = {}
-    for row in rows.in_ranges(scan, field, ranges) do
+    for row in in_ranges(scan, {index = index, ranges = ranges}, {}) do
         local key = rows.key_of(scan.order, row)
         if scan.after == nil or rows.is_before(scan, scan.after, key) then
             table.insert(entries, {key = key, row = row})

@@ -1,15 +1,20 @@
 -- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
 -- start at once, a leader can fail between two steps, and a later version can add an index.
 local fiber = require('fiber')
-local log = require('log')
+local globals = require('records.globals')
 local leadership = require('replicaset.leadership')
+local log = require('log')
 local members = require('replicaset.members')
 local migrations = require('records.migrations')
+local ownership = require('records.ownership')
 local problems = require('records.problems')
 local public_role = require('records.public_role')
+local readiness = require('replicaset.readiness')
 local recorder = require('changes.recorder')
 local space_schema = require('records.space_schema')
 local spaces = require('records.spaces')
+local validation = require('records.validation')
+local vinyl_writes = require('records.vinyl_writes')
 local write_pause = require('records.write_pause')
 
 local schema = {}
@@ -30,14 +35,13 @@ local pause = {}
 
 -- The space for the outcomes of writes (records/outcomes.lua).
 local function ensure_requests()
-    local requests = space_schema.create('requests')
-    space_schema.extend_format(requests, {
+    local requests = space_schema.create(ownership.requests_name(), {format = {
         {name = 'id', type = 'string'},
         {name = 'fingerprint', type = 'string'},
         {name = 'reply', type = 'any'},
         {name = 'applied_at', type = 'unsigned'},
         {name = 'deadline', type = 'unsigned'},
-    })
+    }})
     requests:create_index('id', {parts = {'id'}, if_not_exists = true})
     requests:create_index('applied_at', {parts = {'applied_at', 'id'}, if_not_exists = true})
 end
@@ -56,13 +60,14 @@ end
 -- Tarantool 3 grants a new function by itself, but not if the leader fails at that moment. A grant of a former name in
 -- `renamed` covers the current name too.
 local function ensure_functions(names, renamed)
+    local is_own = validation.set(names)
     for _, name in ipairs(names) do
         create_function(name)
     end
     for user, settings in pairs(members.users()) do
         for _, privilege in ipairs(settings.privileges or {}) do
             for _, name in ipairs(privilege.functions or {}) do
-                if renamed[name] ~= nil then
+                if is_own[renamed[name]] and globals.is_own(name) then
                     create_function(name)
                     grant(user, renamed[name])
                 end
@@ -75,9 +80,10 @@ end
 -- Returns all problems that this node knows, sorted. Every node knows where spaces differ from their declaration; the
 -- leader also knows which schema changes failed. Cached, because every status poll calls it.
 function schema.problems()
-    local differences, own = spaces.problems(), leadership.may_write() and failures
-    if cached.differences ~= differences or cached.own ~= own then
-        cached = {differences = differences, own = own, list = problems.sorted(differences, own or {})}
+    local differences, own, need = spaces.problems(), leadership.may_write() and failures, readiness.problem()
+    if cached.differences ~= differences or cached.own ~= own or cached.need ~= need then
+        local list = problems.sorted(differences, need and {problems.at('spaces', need)} or own or {})
+        cached = {differences = differences, own = own, need = need, list = list}
     end
     return cached.list
 end
@@ -138,15 +144,15 @@ end
 -- first schema therefore waits until all nodes have joined, or for FIRST_JOINS_TIMEOUT.
 local function wait_for_first_joins()
     local deadline = fiber.clock() + FIRST_JOINS_TIMEOUT
-    while box.space.requests == nil and not all_members_follow() and fiber.clock() < deadline do
+    while ownership.requests() == nil and not all_members_follow() and fiber.clock() < deadline do
         fiber.sleep(0.01)
     end
 end
 
--- Runs `step` for each space that does not conflict with its declaration. `step` adds its problems to `found`.
+-- Runs `step` for each space of this project that does not conflict with its declaration. `step` adds its problems to `found`.
 local function for_each_space(declared, step, found)
     for name, space in pairs(declared) do
-        if spaces.differences()[name] == nil then
+        if spaces.differences()[name] == nil and not ownership.is_existing(space) then
             step(space, found)
         end
     end
@@ -157,11 +163,17 @@ end
 function schema.ensure(function_names, renamed)
     if pause.declared == spaces.declared and fiber.clock() < pause.ends_at then
         return false
+    elseif readiness.problem() then
+        -- Enough for reads.
+        ensure_functions(function_names, renamed)
+        report({})
+        return false
     end
     wait_for_first_joins()
-    public_role.revoke_public_privileges()
+    public_role.revoke_public_privileges(spaces.declared)
     recorder.ensure()
     ensure_requests()
+    vinyl_writes.ensure(spaces.declared)
     spaces.invalidate()
     -- A reload can replace the declaration meanwhile.
     local declared, found = spaces.declared, {}

@@ -1,9 +1,14 @@
 -- Applies the declaration of a space, on the leader: creates the space, or adds what it lacks. Each step is idempotent,
 -- because a leader can fail between two steps. A failed step is reported, and the other steps still run.
 local attempts = require('records.attempts')
+local binary = require('records.binary')
 local contradictions = require('records.contradictions')
+local fiber = require('fiber')
 local ids = require('records.ids')
+local key_def = require('key_def')
+local layout = require('records.layout')
 local leadership = require('replicaset.leadership')
+local ownership = require('records.ownership')
 local problems = require('records.problems')
 local spaces = require('records.spaces')
 local write_pause = require('records.write_pause')
@@ -12,13 +17,15 @@ local space_schema = {}
 
 -- Seconds. If the leader is deposed while it waits, the next leader continues.
 local COMMIT_TIMEOUT = 5
--- Rows per transaction in fill_default().
+-- Rows per transaction in fill().
 local BATCH = 100
 
 -- Creates a synchronous space, or makes an existing one synchronous: an acknowledged write must be on a majority.
-function space_schema.create(name)
+-- `options` can have `engine` and `format`.
+function space_schema.create(name, options)
+    options = options or {}
     local is_sync = leadership.has_synchronous_spaces() or nil
-    local space = box.schema.space.create(name, {if_not_exists = true, is_sync = is_sync})
+    local space = box.schema.space.create(name, {if_not_exists = true, is_sync = is_sync, engine = options.engine, format = options.format})
     if is_sync and not space.is_sync then
         space:alter({is_sync = true})
     end
@@ -42,33 +49,57 @@ function space_schema.extend_format(space, wanted)
     end
 end
 
-local function ensure_index(space, name, numbers)
-    local existing, format = box.space[space.name], spaces.format_of(space)
-    if spaces.find_index(existing, name, numbers) ~= nil then
+-- `wanted` is an index of records/layout.lua.
+local function ensure_index(space, wanted)
+    local existing, format = box.space[space.name], layout.format_of(space)
+    if layout.find_index(existing, wanted) ~= nil then
         return
     end
     local parts = {}
-    for i, number in ipairs(numbers) do
+    for i, number in ipairs(wanted.numbers) do
         parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable}
     end
-    write_pause.alter(space.name, function() existing:create_index(name, {parts = parts}) end)
+    write_pause.alter(space.name, function() existing:create_index(wanted.name, {parts = parts}) end)
 end
 
--- Writes the default of an indexed field into older rows, so that the index sorts them correctly.
-local function fill_default(space, field)
-    local existing = box.space[space.name]
-    -- A missing index is reported by the step that creates it.
-    local index = field.is_indexed and existing.index[field.name]
-    local is_unfinished = index and field.default ~= nil
-    while is_unfinished do
+-- Writes the default of a field into older rows, so that indexes sort them correctly. `select_after(row)` returns a batch.
+local function fill(space, field, select_after)
+    local rows = {}
+    while field.default ~= nil do
         box.begin()
-        local rows = index:select({box.NULL}, {limit = BATCH})
+        rows = select_after(rows[BATCH])
         for _, row in ipairs(rows) do
-            existing:replace(spaces.change(space, row, {{'=', field.number, field.default}}))
+            if row[field.number] == nil then
+                box.space[space.name]:replace(spaces.change(row, {[field.number] = field.default}))
+            end
         end
         leadership.commit(COMMIT_TIMEOUT)
-        is_unfinished = #rows == BATCH
+        if #rows < BATCH then
+            return
+        end
+        fiber.yield()
     end
+end
+
+local function fill_default(space, field)
+    -- A missing index is reported by the step that creates it.
+    local index = field.is_indexed and layout.find_index(box.space[space.name], layout.sort_index(space, {field}))
+    if index then
+        fill(space, field, function() return index:select({box.NULL}, {limit = BATCH}) end)
+    end
+end
+
+-- Follows the format, with which every new row has its defaults.
+local function ensure_composite_index(space, fields)
+    local existing, wanted = box.space[space.name], layout.sort_index(space, fields)
+    if #fields == 1 or layout.find_index(existing, wanted) ~= nil or #existing:format() < #space.fields then
+        return
+    end
+    local key = key_def.new(existing.index[0].parts)
+    for _, field in ipairs(fields) do
+        fill(space, field, function(row) return existing:select(row and key:extract_key(row), {iterator = 'GT', limit = BATCH}) end)
+    end
+    ensure_index(space, wanted)
 end
 
 -- Inserts the initial rows, only once and only into an empty space.
@@ -82,8 +113,8 @@ local function ensure_first_rows(space)
     if box.space[space.name]:len() == 0 then
         for _, row in ipairs(space.rows) do
             row = table.copy(row)
-            row[1] = row[1] == nil and ids.next(space) or row[1]
-            box.space[space.name]:insert(row)
+            row[1] = row[1] == nil and space.fields[1].is_serial and ids.next(space) or row[1]
+            box.space[space.name]:insert(binary.pack(row))
         end
     end
     leadership.commit(COMMIT_TIMEOUT)
@@ -101,11 +132,11 @@ end
 -- Extends the format last, because nodes serve a field as soon as it is in the format. Stops at a new field that is not ready.
 local function add_fields(space, found)
     local format = {}
-    for number, field in ipairs(spaces.format_of(space)) do
+    for number, field in ipairs(layout.format_of(space)) do
         local is_ready = try(found, space, number, 'field', function()
             local declared = space.fields[number]
             if declared.is_indexed then
-                ensure_index(space, field.name, {number, 1})
+                ensure_index(space, layout.sort_index(space, {declared}))
             end
             fill_default(space, declared)
         end)
@@ -141,14 +172,15 @@ local function check_references(space, field)
     return message
 end
 
-local function ensure_unique(space, field)
-    local existing, name = box.space[space.name], field.name .. '_unique'
-    if not field.is_unique or existing.index[name] ~= nil or existing.index[field.name] == nil then
+local function ensure_unique(space, fields)
+    local existing, wanted = box.space[space.name], layout.unique_index(fields)
+    local sorted = layout.find_index(existing, layout.sort_index(space, fields))
+    if sorted == nil or layout.find_index(existing, wanted) ~= nil then
         return nil
     end
-    local message = contradictions.in_unique(space, field)
+    local message = contradictions.in_unique(space, fields, sorted)
     if message == nil then
-        ensure_index(space, name, {field.number})
+        ensure_index(space, wanted)
     end
     return message
 end
@@ -157,11 +189,17 @@ end
 function space_schema.ensure(space, found)
     local is_created = try(found, space, nil, 'space', function()
         local is_new = box.space[space.name] == nil
+        ownership.claim(space.name)
         space_schema.create(space.name)
-        ensure_index(space, space.fields[1].name, {1})
-        ids.ensure(space, is_new)
+        ensure_index(space, layout.sort_index(space, space.key))
+        if space.key[1].is_serial then
+            ids.ensure(space, is_new)
+        end
     end)
     if is_created and add_fields(space, found) then
+        for i, fields in ipairs(space.sorted_by) do
+            try(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
+        end
         try(found, space, nil, 'rows', function() ensure_first_rows(space) end)
     end
 end
@@ -170,7 +208,9 @@ end
 function space_schema.check_rows(space, found)
     for number, field in ipairs(space.fields) do
         try(found, space, number, 'references', function() return check_references(space, field) end)
-        try(found, space, number, 'unique', function() return ensure_unique(space, field) end)
+    end
+    for i, fields in ipairs(space.unique) do
+        try(found, space, fields[1].number, 'unique ' .. i, function() return ensure_unique(space, fields) end)
     end
 end
 

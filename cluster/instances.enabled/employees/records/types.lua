@@ -3,6 +3,7 @@
 --   scalars             its names in GraphQL, which no space can have
 --   operators           the set of its groups of filter operators (records/filter.lua)
 --   parse(value)        converts a value from the gateway or config.yaml; nil if it has another type
+--   has(value)          true if a stored value has the type
 --   less(a, b)          the order of an index; neither value is null
 --   key(value)          a table key that is the same for equal values
 --
@@ -13,13 +14,17 @@
 --   forms(value)        all stored values that count as equal to it
 --   is_declarable(value)  false if config.yaml cannot have this value
 --   limits              if fields can declare min and max: {min, max: the defaults; check(limit): a problem or nil; convert(min, max)}
+--   verbatim            its variant for keys and existing spaces, which stores and compares values as they are given
+--   is_unordered        Tarantool has no index for it
 --   lowest              an index rejects keys below it
 --   alias, example      for messages: its name in other programs, and a value
 --   unavailable         why this Tarantool lacks the type
 --
 -- The gateway sends integers beyond 2^53 as text. Lua has integers beyond 10^14 as cdata, which is exact.
+local binary = require('records.binary')
 local decimal = require('decimal')
 local ffi = require('ffi')
+local json_types = require('records.json_types')
 local texts = require('records.texts')
 local utf8 = require('utf8')
 local uuid = require('uuid')
@@ -33,6 +38,18 @@ local ORDERED = {equality = true, list = true, range = true}
 
 local function less(a, b)
     return a < b
+end
+
+local function is_text(value)
+    return type(value) == 'string' and utf8.len(value) ~= nil
+end
+
+local function is_wide_integer(value)
+    return ffi.istype('uint64_t', value) or ffi.istype('int64_t', value)
+end
+
+local function is_integer(value)
+    return type(value) == 'number' and value % 1 == 0 or is_wide_integer(value)
 end
 
 -- True if YAML has not rounded this number. The same as isExactNumber() in src/records/exact-number.ts.
@@ -52,7 +69,8 @@ end
 types.string = {
     scalars = {'String'},
     operators = {equality = true, list = true, text = true},
-    parse = function(value) return type(value) == 'string' and utf8.len(value) ~= nil and value or nil end,
+    parse = function(value) return is_text(value) and value or nil end,
+    has = is_text,
     less = less,
     key = texts.normal,
     check = function(field, given)
@@ -78,6 +96,18 @@ types.string = {
     example = 'a text in quotes',
 }
 
+types.string.verbatim = setmetatable({
+    key = tostring,
+    forms = false,
+    check = function(field, text)
+        local length, min, max = utf8.len(text), field.min or 0, field.max
+        if length < min or length > (max or length) then
+            return ('must be %s characters long'):format(max and ('%d to %d'):format(min, max) or 'at least ' .. min), nil
+        end
+        return nil, text
+    end,
+}, {__index = types.string})
+
 -- Accepts a double if it is whole and cannot have been rounded.
 local function parse_integer(value)
     if type(value) == 'string' and value:match('^-?%d+$') then
@@ -95,7 +125,7 @@ end
 
 -- The gateway rounds integers beyond 2^53 in YAML, so such a limit stands for the whole range of the type.
 local function integer_limits(min, max)
-    return min >= -MAX_SAFE and min or nil, max <= MAX_SAFE and max or nil
+    return min and min >= -MAX_SAFE and min or nil, max and max <= MAX_SAFE and max or nil
 end
 
 types.unsigned = {
@@ -105,6 +135,7 @@ types.unsigned = {
         value = parse_integer(value)
         return value ~= nil and not (value < 0) and value or nil
     end,
+    has = function(value) return is_integer(value) and value >= 0 end,
     less = less,
     key = integer_key,
     is_declarable = is_exact,
@@ -116,6 +147,7 @@ types.integer = {
     scalars = {'Int', 'BigInt'},
     operators = ORDERED,
     parse = parse_integer,
+    has = is_integer,
     -- LuaJIT converts a negative number to unsigned when it compares it with an unsigned one.
     less = function(a, b)
         if (a < 0) ~= (b < 0) then
@@ -137,18 +169,26 @@ types.number = {
         value = type(value) ~= 'string' and tonumber(value) or nil
         return value ~= nil and math.abs(value) < math.huge and ffi.cast('double', value) or nil
     end,
+    has = function(value) return type(value) == 'number' or ffi.istype('double', value) or is_wide_integer(value) end,
     -- LuaJIT compares as integers if one value is cdata.
     less = function(a, b) return tonumber(a) < tonumber(b) end,
     key = tonumber,
     limits = {},
 }
 
-types.double = setmetatable({alias = 'float'}, {__index = types.number})
+-- Whole numbers stay integers, as other programs expect them.
+types.number.verbatim = setmetatable({
+    parse = function(value) return parse_integer(value) or types.number.parse(value) end,
+    key = function(value) return integer_key(is_wide_integer(value) and value or tonumber(value)) end,
+}, {__index = types.number})
+
+types.double = setmetatable({alias = 'float', verbatim = false}, {__index = types.number})
 
 types.boolean = {
     scalars = {'Boolean'},
     operators = UNORDERED,
     parse = function(value) if type(value) == 'boolean' then return value end end,
+    has = function(value) return type(value) == 'boolean' end,
     less = function(a, b) return not a and b end,
     key = tostring,
     alias = 'bool',
@@ -158,6 +198,7 @@ types.uuid = {
     scalars = {'UUID'},
     operators = UNORDERED,
     parse = function(value) return type(value) == 'string' and uuid.fromstr(value) or nil end,
+    has = function(value) return ffi.istype('struct tt_uuid', value) end,
     less = function(a, b) return tostring(a) < tostring(b) end,
     key = tostring,
     text = tostring,
@@ -191,6 +232,7 @@ types.decimal = {
     scalars = {'Decimal'},
     operators = ORDERED,
     parse = parse_decimal,
+    has = decimal.is_decimal,
     less = less,
     -- Tarantool has a negative zero.
     key = function(value) return value == 0 and '0' or tostring(decimal.trim(value)) end,
@@ -218,6 +260,7 @@ types.datetime = {
         local done, time = pcall(datetime.parse, (sign == '-' and sign or '') .. year .. rest .. zone)
         return done and time or nil
     end,
+    has = has_datetime and datetime.is_datetime,
     less = less,
     key = function(value) return ('%.0f.%09d'):format(value.epoch, value.nsec) end,
     -- Always in UTC.
@@ -232,5 +275,20 @@ types.datetime = {
     example = '2026-01-31T12:00:00+01:00',
     unavailable = not has_datetime and 'datetime needs Tarantool 2.10 or later' or nil,
 }
+
+types.varbinary = {
+    scalars = {'Base64'},
+    operators = UNORDERED,
+    parse = binary.from_base64,
+    has = binary.is,
+    less = types.uuid.less,
+    key = binary.to_base64,
+    text = binary.to_base64,
+    example = 'aGk=',
+}
+
+for name, field_type in pairs(json_types) do
+    types[name] = field_type
+end
 
 return types

@@ -1,8 +1,10 @@
 -- Under `start`, every save reaches the database, also one with a typo. Fields at the end of a format in which no row has a
--- value are therefore dropped when the declaration changes them. A `space` here is {name, format} of that declaration.
+-- value are therefore dropped when the declaration changes them. A `space` here is {name, format, unique} of that
+-- declaration; `unique` has the names of the fields of each unique key.
 local fiber = require('fiber')
+local indexes = require('records.indexes')
+local layout = require('records.layout')
 local problems = require('records.problems')
-local spaces = require('records.spaces')
 local write_pause = require('records.write_pause')
 
 local unused_fields = {}
@@ -13,7 +15,7 @@ local CHUNK = 1000
 -- The number of the first field that the declaration changes or omits; nil if it only adds fields.
 local function first_changed(space, format)
     for number, field in ipairs(format) do
-        if space.format[number] == nil or spaces.describe(field) ~= spaces.describe(space.format[number]) then
+        if space.format[number] == nil or layout.describe(field) ~= layout.describe(space.format[number]) then
             return number
         end
     end
@@ -51,9 +53,9 @@ local function obstacle_in_field(kept, wanted, has_rows)
     elseif wanted == nil then
         return not kept.is_nullable and ('%s is required, and cannot be removed while the space has rows'):format(kept.name)
     end
-    return spaces.describe(kept) ~= spaces.describe(wanted)
+    return layout.describe(kept) ~= layout.describe(wanted)
         and ('declared as (%s), but the rows are stored with (%s); keep that field, and add new ones at the end')
-            :format(spaces.describe(wanted), spaces.describe(kept))
+            :format(layout.describe(wanted), layout.describe(kept))
 end
 
 -- Returns the first problem that the space would have even after drop(), or nil.
@@ -74,12 +76,18 @@ end
 
 -- Drops the indexes of fields beyond `kept`, and those of a `unique` that is no longer declared.
 local function drop_indexes(space, existing, kept)
+    local format, is_declared = existing:format(), {}
+    for _, names in ipairs(space.unique) do
+        is_declared[table.concat(names, ' ')] = true
+    end
     for _, row in ipairs(box.space._index:select({existing.id})) do
-        local index = existing.index[row.iid]
-        local number = index.parts[1].fieldno
-        local was_unique = kept[number] and index.name == kept[number].name .. '_unique'
-        local is_dropped = number > #kept and number <= #existing:format()
-        if row.iid > 0 and (is_dropped or was_unique and not (space.format[number] or {}).is_unique) then
+        local index, fields, is_dropped = existing.index[row.iid], {}, false
+        for i, part in ipairs(index.parts) do
+            fields[i] = format[part.fieldno] or {name = ''}
+            is_dropped = is_dropped or (part.fieldno > #kept and part.fieldno <= #format)
+        end
+        local was_unique = index.name == layout.unique_index(fields).name and not is_declared[indexes.names_of(fields, ' ')]
+        if row.iid > 0 and (is_dropped or was_unique) then
             write_pause.alter(space.name, function() index:drop() end)
         end
     end

@@ -11,6 +11,10 @@ function validation.set(names)
     return set
 end
 
+local function unsupported(message)
+    return {status = 'not_applied', code = 'UNSUPPORTED', message = message}
+end
+
 -- Aborts parse() below. The arguments, as for string.format(), name what this version does not support.
 function validation.refuse(what, ...)
     error(what:format(...), 0)
@@ -18,7 +22,17 @@ end
 
 -- Aborts parse() below with a complete message, for a valid request that cannot be served.
 function validation.explain(message)
-    error({message = message}, 0)
+    error(unsupported(message), 0)
+end
+
+-- The reply to a request that needs something which only the owner of the cluster can add. The message says how.
+function validation.not_available(message)
+    return {status = 'rejected', code = 'NOT_AVAILABLE', message = message}
+end
+
+-- Aborts parse() below with that reply.
+function validation.lack(message)
+    error(validation.not_available(message), 0)
 end
 
 -- Refuses a key of `given` that is not in the set `known`. `given` may be nil or null.
@@ -30,14 +44,13 @@ function validation.check_keys(given, known, where)
     end
 end
 
--- Returns the result of parse(...), or nil and an UNSUPPORTED reply if it raises an error.
+-- Returns the result of parse(...), or nil and a reply if it raises an error.
 function validation.parse(parse, ...)
     local done, parsed = pcall(parse, ...)
     if done then
         return parsed
     end
-    local message = type(parsed) == 'table' and parsed.message or ('This version does not take %s'):format(parsed)
-    return nil, {status = 'not_applied', code = 'UNSUPPORTED', message = message}
+    return nil, type(parsed) == 'table' and parsed or unsupported(('This version does not take %s'):format(parsed))
 end
 
 return validation

@@ -8,13 +8,16 @@ local json = require('json')
 local leadership = require('replicaset.leadership')
 local operations = require('records.operations')
 local outcomes = require('records.outcomes')
+local ownership = require('records.ownership')
+local readiness = require('replicaset.readiness')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
+local vinyl_writes = require('records.vinyl_writes')
 
 local write = {}
 
 -- errcode.h
-local TUPLE_FOUND, MAX_TUPLE_SIZE = 3, 110
+local TUPLE_FOUND, MAX_TUPLE_SIZE, VINYL_MAX_TUPLE_SIZE = 3, 110, 139
 local OPTIONS = validation.set({'expires_at'})
 -- Every key except `request_id` and `deadline` must be part of the fingerprint.
 local REQUEST = validation.set({'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity'})
@@ -28,6 +31,9 @@ local MANY_ROWS = 20
 local function parse(request, options)
     validation.check_keys(request, REQUEST, 'a write')
     validation.check_keys(options, OPTIONS, 'the options of a write')
+    if readiness.problem() then
+        validation.lack(readiness.problem())
+    end
     return operations.parse(request)
 end
 
@@ -47,10 +53,9 @@ local function fingerprint_of(request)
     local optional = {}
     local space = spaces.find(request.space)
     for _, values in ipairs(space and {args.changes or {}, args.expected or {}} or {}) do
-        for number = 2, #space.fields do
-            local field = space.fields[number]
+        for _, field in ipairs(space.fields) do
             local value = values[field.name]
-            if not field.is_nullable and field.default == nil then
+            if not field.is_key and not field.is_nullable and field.default == nil then
                 table.insert(parts, value == nil and box.NULL or value)
             elseif type(value) ~= 'nil' then
                 table.insert(optional, {field.name, value, values == args.expected})
@@ -106,6 +111,8 @@ local function reply_to_error(err, stage)
         return not_applied('TRY_AGAIN', 'Another request for the same row is not confirmed yet'), true
     elseif code == MAX_TUPLE_SIZE then
         return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.memtx_max_tuple_size}, false
+    elseif code == VINYL_MAX_TUPLE_SIZE then
+        return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.vinyl_max_tuple_size}, false
     elseif kind == 'OutOfMemory' or err == outcomes.NO_ROOM then
         -- Matched by type: OutOfMemory is not a ClientError, so its code is 0 or missing.
         return not_applied('OUT_OF_MEMORY', tostring(err)), false
@@ -145,7 +152,7 @@ end
 
 -- Returns the reply, and true if an unconfirmed transaction is in the way, so that a retry can succeed soon.
 local function attempt(request_id, fingerprint, apply_operation, expires_at)
-    local requests = box.space.requests
+    local requests = ownership.requests()
     local stored = requests:get(request_id)
     if stored ~= nil then
         return stored_reply(stored, fingerprint), false
@@ -173,6 +180,18 @@ local function attempt(request_id, fingerprint, apply_operation, expires_at)
     return reply_to_error(reply, stage)
 end
 
+-- Like attempt(), in the two transactions of records/vinyl_writes.lua.
+local function attempt_in_vinyl(request_id, fingerprint, apply_operation, expires_at)
+    local stage, err = vinyl_writes.apply(request_id, fingerprint, apply_operation, expires_at)
+    if stage == nil then
+        return stored_reply(ownership.requests():get(request_id), fingerprint), false
+    elseif stage == 'request' or stage == 'outcome' then
+        return unconfirmed(tostring(err)), stage == 'request'
+    end
+    local reply = reply_to_error(err, stage)
+    return reply, reply.code == 'TRY_AGAIN'
+end
+
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds.
@@ -194,12 +213,13 @@ function write.write(request, options)
     if clock.monotonic() > expires_at then
         return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
     end
-    if not leadership.may_write() then
+    if not leadership.may_write() or ownership.requests() == nil then
         return not_applied('READ_ONLY', 'This node may not write now')
     end
+    local attempt_once = operations.is_vinyl(request) and attempt_in_vinyl or attempt
     local reply, is_pending
     repeat
-        reply, is_pending = attempt(key, fingerprint, apply_operation, expires_at)
+        reply, is_pending = attempt_once(key, fingerprint, apply_operation, expires_at)
         if is_pending then
             fiber.sleep(PENDING_PAUSE)
         end

@@ -4,6 +4,7 @@
 -- are two facts: a new leader is read-only until it owns the synchronous queue.
 local fiber = require('fiber')
 local linearizable = require('replicaset.linearizable')
+local readiness = require('replicaset.readiness')
 local stall = require('replicaset.stall')
 
 local leadership = {
@@ -31,9 +32,9 @@ function native.info()
     -- By replica id, which is not the number in the instance's name.
     local leader = info.replication[election.leader]
     return {
-        role = election.state,
+        role = native.is_writable_leader() and 'leader' or election.state,
         term = election.term,
-        leader = leader and leader.name,
+        leader = native.is_writable_leader() and info.name or leader and leader.name,
         writable = native.is_writable_leader(),
         read_only_reason = reason,
     }
@@ -47,8 +48,9 @@ function native.may_write()
     return not box.info.ro
 end
 
+-- Without elections, the node that the owner has made writable serves the reads of the leader.
 function native.is_writable_leader()
-    return not box.info.ro and box.info.election.state == 'leader' and owns_queue()
+    return not box.info.ro and (box.info.election.state == 'leader' and owns_queue() or not readiness.has_elections())
 end
 
 function native.fencing()
@@ -76,7 +78,7 @@ end
 -- A writable leader has been in contact with a quorum recently, and fencing stops it well before another can be
 -- elected. Only a process that was frozen can have missed that: then the quorum is asked.
 function native.read_as_leader(read, timeout)
-    if stall.is_recent() then
+    if stall.is_recent() and not readiness.problem() then
         return linearizable.read(read, timeout)
     end
     return read()

@@ -9,11 +9,12 @@
 --
 -- If a step fails, this node resumes as the leader. No acknowledged write can be lost: the votes follow the same rules
 -- as ever. If the target fails during step 3, an ordinary election follows, in which this node can be a candidate.
-local fiber = require('fiber')
-local log = require('log')
 local early_election = require('replicaset.early_election')
+local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
+local log = require('log')
 local members = require('replicaset.members')
+local readiness = require('replicaset.readiness')
 
 local POLL_INTERVAL = 0.0005
 
@@ -181,7 +182,9 @@ end
 function transfer.transfer_leadership(request)
     local deadline = fiber.clock() + request.timeout
     local info = leadership.info()
-    if current ~= nil then
+    if not readiness.has_elections() then
+        return {status = 'rejected', code = 'NOT_AVAILABLE', message = readiness.problem()}
+    elseif current ~= nil then
         return refused('IN_PROGRESS')
     end
     if not info.writable then

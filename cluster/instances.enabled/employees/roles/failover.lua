@@ -1,10 +1,11 @@
 -- Fast failover on Tarantool 3: a leader that is stopped resigns first, and followers start an election as soon as the
 -- leader's process has exited. A frozen process or a broken network is still detected by Tarantool's heartbeats.
-local fiber = require('fiber')
-local log = require('log')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local early_election = require('replicaset.early_election')
+local fiber = require('fiber')
+local log = require('log')
 local passwords = require('replicaset.passwords')
+local readiness = require('replicaset.readiness')
 local replication_recovery = require('replicaset.replication_recovery')
 
 -- Seconds. Tarantool ends all shutdown triggers after three.
@@ -50,8 +51,8 @@ end
 -- Called again when the configuration is reloaded, because the members may have changed.
 function role.apply()
     role.stop()
-    -- Tarantool 2.6: tarantool2/election.lua does the same.
-    if box.info.election == nil then
+    -- Tarantool 2.6: tarantool2/election.lua does the same. Another way of failover is left alone.
+    if box.info.election == nil or not readiness.has_elections() then
         return
     end
     running = {

@@ -1,14 +1,17 @@
 -- The declared spaces: their schema, which the leader creates, and the functions that the gateway and the peers call.
-local fiber = require('fiber')
-local log = require('log')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local declaration = require('records.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
+local entries = require('records.entries')
+local fiber = require('fiber')
+local globals = require('records.globals')
 local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
+local log = require('log')
 local older_leaders = require('changes.older_leaders')
 local outcomes = require('records.outcomes')
+local problems = require('records.problems')
 local query = require('records.query')
 local read_changes = require('changes.read')
 local recorder = require('changes.recorder')
@@ -18,8 +21,10 @@ local spaces = require('records.spaces')
 local status = require('replicaset.status')
 local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
+local validation = require('records.validation')
 local version_0_1 = require('replicaset.version_0_1')
 local version_0_2 = require('records.version_0_2')
+local vinyl_writes = require('records.vinyl_writes')
 local write = require('records.write')
 
 -- The change log has no function of its own, because an existing config.yaml would not grant it.
@@ -43,52 +48,65 @@ local API = {
     ['replicaset.yield_candidacy'] = candidate_backoff.yield_candidacy,
     ['replicaset.is_leader_down'] = early_election.is_leader_down,
 }
-for name, fn in pairs(version_0_2.functions) do
-    API[name] = fn
-end
 
-local function publish(functions)
-    local names = {}
-    for name, fn in pairs(functions) do
-        local module, key = name:match('^(%w+)%.([%w_]+)$')
-        rawset(_G, module, rawget(_G, module) or {})
-        _G[module][key] = fn
-        table.insert(names, name)
+-- Returns {name -> function} of the published functions, and the problems of the others.
+local function publish(declared)
+    local published, found = globals.publish(API)
+    globals.publish(version_0_1)
+    -- If another program owns the space, it may want the global, too.
+    local is_shared = (declared[spaces.FIRST] or {}).existing
+    for name, fn in pairs(is_shared and {} or globals.publish(version_0_2.functions)) do
+        published[name] = fn
     end
-    table.sort(names)
-    return names
-end
-
--- Without MVCC, Tarantool shows rows that no majority has confirmed and that may be rolled back.
-local function assert_confirmed_reads()
-    if leadership.has_synchronous_spaces() and not box.cfg.memtx_use_mvcc_engine then
-        error('roles.records needs database.use_mvcc_engine: true, or reads would return unconfirmed rows', 0)
-    end
+    return published, found
 end
 
 local SETTINGS = {changes = true, idempotency_max_records = true, idempotency_ttl = true, spaces = true}
+-- By the names of their fibers.
+local SWEEPERS = {outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes}
 
 local role = {}
 local running = {}
 
+-- A node starts with any declaration, and serves its valid spaces. A reload must not add a mistake: the last declaration stays.
+local function new_mistakes(given)
+    local found = {}
+    for _, text in ipairs(running.mistakes and problems.texts(select(2, declaration.parse(given))) or {}) do
+        found[#found + 1] = not running.mistakes[text] and text or nil
+    end
+    return found
+end
+
 -- Raises one error that lists all problems.
 function role.validate(config)
     config = config or {}
-    local _, problems = declaration.parse(config.spaces)
+    local found = new_mistakes(config.spaces)
     for _, problem in ipairs(outcomes.validate(config)) do
-        table.insert(problems, problem)
+        table.insert(found, problem)
     end
     for _, problem in ipairs(retention.validate(config.changes)) do
-        table.insert(problems, problem)
+        table.insert(found, problem)
     end
     for name in pairs(config) do
         if not SETTINGS[name] then
-            table.insert(problems, ('%s: is unknown; use changes, idempotency_max_records, idempotency_ttl, spaces'):format(name))
+            table.insert(found, ('%s: is unknown; use changes, idempotency_max_records, idempotency_ttl, spaces'):format(name))
         end
     end
-    if #problems > 0 then
-        error('roles_cfg["roles.records"] is invalid:\n  ' .. table.concat(problems, '\n  '), 0)
+    if #found > 0 then
+        error('roles_cfg["roles.records"] is invalid:\n  ' .. table.concat(found, '\n  '), 0)
     end
+end
+
+local function configure(config)
+    local declared, mistakes = declaration.parse(config.spaces)
+    local published, unpublished = publish(declared)
+    running.mistakes, running.functions = validation.set(problems.texts(mistakes)), entries.sorted_keys(published)
+    outcomes.configure(config)
+    spaces.configure(declared, problems.sorted(mistakes, unpublished))
+    older_leaders.start()
+    retention.configure(config.changes)
+    recorder.configure(config.changes ~= false and declared or {})
+    grants.configure(published, version_0_2.renamed)
 end
 
 -- `name` is the name of the role in config.yaml.
@@ -96,23 +114,15 @@ function role.apply_as(name, config)
     if running.name ~= nil and running.name ~= name then
         error('roles.employees is the former name of roles.records: remove it from `roles`', 0)
     end
-    assert_confirmed_reads()
-    outcomes.configure(config)
-    spaces.configure((declaration.parse(config.spaces)))
-    older_leaders.start()
-    retention.configure(config.changes)
-    recorder.configure(config.changes ~= false and spaces.declared or {})
-    grants.configure(API, version_0_2.renamed)
+    configure(config or {})
     if running.stop ~= nil then
         running.ensure_again()
         return
     end
     running.name = name
-    publish(version_0_1)
-    local names = publish(API)
     running.stop, running.ensure_again = leadership.on_writable(function()
         local term = leadership.info().term
-        local done, result = pcall(schema.ensure, names, version_0_2.renamed)
+        local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed)
         if done then
             grants.mark_granted(term)
         else
@@ -121,10 +131,10 @@ function role.apply_as(name, config)
         end
         return done and result
     end)
-    running.sweeper = fiber.new(outcomes.sweep_forever)
-    running.sweeper:name('outcome_sweeper', {truncate = true})
-    running.change_sweeper = fiber.new(retention.sweep_forever)
-    running.change_sweeper:name('change_sweeper', {truncate = true})
+    for sweeper, module in pairs(SWEEPERS) do
+        running[sweeper] = fiber.new(module.sweep_forever)
+        running[sweeper]:name(sweeper, {truncate = true})
+    end
     running.stop_watching = leadership.start()
 end
 
@@ -136,8 +146,9 @@ end
 function role.stop()
     running.stop()
     running.stop_watching()
-    pcall(running.sweeper.cancel, running.sweeper)
-    pcall(running.change_sweeper.cancel, running.change_sweeper)
+    for sweeper in pairs(SWEEPERS) do
+        pcall(running[sweeper].cancel, running[sweeper])
+    end
     recorder.configure({})
     running = {}
 end

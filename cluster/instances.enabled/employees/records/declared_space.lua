@@ -1,0 +1,158 @@
+-- One space of a declaration (records/declaration.lua): {name, singular, plural, existing, is_read_only, is_sync, fields, key,
+-- sorted_by, unique, rows}. `key` is a list of fields. `sorted_by` has such a list for each secondary index, `unique` for
+-- each unique key, whether the space or a field declares it. `existing` can be nil: records/ownership.lua decides then.
+local declared_field = require('records.declared_field')
+local entries = require('records.entries')
+local names = require('records.names')
+local validation = require('records.validation')
+local values = require('records.values')
+
+local declared_space = {}
+
+local SPACE_KEYS = {
+    description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
+    plural = 'string', read_only = 'boolean', rows = 'list', singular = 'string', unique = 'list',
+}
+-- Used by internal spaces, permissions, and fields of payloads and inputs.
+local RESERVED_NAMES = validation.set({
+    'bookmark', 'changes', 'cluster', 'constructor', 'election_terms', 'idempotency_key', 'requests',
+})
+local MAX_FIELDS = 100
+-- Tarantool's limit per space.
+local MAX_INDEXES = 128
+
+-- The numbers of the named fields. Nil unless `list` has different fields of the space.
+local function numbers_of(list, given)
+    local unused, numbers = {}, {}
+    for number, field in ipairs(entries.table_of(given.fields)) do
+        local name = entries.table_of(field).name or ''
+        unused[name] = unused[name] or number
+    end
+    for i, name in ipairs(entries.table_of(list)) do
+        if unused[name] == nil then
+            return nil
+        end
+        numbers[i], unused[name] = unused[name], nil
+    end
+    return numbers[1] and numbers
+end
+
+-- Omits invalid fields.
+local function fields_at(numbers, fields)
+    local found = {}
+    for _, number in ipairs(numbers) do
+        for _, field in ipairs(fields) do
+            found[#found + 1] = field.number == number and field or nil
+        end
+    end
+    return found
+end
+
+-- What fields need to know about their space, and about those that they refer to, before these are checked.
+local function outline_of(given)
+    local key, is_existing = numbers_of(given.key, given) or {1}, given.existing == true
+    local key_type = entries.table_of(entries.table_of(given.fields)[key[1]]).type
+    local is_serial = not is_existing and #key == 1 and key[1] == 1 and key_type == 'unsigned'
+    return {key = key, is_key = validation.set(key), key_type = key_type, is_existing = is_existing, is_serial = is_serial}
+end
+
+-- Returns the rows, with false in place of each invalid one.
+local function parse_rows(fields, given, path, report)
+    local rows = {}
+    for i, row_values in ipairs(given) do
+        local row_path = ('%s[%d]'):format(path, i - 1)
+        rows[i] = false
+        if type(row_values) ~= 'table' or entries.is_map(row_values) or #row_values > #fields then
+            report(row_path, ('must be a list of up to %d values'):format(#fields))
+        else
+            local row, row_problems = values.parse_row(fields, row_values, values.check_declared)
+            for number = 1, #fields do
+                report(('%s[%d]'):format(row_path, number - 1), row_problems[number])
+            end
+            rows[i] = next(row_problems) == nil and row
+        end
+    end
+    return rows
+end
+
+local function problem_with_name(name)
+    return not entries.is_name(name) and entries.NAME_RULE or (RESERVED_NAMES[name] and 'is a reserved name' or nil)
+end
+
+-- Returns the singular and the plural in snake case, or nil.
+local function parse_names(name, given, report)
+    local word = names.snake(name)
+    local singular = given.singular or (given.existing and not names.has_certain_singular(word) and word or names.singular(word))
+    local plural = given.plural or (names.snake(singular) == word and names.plural(word) or word)
+    local singular_problem = problem_with_name(singular)
+    local plural_problem = names.snake(plural) == names.snake(singular) and 'must differ from the singular' or problem_with_name(plural)
+    report(('spaces.%s.singular'):format(name), singular_problem)
+    report(('spaces.%s.plural'):format(name), plural_problem)
+    if singular_problem == nil and plural_problem == nil then
+        return names.snake(singular), names.snake(plural)
+    end
+end
+
+-- Returns the valid fields.
+local function parse_fields(given, all, path, report)
+    local list, fields = entries.table_of(given.fields), {}
+    if #list < 1 or #list > MAX_FIELDS then
+        report(path, ('must be a list of 1 to %d fields'):format(MAX_FIELDS))
+        return fields
+    end
+    local place = {space = outline_of(given), outline_of = function(name) return outline_of(entries.table_of(all[name])) end}
+    for number, field in ipairs(list) do
+        place.number, place.path = number, ('%s[%d]'):format(path, number - 1)
+        fields[#fields + 1] = declared_field.parse(field, place, report)
+    end
+    return fields
+end
+
+local function add_indexes(space, given, path, report)
+    report(path .. '.key', given.key and not numbers_of(given.key, given) and 'must be a list of different fields of the space')
+    space.key, space.sorted_by, space.unique = fields_at(outline_of(given).key, space.fields), {}, {}
+    for _, field in ipairs(space.fields) do
+        space.sorted_by[#space.sorted_by + 1] = field.is_indexed and {field} or nil
+        space.unique[#space.unique + 1] = field.is_unique and {field} or nil
+    end
+    for _, kind in ipairs({'indexes', 'unique'}) do
+        for i, list in ipairs(given[kind] or {}) do
+            local place, numbers = ('%s.%s[%d]'):format(path, kind, i - 1), numbers_of(list, given) or {}
+            report(place, #numbers < 2 and 'must be a list of 2 or more different fields of the space')
+            local fields = fields_at(numbers, space.fields)
+            for _, field in ipairs(fields) do
+                report(place, declared_field.problem_with_index_on(field))
+            end
+            space.sorted_by[#space.sorted_by + 1] = fields[1] and fields
+            space.unique[#space.unique + 1] = kind == 'unique' and fields[1] and fields or nil
+        end
+    end
+    local count = 1 + #space.sorted_by + #space.unique
+    report(path .. '.fields', count > MAX_INDEXES
+        and ('need %d indexes, but a space can have %d: index: true needs one, unique: true two'):format(count, MAX_INDEXES))
+end
+
+-- `all` has the entries of all spaces. Returns nil if the space has no valid names or no valid field.
+function declared_space.parse(name, all, report)
+    local path = 'spaces.' .. name
+    report(path, problem_with_name(name))
+    if not entries.is_map(all[name]) then
+        return report(path, 'must be a map with fields')
+    end
+    local given = entries.check_keys(all[name], SPACE_KEYS, path, report)
+    local space = {name = name, existing = given.existing, is_read_only = given.read_only == true, is_sync = given.is_sync ~= false}
+    if problem_with_name(name) == nil then
+        space.singular, space.plural = parse_names(name, given, report)
+    end
+    report(path .. '.is_sync', not space.is_sync and not space.existing and 'can be false only with existing: true')
+    report(path .. '.rows', #(given.rows or {}) > 0 and space.existing and 'is not for an existing space')
+    space.fields = parse_fields(given, all, path .. '.fields', report)
+    if #space.fields == 0 then
+        return nil
+    end
+    add_indexes(space, given, path, report)
+    space.rows = #space.fields == #given.fields and parse_rows(space.fields, given.rows or {}, path .. '.rows', report) or {}
+    return space.singular and space
+end
+
+return declared_space

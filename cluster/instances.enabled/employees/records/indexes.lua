@@ -1,0 +1,174 @@
+-- The indexes that a space has, found by their parts, whoever has created and named them.
+--
+-- An index is {handle, is_tree, width, columns, by_number, is_complete}. Its columns are its `width` parts, then the rest of the
+-- primary key, by which Tarantool sorts equal rows. They end before the first part that is unusable; `is_complete` is false then.
+-- A column is {field, number, is_nullable, collation, compare(a, b)}.
+local binary = require('records.binary')
+local fiber = require('fiber')
+local key_def = require('key_def')
+
+local indexes = {}
+
+-- {type -> the next type that has all of its values}; `scalar` for the others.
+local WIDER = {unsigned = 'integer', integer = 'number', double = 'number', decimal = 'number', scalar = 'any', map = 'any', array = 'any'}
+-- In formats of old versions of Tarantool.
+local ALIASES = {num = 'unsigned', uint = 'unsigned', int = 'integer', str = 'string', ['*'] = 'any'}
+-- Rows skipped between two yields.
+local CHUNK = 1000
+
+local function normal(type_name)
+    return ALIASES[type_name:lower()] or type_name:lower()
+end
+
+-- True if the type `outer` has all values of `inner`.
+function indexes.type_includes(outer, inner)
+    outer, inner = normal(outer), normal(inner)
+    return outer == inner or (inner ~= 'any' and indexes.type_includes(outer, WIDER[inner] or 'scalar'))
+end
+
+-- The result of the function is negative if `a` comes before `b`, and 0 if they are equal. Nulls come first.
+local function comparison(field, part)
+    local less = field.type.less
+    if less == nil or part.collation ~= nil or part.type ~= field.type_name or (part.type == 'number' and field.is_key) then
+        local definition = key_def.new({{fieldno = 1, type = 'scalar', collation = part.collation, is_nullable = true}})
+        return function(a, b)
+            return definition:compare(binary.pack({a == nil and box.NULL or a}), binary.pack({b == nil and box.NULL or b}))
+        end
+    end
+    return function(a, b)
+        if a == nil or b == nil then
+            return (a == nil and 0 or 1) - (b == nil and 0 or 1)
+        end
+        return less(a, b) and -1 or (less(b, a) and 1 or 0)
+    end
+end
+
+local function column_of(space, part)
+    local field = space.fields[part.fieldno]
+    if field == nil or part.sort_order == 'desc' or not indexes.type_includes(part.type, field.type_name) then
+        return nil
+    elseif field.default ~= nil and part.is_nullable and not space.is_filled[field] then
+        -- Its nulls are shown as the default, but not sorted as such.
+        return nil
+    end
+    local compare = comparison(field, part)
+    return {field = field, number = field.number, is_nullable = part.is_nullable, collation = part.collation, compare = compare}
+end
+
+local function describe(space, handle, primary)
+    local index = {handle = handle, is_tree = handle.type == 'TREE', width = #handle.parts, columns = {}, by_number = {}}
+    for _, parts in ipairs({handle.parts, primary.parts}) do
+        for _, part in ipairs(parts) do
+            if index.by_number[part.fieldno] == nil then
+                local column = column_of(space, part)
+                if column == nil then
+                    return index
+                end
+                table.insert(index.columns, column)
+                index.by_number[part.fieldno] = column
+            end
+        end
+    end
+    index.is_complete = true
+    return index
+end
+
+-- The indexes of a space of Tarantool, in the order of their ids.
+function indexes.handles(existing)
+    local handles = {}
+    for id, handle in pairs(existing.index) do
+        handles[#handles + 1] = type(id) == 'number' and handle or nil
+    end
+    table.sort(handles, function(a, b) return a.id < b.id end)
+    return handles
+end
+
+-- True if the index has each row once, by the values of whole fields. It may omit nulls in its first `count` parts.
+local function is_plain(handle, count)
+    for i, part in ipairs(handle.parts) do
+        if part.path ~= nil or (part.exclude_null and i > count) then
+            return false
+        end
+    end
+    return handle.func == nil and (handle.type == 'TREE' or handle.type == 'HASH')
+end
+
+-- The indexes that can serve reads of a served space (records/spaces.lua).
+function indexes.of(space, existing)
+    local found = {}
+    for _, handle in ipairs(indexes.handles(existing)) do
+        found[#found + 1] = is_plain(handle, 0) and describe(space, handle, existing.index[0]) or nil
+    end
+    return found
+end
+
+-- The first index of Tarantool that finds rows by values of these fields, or nil.
+function indexes.beginning_with(existing, fields)
+    for _, handle in ipairs(indexes.handles(existing)) do
+        local fits = is_plain(handle, #fields) and (handle.type == 'TREE' or #handle.parts == #fields)
+        for i, field in ipairs(fields) do
+            local part = handle.parts[i]
+            fits = fits and part ~= nil and part.fieldno == field.number and indexes.type_includes(part.type, field.type_name)
+        end
+        if fits then
+            return handle
+        end
+    end
+    return nil
+end
+
+function indexes.names_of(fields, separator)
+    local names = {}
+    for i, field in ipairs(fields) do
+        names[i] = field.name
+    end
+    return table.concat(names, separator)
+end
+
+-- Returns a function that returns the next row, or nil at the end. In vinyl, it yields.
+function indexes.open(index, key, options)
+    local step, parameter, state = index.handle:pairs(binary.pack(key), options):unwrap()
+    return function()
+        local row
+        state, row = step(parameter, state)
+        return row
+    end
+end
+
+-- Omits the first rows of an iterator, until `is_wanted(row)`. Yields if they are many.
+function indexes.skip(next_row, is_wanted)
+    local has_begun = false
+    return function()
+        local row, skipped = next_row(), 0
+        while not has_begun and row ~= nil and not is_wanted(row) do
+            skipped = skipped + 1
+            if skipped % CHUNK == 0 then
+                fiber.yield()
+            end
+            row = next_row()
+        end
+        has_begun = true
+        return row
+    end
+end
+
+-- Like open(), after a value for each column. A key can have only the parts of the index. Where these are not unique,
+-- Tarantool 2.6 has to skip the earlier rows with equal parts, until `is_after(row)`.
+function indexes.open_after(index, position, direction, is_after)
+    if #position == index.width then
+        return indexes.open(index, position, {iterator = direction.exclusive})
+    end
+    local key, row, has_null = {unpack(position, 1, index.width)}, {}, false
+    for i, column in ipairs(index.columns) do
+        for number = #row + 1, column.number do
+            row[number] = box.NULL
+        end
+        row[column.number], has_null = position[i], has_null or position[i] == nil
+    end
+    if index.handle.tuple_pos ~= nil and (has_null or not index.handle.unique) then
+        return indexes.open(index, key, {iterator = direction.inclusive, after = row})
+    end
+    return indexes.skip(indexes.open(index, key, {iterator = direction.inclusive}), is_after)
+end
+
+return indexes

@@ -1,0 +1,87 @@
+-- The field types (records/types.lua) whose values travel as JSON text.
+local binary = require('records.binary')
+local ffi = require('ffi')
+local json = require('json').new()
+local utf8 = require('utf8')
+
+-- Tarantool encodes up to 128 levels, and the change log adds some.
+local MAX_DEPTH = 100
+json.cfg({decode_max_depth = MAX_DEPTH, decode_invalid_numbers = false})
+
+local function is_map(value)
+    return type(value) == 'table' and (getmetatable(value) or {}).__serialize == 'map'
+end
+
+-- False for what JSON lacks: infinity, NaN, and a text that is not UTF-8.
+local function is_json(value, depth)
+    if type(value) == 'table' then
+        for key, item in pairs(value) do
+            if depth >= MAX_DEPTH or not is_json(key, depth + 1) or not is_json(item, depth + 1) then
+                return false
+            end
+        end
+    elseif type(value) == 'number' then
+        return math.abs(value) < math.huge
+    end
+    return type(value) ~= 'string' or utf8.len(value) ~= nil
+end
+
+local function encode_scalar(value)
+    if type(value) == 'number' or ffi.istype('double', value) then
+        local number = tonumber(value)
+        local short = ('%.15g'):format(number)
+        return tonumber(short) == number and short or ('%.17g'):format(number)
+    end
+    return json.encode(type(value) == 'cdata' and binary.is(value) and binary.to_base64(value) or value)
+end
+
+-- Unlike json.encode(), keeps all digits of a number, and sorts the keys of a map: equal values have equal texts.
+local function encode(value)
+    if type(value) ~= 'table' then
+        return encode_scalar(value)
+    end
+    local items = {}
+    if not is_map(value) then
+        for i, item in ipairs(value) do
+            items[i] = encode(item)
+        end
+        return '[' .. table.concat(items, ',') .. ']'
+    end
+    for key, item in pairs(value) do
+        table.insert(items, json.encode(type(key) == 'string' and key or encode(key)) .. ':' .. encode(item))
+    end
+    table.sort(items)
+    return '{' .. table.concat(items, ',') .. '}'
+end
+
+local function json_type(example, has_shape)
+    local function has(value)
+        return has_shape(value) and is_json(value, 0)
+    end
+    return {
+        scalars = {'JSON'},
+        operators = {},
+        parse = function(text)
+            local done, value = pcall(json.decode, text)
+            if type(text) == 'string' and done and value ~= nil and has(value) then
+                return value
+            end
+        end,
+        has = has,
+        key = encode,
+        text = encode,
+        is_unordered = true,
+        example = example,
+    }
+end
+
+local scalar = json_type('1', function(value) return type(value) ~= 'table' end)
+-- It has no less(): Tarantool compares its values (records/indexes.lua).
+scalar.operators, scalar.is_unordered = {equality = true, list = true}, false
+
+return {
+    map = json_type('{}', is_map),
+    array = json_type('[]', function(value) return type(value) == 'table' and not is_map(value) end),
+    any = json_type('{}', function() return true end),
+    scalar = scalar,
+}

@@ -1,0 +1,127 @@
+-- Compares a space of another program with its declaration. Only its owner may change it, so each message has the line to add.
+local indexes = require('records.indexes')
+local leadership = require('replicaset.leadership')
+local problems = require('records.problems')
+
+local needs = {}
+
+function needs.index(space, fields, kind)
+    local existing, parts = box.space[space.name], {}
+    local format, name = existing:format(), indexes.names_of(fields, '_')
+    for i, field in ipairs(fields) do
+        local is_nullable = (format[field.number] or field).is_nullable
+        parts[i] = ("{%d, '%s'%s}"):format(field.number, field.type_name, is_nullable and ', is_nullable = true' or '')
+    end
+    while existing.index[name] ~= nil do
+        name = name .. '_'
+    end
+    return ("needs an index: box.space.%s:create_index('%s', {unique = %s, parts = {%s}})")
+        :format(space.name, name, kind == 'unique', table.concat(parts, ', '))
+end
+
+local function sync_line(space)
+    return ('box.space.%s:alter({is_sync = true})'):format(space.name)
+end
+
+local function is_asynchronous(space)
+    return leadership.has_synchronous_spaces() and not box.space[space.name].is_sync
+end
+
+-- What would let the change log record a served space, or false.
+function needs.for_changes(space)
+    return space.is_replicated and not space.is_vinyl and is_asynchronous(space)
+        and 'changes are recorded only for a synchronous space: ' .. sync_line(space)
+end
+
+local function conflict_in_key(space, primary)
+    if #primary.parts == #space.key and indexes.beginning_with(box.space[space.name], space.key) == primary then
+        return nil
+    end
+    local names, types = {}, {}
+    for i, part in ipairs(primary.parts) do
+        names[i] = (space.fields[part.fieldno] or {name = 'field ' .. part.fieldno}).name .. (part.path or '')
+        types[i] = part.type
+    end
+    return ('its primary index needs key: [%s], of type %s'):format(table.concat(names, ', '), table.concat(types, ', '))
+end
+
+-- A field may be declared with another name, but not with that of another field.
+local function conflict_in_field(field, format)
+    for number, other in ipairs(format) do
+        if other.name == field.name and number ~= field.number then
+            return ('the space has %s as fields[%d]; declare the fields in its order'):format(field.name, number - 1)
+        end
+    end
+    local stored = (format[field.number] or {}).type or 'any'
+    local is_possible = indexes.type_includes(stored, field.type_name) or indexes.type_includes(field.type_name, stored)
+    return not is_possible and ('declared as %s, but the space has type: %s'):format(field.type_name, stored) or nil
+end
+
+-- The problems that keep a space from being served.
+function needs.conflicts(space, existing)
+    if existing == nil or existing.index[0] == nil then
+        return {problems.new(space, nil, 'its owner has not created it, or its primary index')}
+    end
+    local format, of_key = existing:format(), conflict_in_key(space, existing.index[0])
+    local found = {of_key and problems.new(space, nil, of_key)}
+    for number, field in ipairs(space.fields) do
+        local message = conflict_in_field(field, format)
+        found[#found + 1] = message and problems.new(space, number, message)
+    end
+    return found
+end
+
+-- vshard moves the rows of every space with this index, and only its routers know the bucket of a row.
+local function is_sharded(existing)
+    local storage = package.loaded['vshard.storage']
+    return box.space._bucket ~= nil and existing.index[storage and storage.internal.shard_index or 'bucket_id'] ~= nil
+end
+
+-- Why no row can be written, or nil.
+function needs.for_writes(space, existing)
+    if is_sharded(existing) then
+        return ('vshard shards %s, so only its routers may write to it; declare read_only: true'):format(space.name)
+    end
+    for _, fields in ipairs(space.unique) do
+        if indexes.beginning_with(existing, fields) == nil then
+            return 'a unique key ' .. needs.index(space, fields, 'unique')
+        end
+    end
+    return nil
+end
+
+-- Why no row can be added, or nil.
+function needs.for_adding(space, existing)
+    local lines, required = {}, 0
+    for i, field in ipairs({unpack(existing:format(), #space.fields + 1)}) do
+        lines[i] = ('{name: %s, type: %s%s}'):format(field.name, field.type or 'any', field.is_nullable and ', is_nullable: true' or '')
+        required = not field.is_nullable and field.default == nil and field.default_func == nil and i or required
+    end
+    return required > 0
+        and ('a new row of %s needs fields that are not declared: %s'):format(space.name, table.concat(lines, ', ', 1, required)) or nil
+end
+
+-- The problems of a served space: what it lacks for a part of its declaration.
+function needs.of_served(space, existing)
+    local found = {}
+    local function report(number, message)
+        found[#found + 1] = message and problems.new(space, number, message) or nil
+    end
+    local is_unique = {}
+    for _, fields in ipairs(space.unique) do
+        is_unique[indexes.names_of(fields, ' ')] = 'unique'
+    end
+    for _, fields in ipairs(space.sorted_by) do
+        local kind = is_unique[indexes.names_of(fields, ' ')]
+        report(fields[1].number, indexes.beginning_with(existing, fields) == nil and needs.index(space, fields, kind))
+    end
+    report(nil, not space.is_read_only and (is_sharded(existing) and space.write_obstacle or space.add_obstacle))
+    if not space.is_replicated then
+        report(nil, space.is_sync and 'its rows are not replicated; declare is_sync: false')
+    elseif space.is_sync and is_asynchronous(space) then
+        report(nil, 'it is asynchronous; declare is_sync: false, or run ' .. sync_line(space))
+    end
+    return found
+end
+
+return needs

@@ -1,0 +1,85 @@
+-- Adds, updates and removes rows, in the open transaction. Each function returns the reply.
+--
+-- The transaction does not yield before its commit, so its checks still hold at the commit: a row never refers to a row
+-- that a concurrent transaction removes (test/cluster/spaces/references.test.ts). Vinyl yields, and aborts on a conflict.
+local binary = require('records.binary')
+local constraints = require('records.constraints')
+local ids = require('records.ids')
+local new_keys = require('records.new_keys')
+local rejections = require('records.rejections')
+local spaces = require('records.spaces')
+local wire = require('records.wire')
+
+-- add_row(), update() and remove() return the row, or nil and a rejection. `known` is from constraints.look_ahead().
+local function add_row(space, given, known)
+    local row = table.copy(given)
+    local rejection = new_keys.complete(space, row) or constraints.check(space, row, nil, known)
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    return box.space[space.name]:insert(binary.pack(row))
+end
+
+-- `expected` is a list of {field, key}: the values that the row must still have.
+local function has_values(row, expected)
+    for _, wanted in ipairs(expected) do
+        local field, value = wanted.field, row[wanted.field.number]
+        if value == nil then
+            value = field.default
+        end
+        if (value ~= nil and (not field.type.has(value) or field.type.key(value)) or nil) ~= wanted.key then
+            return false
+        end
+    end
+    return true
+end
+
+local function update(space, write, known)
+    local row = box.space[space.name]:get(write.key)
+    if row == nil or not has_values(row, write.expected) then
+        return nil, rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
+    end
+    local changed = spaces.change(row, write.changes)
+    local rejection = constraints.check(space, changed, row, known)
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    return box.space[space.name]:replace(changed)
+end
+
+local function remove(space, write)
+    if write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl) then
+        return nil, rejections.of_row(space, '_IN_USE', {id = write.id})
+    end
+    local row = box.space[space.name]:get(write.key)
+    if row == nil then
+        return nil, rejections.of_row(space, '_NOT_FOUND', {id = write.id})
+    end
+    box.space[space.name]:delete(write.key)
+    if space.has_serial_ids then
+        ids.retire(space, row[1])
+    end
+    -- A trigger can keep the row.
+    return not (space.is_existing and box.space[space.name]:get(write.key)) and row or nil
+end
+
+local function add(space, rows, known)
+    local added, rejection = {}, nil
+    for i, row in ipairs(rows) do
+        added[i], rejection = rejections.catch(add_row, space, row, known[i])
+        if rejection ~= nil then
+            rejection.place = i - 1
+            return rejection
+        end
+    end
+    return {status = 'ok', rows = wire.rows(space, added)}
+end
+
+local function of_one_row(change)
+    return function(space, write, known)
+        local row, rejection = rejections.catch(change, space, write, known)
+        return rejection or {status = 'ok', rows = wire.rows(space, {row})}
+    end
+end
+
+return {add = add, update = of_one_row(update), remove = of_one_row(remove)}
