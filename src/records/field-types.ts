@@ -34,7 +34,17 @@ export interface FieldType extends Comparison {
   readonly operators: readonly OperatorGroup[];
   /** The input of the console: web/console/state/inputs.ts. */
   readonly input:
-    'bigInteger' | 'boolean' | 'code' | 'decimal' | 'float' | 'id' | 'integer' | 'json' | 'text' | 'time';
+    | 'bigInteger'
+    | 'boolean'
+    | 'code'
+    | 'decimal'
+    | 'float'
+    | 'id'
+    | 'integer'
+    | 'json'
+    | 'key'
+    | 'text'
+    | 'time';
   /** The name of the type in other programs, for the message about a mistake. */
   readonly alias?: string;
   /** For messages and example operations, if the name of the type does not tell how a value is written. */
@@ -150,13 +160,17 @@ const float: FieldType = {
   checkOperand: checkFinite,
   // Tarantool sends whole numbers as integers.
   read: (value) => (typeof value === 'bigint' ? Number(value) : value),
-  parseId: (text) => {
-    const number = Number(text);
-    // A `number` of Tarantool can be an integer of 64 bits, which JavaScript would round.
-    if (isPlainInteger(text)) return BigInt(number) === BigInt(text) ? number : text;
-    return Number.isFinite(number) && String(number) === text ? number : null;
-  },
+  parseId: parseFloatId,
 };
+
+function parseFloatId(text: string): number | null {
+  const number = Number(text);
+  const isExact = isPlainInteger(text) ? BigInt(number) === BigInt(text) : String(number) === text;
+  return isExact && Number.isFinite(number) ? number : null;
+}
+
+const unsigned = integerType(0n, 2n ** 64n - 1n);
+const integer = integerType(-(2n ** 63n), 2n ** 63n - 1n);
 
 /** Its values travel as JSON text. */
 function jsonType(noun: string, example: string, has: (value: unknown) => boolean): FieldType {
@@ -202,9 +216,13 @@ export const fieldTypes = table({
     checkOperand: (value, limits) => problemWithSearchText(String(value), limits),
     normalize: (value) => normalText(String(value)),
   },
-  unsigned: integerType(0n, 2n ** 64n - 1n),
-  integer: { ...integerType(-(2n ** 63n), 2n ** 63n - 1n), alias: 'int' },
-  number: float,
+  unsigned,
+  integer: { ...integer, alias: 'int' },
+  number: {
+    ...float,
+    // It can be an integer of 64 bits, which JavaScript would round.
+    parseId: (text) => parseFloatId(text) ?? unsigned.parseId?.(text) ?? integer.parseId?.(text) ?? null,
+  },
   double: { ...float, alias: 'float' },
   boolean: {
     scalar: GraphQLBoolean,
@@ -317,7 +335,7 @@ function asId(name: TypeName): FieldType {
     parseId(String(value)) === null ? `must be of type ${name}, such as "${example}"` : null;
   return {
     ...serialId,
-    input: 'code',
+    input: 'key',
     example: name === 'string' ? 'a' : example,
     accepts,
     compare,
