@@ -36,7 +36,11 @@ export class NodeReloader {
     const { leader } = observer.view;
     if (leader === null)
       throw new OperatorError('There is no leader', ['the change is applied after the next election']);
-    const prepared = await this.#run(leader, 'prepare', cluster.spaces.filter(({ isExisting }) => !isExisting).map(formatOf));
+    const prepared = await this.#run(
+      leader,
+      'prepare',
+      cluster.spaces.filter(({ isExisting }) => !isExisting).map(formatOf),
+    );
     try {
       await this.#onFollowers(leader, 'wait_for_position', prepared);
       await this.#reloadAll(leader, text);

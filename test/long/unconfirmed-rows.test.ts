@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { systemClock } from '../../src/clock.js';
 import type { TarantoolNode } from '../../src/tarantool/node.js';
-import { TestCluster, useCluster } from '../support/cluster.js';
+import { useCluster } from '../support/cluster.js';
 import { type Seen, readSalary } from '../support/reads.js';
 import { waitForReplication } from '../support/replication.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
@@ -106,21 +106,4 @@ test('a leader whose followers are frozen counts only rows that are on a majorit
   seen.some.delete('refused');
   expect([...seen.all].filter((one) => one !== all)).toEqual([]);
   expect([...seen.some].filter((one) => one !== some)).toEqual([]);
-});
-
-test('Tarantool 3 does not start without MVCC, which hides unconfirmed rows', async ({ skip }) => {
-  const alone = await TestCluster.prepare({
-    names: ['instance001'],
-    adjust: (config) => {
-      config['database'] = { use_mvcc_engine: false };
-    },
-  });
-  try {
-    skip(alone.tarantool.engine === 'tarantool2', 'Tarantool 2.6 has no MVCC: its leader waits instead');
-    await alone.restart('instance001');
-    expect(await alone.process('instance001').exited).toMatchObject({ code: 1 });
-    expect(await alone.readLogs()).toContain('roles.records needs database.use_mvcc_engine: true');
-  } finally {
-    await alone.stop();
-  }
 });

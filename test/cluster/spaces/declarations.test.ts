@@ -459,7 +459,10 @@ describe('with an invalid declaration, a command exits and lists all problems', 
 
   test.each(['the gateway', 'employee-gateway check'])('%s', async (what) => {
     const args = [command, what === 'the gateway' ? 'serve' : 'check'];
-    const running = promisify(execFile)(process.execPath, args, { cwd: packageRoot, env: { CLUSTER_CONFIG: configPath } });
+    const running = promisify(execFile)(process.execPath, args, {
+      cwd: packageRoot,
+      env: { CLUSTER_CONFIG: configPath },
+    });
     const { stdout, stderr } = await running.then(
       () => expect.fail('It did not fail'),
       (error: { stdout: string; stderr: string }) => error,

@@ -30,12 +30,10 @@ function parseKind(line: string): Kind {
     line.split('\t');
   const has = (trait: string): boolean => more.split(', ').includes(trait);
   const fieldsOf = (list: string, word: string): Field[] =>
-    list
-      .split(/[+,]/)
-      .map((each, index) => ({
-        name: has('names not snake_case') ? `${word}Field${index}` : `${word}_${index}`,
-        type: each,
-      }));
+    list.split(/[+,]/).map((each, index) => ({
+      name: has('names not snake_case') ? `${word}Field${index}` : `${word}_${index}`,
+      type: each,
+    }));
   const key = keyTypes === 'unsigned' ? [{ name: 'id', type: keyTypes }] : fieldsOf(keyTypes, 'key');
   const values = has('one field only') ? [] : fieldsOf(types || 'string,unsigned', 'value');
   const indexes = Object.entries(secondaryIndexes)

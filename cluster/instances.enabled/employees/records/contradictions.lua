@@ -1,9 +1,9 @@
 -- Finds rows that violate a constraint that was declared later: dangling references, and duplicates in a unique field.
 -- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
+local binary = require('records.binary')
 local fiber = require('fiber')
 local garbage = require('records.garbage')
 local indexes = require('records.indexes')
-local key_def = require('key_def')
 local problems = require('records.problems')
 local values = require('records.values')
 
@@ -36,18 +36,19 @@ function contradictions.in_reference(space, field)
     local row = index:min()
     while row ~= nil do
         local value = row[field.number]
-        if value ~= nil and target:get({value}) == nil then
-            for _, found in ipairs(index:select({value}, {limit = problems.MAX_IDS - #dangling})) do
+        local key = binary.pack({value == nil and box.NULL or values.for_index(field, value)})
+        if value ~= nil and target:get(key) == nil then
+            for _, found in ipairs(index:select(key, {limit = problems.MAX_IDS - #dangling})) do
                 table.insert(dangling, found)
             end
-            count = count + index:count({value})
+            count = count + index:count(key)
         end
         examined = examined + 1
         if examined % CHUNK == 0 then
             collect_and_yield()
         end
         -- Skips all other rows with the same value.
-        row = index:select({value == nil and box.NULL or value}, {iterator = 'GT', limit = 1})[1]
+        row = index:select(key, {iterator = 'GT', limit = 1})[1]
     end
     return count > 0
         and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
@@ -55,7 +56,7 @@ end
 
 -- Returns a message that names the first groups of rows with equal values, or nil. `index` has the fields and the key.
 function contradictions.in_unique(space, fields, index)
-    local definition, named, groups = key_def.new(index.parts), {}, 0
+    local definition, named, groups = indexes.definition_of(index), {}, 0
     local key, group, count = nil, {}, 0
     local function end_group()
         if count > 1 then

@@ -117,6 +117,15 @@ function indexes.beginning_with(existing, fields)
     return nil
 end
 
+-- The key_def of an index of Tarantool. Version 2.6 has none for varbinary.
+function indexes.definition_of(handle)
+    local parts = table.deepcopy(handle.parts)
+    for _, part in ipairs(parts) do
+        part.type = part.type == 'varbinary' and 'scalar' or part.type
+    end
+    return key_def.new(parts)
+end
+
 function indexes.names_of(fields, separator)
     local names = {}
     for i, field in ipairs(fields) do

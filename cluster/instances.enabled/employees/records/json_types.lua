@@ -6,6 +6,8 @@ local utf8 = require('utf8')
 
 -- Tarantool encodes up to 128 levels, and the change log adds some.
 local MAX_DEPTH = 100
+local LONG_NUMBER = ('%d'):rep(19)
+
 json.cfg({decode_max_depth = MAX_DEPTH, decode_invalid_numbers = false})
 
 local function is_map(value)
@@ -54,6 +56,28 @@ local function encode(value)
     return '{' .. table.concat(items, ',') .. '}'
 end
 
+-- json.decode() clamps whole numbers to 64 bits, unless they have a fraction.
+local function with_fractions(text)
+    local function mark(number)
+        return number:match('^-?%d+$') and tonumber64(number) == nil and number .. '.0' or nil
+    end
+    return (text:gsub('\\.', {['\\"'] = '\\u0022'}):gsub('([^"]*)("?[^"]*"?)', function(outside, quoted)
+        return outside:gsub('[%d.eE+-]+', mark) .. quoted
+    end))
+end
+
+-- An update on Tarantool 2.6 encodes any whole Lua number as an integer, which overflows.
+local function with_doubles(value)
+    for key, item in pairs(type(value) == 'table' and value or {}) do
+        value[key] = with_doubles(item)
+    end
+    return type(value) == 'number' and math.abs(value) >= 2 ^ 63 and math.abs(value) < math.huge and ffi.cast('double', value) or value
+end
+
+local function decode(text)
+    return with_doubles(json.decode(text:find(LONG_NUMBER) and with_fractions(text) or text))
+end
+
 local function json_type(example, has_shape)
     local function has(value)
         return has_shape(value) and is_json(value, 0)
@@ -62,8 +86,8 @@ local function json_type(example, has_shape)
         scalars = {'JSON'},
         operators = {},
         parse = function(text)
-            local done, value = pcall(json.decode, text)
-            if type(text) == 'string' and done and value ~= nil and has(value) then
+            local done, value = pcall(decode, text)
+            if done and value ~= nil and has(value) then
                 return value
             end
         end,

@@ -103,14 +103,19 @@ end
 
 -- Endings of singular words that look like plurals.
 local NO_PLURALS = 'sis ss us ^alias ^atlas ^axis ^bias ^canvas ^chaos ^gas ^iris ^lens ^means ^news ^series ^species'
+local PLURALS_IN_US = 'menus skus gurus ^cpus ^gpus ^emus'
 
-function names.has_certain_singular(name)
-    for ending in NO_PLURALS:gmatch('%S+') do
+local function ends_in_any(name, endings)
+    for ending in endings:gmatch('%S+') do
         if without(name, ending) ~= nil then
-            return false
+            return true
         end
     end
-    return true
+    return false
+end
+
+function names.has_certain_singular(name)
+    return not ends_in_any(name, NO_PLURALS) or ends_in_any(name, PLURALS_IN_US)
 end
 
 -- The types and queries of a space.

@@ -1,5 +1,6 @@
 -- Compares a space of another program with its declaration. Only its owner may change it, so each message has the line to add.
 local indexes = require('records.indexes')
+local layout = require('records.layout')
 local leadership = require('replicaset.leadership')
 local problems = require('records.problems')
 
@@ -101,6 +102,20 @@ function needs.for_adding(space, existing)
         and ('a new row of %s needs fields that are not declared: %s'):format(space.name, table.concat(lines, ', ', 1, required)) or nil
 end
 
+local function can_sort(space, fields)
+    local numbers = layout.sort_index(space, fields).numbers
+    for _, index in ipairs(space.indexes) do
+        local fits = index.is_tree and index.is_complete
+        for i, column in ipairs(index.columns) do
+            fits = fits and column.number == numbers[i]
+        end
+        if fits then
+            return true
+        end
+    end
+    return false
+end
+
 -- The problems of a served space: what it lacks for a part of its declaration.
 function needs.of_served(space, existing)
     local found = {}
@@ -113,9 +128,14 @@ function needs.of_served(space, existing)
     end
     for _, fields in ipairs(space.sorted_by) do
         local kind = is_unique[indexes.names_of(fields, ' ')]
-        report(fields[1].number, indexes.beginning_with(existing, fields) == nil and needs.index(space, fields, kind))
+        -- A constraint needs only lookups, which a hash index or a longer one serves, too.
+        local is_constraint = kind ~= nil or (#fields == 1 and fields[1].references ~= nil)
+        local has_index = is_constraint and indexes.beginning_with(existing, fields) or can_sort(space, fields)
+        report(fields[1].number, not has_index and needs.index(space, fields, kind))
     end
     report(nil, not space.is_read_only and (is_sharded(existing) and space.write_obstacle or space.add_obstacle))
+    report(nil, space.existing == nil and not space.is_vinyl
+        and 'another program has created it; declare existing: true, or existing: false to let the leader extend it')
     if not space.is_replicated then
         report(nil, space.is_sync and 'its rows are not replicated; declare is_sync: false')
     elseif space.is_sync and is_asynchronous(space) then

@@ -35,7 +35,7 @@ end
 -- Must precede the creation of a space, so that the next leader completes it.
 function ownership.claim(name)
     if not ownership.is_claimed(name) then
-        box.begin()
+        box.begin({is_sync = true})
         box.space._schema:replace({CLAIM_PREFIX .. name})
         leadership.commit(COMMIT_TIMEOUT)
     end

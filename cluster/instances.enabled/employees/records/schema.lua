@@ -173,10 +173,12 @@ function schema.ensure(function_names, renamed)
     public_role.revoke_public_privileges(spaces.declared)
     recorder.ensure()
     ensure_requests()
-    vinyl_writes.ensure(spaces.declared)
     spaces.invalidate()
     -- A reload can replace the declaration meanwhile.
     local declared, found = spaces.declared, {}
+    -- Before the steps: an owner can create a space between them.
+    local has_differences = next(spaces.differences()) ~= nil
+    vinyl_writes.ensure(declared)
     for_each_space(declared, space_schema.ensure, found)
     -- After the initial rows: otherwise a waiting client could write first, and take their ids.
     ensure_functions(function_names, renamed)
@@ -184,7 +186,7 @@ function schema.ensure(function_names, renamed)
     report(found)
     migrate()
     ensured = declared
-    return #found == 0 and next(spaces.differences()) == nil
+    return #found == 0 and not has_differences and next(spaces.differences()) == nil
 end
 
 -- ensure() repeats while a space has a problem, and would restore what records/reload.lua drops for the next declaration.

@@ -8,7 +8,6 @@
 --   is_filled           the set of the fields whose default the leader has written into older rows
 --   write_obstacle, add_obstacle   messages, if such writes are refused
 local indexes = require('records.indexes')
-local key_def = require('key_def')
 local layout = require('records.layout')
 local needs = require('records.needs')
 local types = require('records.types')
@@ -29,7 +28,7 @@ local function undeclared_key(space, handle)
         fields[#fields + 1] = field
         of_key = of_key + (field and field.is_key and part.collation == nil and 1 or 0)
     end
-    local is_plain, definition = pcall(key_def.new, handle.parts)
+    local is_plain, definition = pcall(indexes.definition_of, handle)
     if of_key == #space.key or not is_plain or handle.func ~= nil then
         return nil
     end
@@ -66,7 +65,7 @@ end
 
 local function with_indexes(space, existing)
     space.indexes, space.unique_keys = indexes.of(space, existing), unique_keys_of(space, existing)
-    space.key_definition = key_def.new(existing.index[0].parts)
+    space.key_definition = indexes.definition_of(existing.index[0])
     return space
 end
 

@@ -5,7 +5,7 @@ local binary = require('records.binary')
 local contradictions = require('records.contradictions')
 local fiber = require('fiber')
 local ids = require('records.ids')
-local key_def = require('key_def')
+local indexes = require('records.indexes')
 local layout = require('records.layout')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.ownership')
@@ -95,7 +95,7 @@ local function ensure_composite_index(space, fields)
     if #fields == 1 or layout.find_index(existing, wanted) ~= nil or #existing:format() < #space.fields then
         return
     end
-    local key = key_def.new(existing.index[0].parts)
+    local key = indexes.definition_of(existing.index[0])
     for _, field in ipairs(fields) do
         fill(space, field, function(row) return existing:select(row and key:extract_key(row), {iterator = 'GT', limit = BATCH}) end)
     end

@@ -56,8 +56,9 @@ end
 local function refresh()
     served, differences, all_problems = {}, {}, mistakes
     for name, space in pairs(spaces.declared) do
-        local found
-        served[name], found = compare(space, box.space[name])
+        -- Other programs can define what nobody has foreseen. That must not stop the other spaces, nor the status.
+        local done, result, found = pcall(compare, space, box.space[name])
+        served[name], found = done and result or nil, found or {problems.new(space, nil, tostring(result))}
         differences[name] = served[name] == nil and #found > 0 and found or nil
         all_problems = problems.sorted(all_problems, found)
     end

@@ -102,7 +102,7 @@ types.string.verbatim = setmetatable({
     check = function(field, text)
         local length, min, max = utf8.len(text), field.min or 0, field.max
         if length < min or length > (max or length) then
-            return ('must be %s characters long'):format(max and ('%d to %d'):format(min, max) or 'at least ' .. min), nil
+            return ('must be %s characters long'):format(max and ('%d to %d'):format(min, max) or min .. ' or more'), nil
         end
         return nil, text
     end,

@@ -38,8 +38,8 @@ end
 local function copy(entry, timeout)
     local id, fingerprint, reply, time_left = entry[1], entry[2], entry[3], entry[4]
     if ownership.requests():get(id) == nil then
-        box.begin()
         reply.applied_at = outcomes.next_applied_at()
+        box.begin()
         ownership.requests():insert({id, fingerprint, {}, reply.applied_at, reply.applied_at + math.floor(1000 * time_left)})
         outcomes.store(id, reply)
         leadership.commit(timeout)

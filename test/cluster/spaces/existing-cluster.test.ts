@@ -1,0 +1,151 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import type { Adjust } from '../../../tools/testkit/private-config.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { TestCluster, withSettings } from '../../support/cluster.js';
+import { callsTo, existing, fieldsOf } from '../../support/existing-spaces.js';
+import { findTestTarantool } from '../../support/tarantool.js';
+
+/* The roles arrive on a node that another program has used before. */
+
+const node = 'instance001';
+const isTarantool3 = (await findTestTarantool()).engine === 'tarantool3';
+
+const spaces = {
+  // Without `existing`, and with all that would extend a space of this project.
+  users: {
+    fields: fieldsOf('id:unsigned name:string city:string?', { name: { index: true } }),
+    rows: [[9, 'First']],
+  },
+  products: existing(fieldsOf('id:unsigned title:string')),
+  tokens: existing(fieldsOf('user:unsigned token:string')),
+  notes: { fields: fieldsOf('id:unsigned') },
+};
+
+const createShop = `
+  local format = {{'id', 'unsigned'}, {'name', 'string'}, {'unused', 'string', is_nullable = true}}
+  box.schema.space.create('users', {format = format}):create_index('primary')
+  box.schema.space.create('tokens'):create_index('primary', {parts = {{2, 'string'}}})
+  for _, name in ipairs({'products', 'requests', 'employees'}) do
+      box.schema.space.create(name):create_index('primary')
+      box.space[name]:insert({1, 'Lamp'})
+  end
+  for _, name in ipairs({'user_ids', 'note_ids'}) do box.schema.sequence.create(name):set(50) end
+  rawset(_G, 'employees', box.space.employees)
+  box.schema.func.create('shop_status')
+  box.schema.role.grant('public', 'execute', 'function', 'shop_status')`;
+
+/** Every row of the catalog and of `requests`, as text. */
+const readCatalog = `
+  local rows = {}
+  for name in ('_space _index _sequence _sequence_data _space_sequence _func _priv requests'):gmatch('%S+') do
+      for _, row in box.space[name]:pairs() do table.insert(rows, name .. tostring(row)) end
+  end
+  return rows`;
+
+/** Edits config.yaml directly: the test kit reads it as a gateway does. */
+async function startNode(adjust: Adjust) {
+  const cluster = await TestCluster.prepare({ names: [node] });
+  onTestFinished(() => cluster.stop());
+  const edit = async (change: Adjust) => {
+    const config = parse(await readFile(cluster.definition.path, 'utf8'));
+    change(config);
+    await writeFile(cluster.definition.path, stringify(config));
+  };
+  await edit(adjust);
+  await cluster.restart(node);
+  const calls = callsTo(
+    () => cluster,
+    () => node,
+  );
+  await waitFor('the node is writable', () => calls.run('return not box.info.ro').catch(() => false));
+  return { ...calls, edit };
+}
+
+async function adoptShop(adjust?: Adjust) {
+  const shop = await startNode((config) => {
+    Object.assign(config, { roles: [], roles_cfg: {} });
+    adjust?.(config);
+  });
+  await shop.run(createShop);
+  const before: string[] = Object(await shop.run(readCatalog));
+  await shop.run(`require('roles.records').apply(...) require('roles.failover').apply()`, { spaces });
+  await waitFor('the functions are granted', () =>
+    shop.call('replicaset.status').then(
+      (status) => !status.awaits_grants,
+      () => false,
+    ),
+  );
+  /** Resolves to the new rows of the catalog. */
+  const expectUnchanged = async () => {
+    const after: string[] = Object(await shop.run(readCatalog));
+    expect(before.filter((row) => !after.includes(row))).toEqual([]);
+    return after.filter((row) => !before.includes(row));
+  };
+  return { ...shop, expectUnchanged };
+}
+
+test('nothing that exists is changed, also by a reload under `start`; what is missing is reported', async () => {
+  const { add, expectUnchanged, problems, run } = await adoptShop();
+  expect(await add('users', [1, 'Ann'])).toMatchObject({ status: 'ok' });
+  expect(await add('notes', [null])).toMatchObject({ rows: [[1]] });
+  const saved = JSON.stringify([{ name: 'users', format: fieldsOf('id:unsigned name:string'), unique: [] }]);
+  expect(
+    await run(`return require('records.reload')('prepare', (...):hex()):sub(7):fromhex()`, saved),
+  ).toContain('result');
+  await expectUnchanged();
+  expect(await run('return {box.space.users:len(), box.space.requests:len(), employees:get(1)}')).toEqual([
+    1,
+    1,
+    [1, 'Lamp'],
+  ]);
+  const asynchronous =
+    'spaces.users: it is asynchronous; declare is_sync: false, or run box.space.users:alter({is_sync = true})';
+  expect(await problems()).toEqual([
+    'spaces.tokens: its primary index needs key: [token], of type string',
+    `spaces.users.fields[1]: needs an index: box.space.users:create_index('name', {unique = false, parts = {{2, 'string'}}})`,
+    expect.stringMatching(/^spaces.users: another program .* existing: true/),
+    ...(isTarantool3 ? [asynchronous] : []),
+  ]);
+});
+
+test.runIf(isTarantool3).each<[string, Adjust]>([
+  ['database.use_mvcc_engine: true', (config) => Object.assign(config, { database: {} })],
+  [
+    'replication.failover: election',
+    (config) => {
+      config['replication'] = { failover: 'manual' };
+      Object(config['groups']).group001.replicasets.replicaset001.leader = node;
+    },
+  ],
+])(
+  'without %s, the roles add only their functions, read existing spaces, and say what they need',
+  async (line, adjust) => {
+    const { add, call, expectUnchanged, problems } = await adoptShop(adjust);
+    const refusal = { code: 'NOT_AVAILABLE', message: expect.stringContaining(line) };
+    const read = (space: string, consistency: string) =>
+      call('records.get', { space, ids: [1] }, { consistency });
+    expect(await read('products', 'leader')).toMatchObject({ rows: [[1, 'Lamp']] });
+    expect(await read('products', 'linearizable')).toMatchObject(refusal);
+    expect(await read('notes', 'leader')).toMatchObject(refusal);
+    expect(await add('products', [2, 'Chair'])).toMatchObject(refusal);
+    expect(await problems()).toContainEqual(refusal.message);
+    expect((await expectUnchanged()).filter((row) => !/^_(func|priv)/.test(row))).toEqual([]);
+  },
+);
+
+test('a node starts with an invalid declaration and serves the rest; a reload cannot add a mistake', async () => {
+  const rooms = { fields: fieldsOf('id:unsigned title:text') };
+  const { add, edit, problems, run } = await startNode(
+    withSettings({ spaces: { rooms, notes: spaces.notes } }),
+  );
+  await waitFor('the leader has made its spaces', () => run(`return require('records.schema').is_ensured()`));
+  const message = 'spaces.rooms.fields[1].type: must be string, not text';
+  expect(await problems()).toEqual([message]);
+  await expect(add('rooms', [1, 'Blue'])).rejects.toMatchObject({ message });
+  await run(`require('config'):reload()`);
+  await edit(withSettings({ spaces: { rooms, notes: rooms } }));
+  await expect(run(`require('config'):reload()`)).rejects.toThrow('spaces.notes.fields[1].type');
+  expect(await add('notes', [1])).toMatchObject({ status: 'ok' });
+});

@@ -1,0 +1,144 @@
+import { describe, expect, test } from 'vitest';
+import { existing, fieldsOf, useExistingSpaces } from '../../support/existing-spaces.js';
+
+/* Lists by the indexes of another program, and by the same ones in a space of this project. */
+
+const fields = fieldsOf('city:string? shop:string number:unsigned total:integer code:unsigned?', {
+  city: { index: true },
+  code: { unique: true },
+});
+const keys = { key: ['shop', 'number'], indexes: [['city', 'total']] };
+type Sale = readonly [city: string | null, shop: string, number: number, total: number, code: number | null];
+const sales = Array.from({ length: 60 }, (_, i): Sale => [
+  ['Riga', 'Oslo', 'Bern'][i % 4] ?? null,
+  `s${i % 3}`,
+  Math.floor(i / 3),
+  (i % 7) - 3,
+  i % 2 === 0 ? 100 - i : null,
+]);
+
+const { call, page, run } = useExistingSpaces(
+  {
+    memtx_sales: existing(fields, keys),
+    vinyl_sales: existing(fields, keys),
+    own_sales: { fields, ...keys, rows: sales },
+    sessions: existing(fieldsOf('token:string user:unsigned')),
+    words: existing(fieldsOf('id:unsigned word:string')),
+    things: existing(fieldsOf('id:unsigned size:integer? data:map?')),
+  },
+  `for _, engine in ipairs({'memtx', 'vinyl'}) do
+       local sales = box.schema.space.create(engine .. '_sales', {engine = engine})
+       sales:create_index('a', {parts = {{2, 'string'}, {3, 'unsigned'}}})
+       sales:create_index('city', {unique = false, parts = {{1, 'string', is_nullable = true}, {4, 'integer'}}})
+       sales:create_index('c', {unique = false, parts = {{1, 'string', is_nullable = true}}})
+       sales:create_index('d', {parts = {{5, 'unsigned', is_nullable = true}}})
+       for _, row in ipairs(box.space.own_sales:select()) do sales:replace(row) sales:replace(row) end
+   end
+   local sessions = box.schema.space.create('sessions')
+   sessions:create_index('a', {type = 'hash', parts = {{1, 'string'}}})
+   sessions:create_index('b', {unique = false, parts = {{2, 'unsigned'}}})
+   for i = 0, 9 do sessions:insert({'t' .. i, i % 2}) end
+   local words = box.schema.space.create('words')
+   words:create_index('a')
+   words:create_index('b', {unique = false, parts = {{2, 'string', collation = 'unicode_ci'}}})
+   for id, word in ipairs({'b', 'A', 'Bc', 'a', 'B', 'A'}) do words:insert({id, word}) end
+   local things = box.schema.space.create('things')
+   things:create_index('a')
+   for _, row in ipairs({{0}, {1, 5, {b = 0.1 + 0.2, a = {}}, 'private'}, {2, 'big', '{}'}, {3, {1}, {a = 1 / 0}}}) do
+       things:insert(row)
+   end`,
+);
+
+/** All rows of a scan, in pages of two. */
+async function list(scan: object, after?: unknown): Promise<readonly (readonly unknown[])[]> {
+  const reply = await page({ ...scan, limit: 2, after });
+  expect(reply).toMatchObject({ status: 'ok' });
+  const [{ rows, scanned_to: next }] = reply.pages;
+  return next === undefined ? rows : [...rows, ...(await list(scan, next))];
+}
+const idsOf = async (scan: object) => (await list(scan)).map(([id]) => id);
+
+const names = ['city', 'shop', 'number', 'total', 'code'];
+const by = (order: readonly string[]) => (left: Sale, right: Sale) => {
+  const pairs = [...order, 'shop', 'number'].map((name) =>
+    [left, right].map((row) => row[names.indexOf(name)]),
+  );
+  const [a, b] = pairs.find(([one, other]) => one !== other) ?? [];
+  return a == null || (b != null && a < b) ? -1 : 1;
+};
+
+describe.each(['memtx_sales', 'vinyl_sales', 'own_sales'])('%s', (space) => {
+  test.each<[readonly string[], object, (sale: Sale) => boolean]>([
+    [['shop'], {}, () => true],
+    [['city'], {}, () => true],
+    [['code'], {}, () => true],
+    [['city', 'total'], {}, () => true],
+    [['city', 'total'], { city: { eq: 'Oslo' }, total: { gt: -2 } }, (s) => s[0] === 'Oslo' && s[3] > -2],
+    [['city', 'total'], { city: { in: ['Oslo', 'Bern'] } }, ([city]) => city === 'Oslo' || city === 'Bern'],
+    [['total'], { city: { eq: 'Riga' }, total: { lte: 1 } }, (s) => s[0] === 'Riga' && s[3] <= 1],
+    [['number'], { shop: { eq: 's1' } }, (s) => s[1] === 's1'],
+    [
+      ['shop'],
+      { shop: { in: ['s2', 's0'] }, number: { in: [1, 5] } },
+      (s) => s[1] !== 's1' && [1, 5].includes(s[2]),
+    ],
+    [['shop'], { city: { in: ['Oslo', 'Bern'] } }, ([city]) => city === 'Oslo' || city === 'Bern'],
+    [['shop'], { code: { is_null: true } }, (s) => s[4] === null],
+    [['shop'], { code: { in: [100, 98, 96, 1] } }, (s) => Number(s[4]) >= 96],
+    [['city'], { code: { gt: 90 } }, (s) => Number(s[4]) > 90],
+  ])('is listed by %j in both directions, and counted, with %j', async (order, filter, matches) => {
+    const expected = sales.filter(matches).toSorted(by(order));
+    // oxlint-disable-next-line unicorn/no-thenable -- a key of the request
+    const scan = { space, order: order[0], then: order.slice(1), filter };
+    expect(await list(scan)).toEqual(expected);
+    expect(await list({ ...scan, descending: true })).toEqual(expected.toReversed());
+    expect(await call('records.count', { space, filter })).toMatchObject({ count: expected.length });
+  });
+
+  test('reads only the rows that the index has for a filter', async () => {
+    const { pages } = await page({
+      space,
+      order: 'total',
+      filter: { city: { eq: 'Riga' }, total: { gte: 3 } },
+    });
+    expect(pages).toMatchObject([{ examined: 2 }]);
+  });
+
+  test('finds rows by a composite id', async () => {
+    const ids = [['s1', 0], ['s1', 99], ['s1'], [1, 's1']];
+    expect(await call('records.get', { space, ids })).toMatchObject({ rows: [sales[1]] });
+  });
+});
+
+test('an index with a collation decides the order, but filters stay exact', async () => {
+  expect(await idsOf({ space: 'words', order: 'word' })).toEqual([2, 4, 6, 1, 5, 3]);
+  expect(await idsOf({ space: 'words', order: 'id', filter: { word: { in: ['a', 'A', 'b'] } } })).toEqual([
+    1, 2, 4, 6,
+  ]);
+  expect(await idsOf({ space: 'words', order: 'word', filter: { word: { starts_with: 'B' } } })).toEqual([
+    5, 3,
+  ]);
+});
+
+test('a hash index lists forwards; the refusal of the rest has the line that makes it work', async () => {
+  const scan = { space: 'sessions', order: 'token' };
+  expect(await list(scan)).toEqual(await run(`return box.space.sessions:select({}, {iterator = 'ALL'})`));
+  expect(await idsOf({ ...scan, filter: { user: { eq: 1 } } })).toEqual(['t1', 't3', 't5', 't7', 't9']);
+  expect(await page({ ...scan, after: ['removed'] })).toMatchObject({ code: 'NOT_AVAILABLE' });
+  const { message } = await page({ ...scan, descending: true });
+  await run(message.replace('reading backwards needs an index: ', ''));
+  expect(await idsOf({ ...scan, descending: true, before: ['t6'] })).toEqual(['t9', 't8', 't7']);
+});
+
+test('values of another type fail no list and match no comparison; undeclared values are not sent', async () => {
+  expect(await list({ space: 'things', order: 'id' })).toEqual([
+    [0, null, null],
+    [1, 5, '{"a":[],"b":0.30000000000000004}'],
+    [2, 'big', {}],
+    [3, {}, {}],
+  ]);
+  expect(await idsOf({ space: 'things', order: 'id', filter: { size: { gte: 0 } } })).toEqual([1]);
+  expect(await idsOf({ space: 'things', order: 'id', filter: { size: { is_null: false } } })).toEqual([
+    1, 2, 3,
+  ]);
+});

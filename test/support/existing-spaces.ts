@@ -1,0 +1,48 @@
+import { beforeAll } from 'vitest';
+import { waitFor } from '../../tools/testkit/wait-for.js';
+import { type TestCluster, useCluster, withSettings } from './cluster.js';
+import { type WriteRequest, writeRequest } from './writes.js';
+
+/** Declared fields from `id:unsigned city:string?`. `more` has their other keys, by name. */
+export const fieldsOf = (text: string, more: Readonly<Record<string, object>> = {}): readonly object[] =>
+  text.split(' ').map((field) => {
+    const [name = '', type] = field.split(/[:?]/);
+    return Object.assign({ name, type }, field.endsWith('?') && { is_nullable: true }, more[name]);
+  });
+
+/** The declaration of an asynchronous space of another program. */
+export const existing = (fields: readonly object[], more: object = {}): object => ({
+  existing: true,
+  is_sync: false,
+  fields,
+  ...more,
+});
+
+/** The stored functions of one node, and `run` for Lua as its owner. */
+export function callsTo(cluster: () => TestCluster, node: () => string) {
+  const call = async (name: string, ...args: readonly unknown[]) =>
+    Object(await cluster().call(node(), name, ...args));
+  const write = (operation: WriteRequest['operation'], space: string, operands: object) =>
+    call('records.write', writeRequest(operation, operands, { space }));
+  return {
+    call,
+    write,
+    add: (space: string, ...rows: readonly (readonly unknown[])[]) => write('add', space, { rows }),
+    page: (scan: object) => call('records.pages', [{ descending: false, limit: 100, ...scan }]),
+    problems: async (): Promise<readonly string[]> => (await call('records.diagnosis')).schema.problems,
+    run: (chunk: string, ...args: readonly unknown[]) => cluster().evaluate(node(), chunk, ...args),
+  };
+}
+
+/** One node with these declared spaces, on which their owner has run `create`. */
+export function useExistingSpaces(spaces: object, create: string) {
+  const cluster = useCluster({ names: ['instance001'], adjust: withSettings({ spaces }) });
+  const calls = callsTo(cluster, () => 'instance001');
+  beforeAll(async () => {
+    await waitFor('the leader has made its spaces', () =>
+      calls.run(`return require('records.schema').is_ensured()`),
+    );
+    await calls.run(create);
+  });
+  return calls;
+}
