@@ -23,25 +23,36 @@ export function renderConfig({ user, nodes, entries }: Findings): string {
     '    replicasets:',
     '      adopted:',
     '        instances:',
-    ...nodes.map((node) => `          ${inline(node.name)}: ${inline({ iproto: { listen: [{ uri: formatAddress(node) }] } })}`),
+    ...nodes.map(
+      (node) =>
+        `          ${inline(node.name)}: ${inline({ iproto: { listen: [{ uri: formatAddress(node) }] } })}`,
+    ),
     '',
     'roles_cfg:',
     '  roles.records:',
     '    spaces:',
-    ...[...entries].flatMap(([owner, entry]) => renderSpace(entry, { owner, entries })).map((line) => `      ${line}`),
+    ...[...entries]
+      .flatMap(([owner, entry]) => renderSpace(entry, { owner, entries }))
+      .map((line) => `      ${line}`),
     '',
   ].join('\n');
 }
 
-function renderSpace({ fields, ...options }: SpaceEntry, place: { owner: string; entries: Entries }): readonly string[] {
-  const firstParts = [options.key, ...(options.indexes ?? []), ...(options.unique ?? [])].map(([first]) => first);
+function renderSpace(
+  { fields, ...options }: SpaceEntry,
+  place: { owner: string; entries: Entries },
+): readonly string[] {
+  const firstParts = [options.key, ...(options.indexes ?? []), ...(options.unique ?? [])].map(
+    ([first]) => first,
+  );
   return [
     `${inline(place.owner)}:`,
     ...Object.entries(options).map(([key, value]) => `  ${key}: ${inline(value)}`),
     '  fields:',
     ...fields.map((field) => {
       const target = suggestReference(field, place);
-      const need = (field.index ?? field.unique ?? firstParts.includes(field.name)) ? '' : ' (needs an index)';
+      const need =
+        (field.index ?? field.unique ?? firstParts.includes(field.name)) ? '' : ' (needs an index)';
       return `    - ${inline(field)}${target === null ? '' : ` # references: ${inline(target)}${need}`}`;
     }),
   ];
@@ -51,7 +62,11 @@ function renderSpace({ fields, ...options }: SpaceEntry, place: { owner: string;
 function inline(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
   if (typeof value === 'object' && value !== null)
-    return `{ ${Object.entries(value).map(([key, item]) => `${key}: ${inline(item)}`).join(', ')} }`;
-  const isWord = typeof value === 'string' && /^(?!(true|false|yes|no|on|off|null|nan|inf|infinity)$)[a-z][\w-]*$/i.test(value);
+    return `{ ${Object.entries(value)
+      .map(([key, item]) => `${key}: ${inline(item)}`)
+      .join(', ')} }`;
+  const isWord =
+    typeof value === 'string' &&
+    /^(?!(true|false|yes|no|on|off|null|nan|inf|infinity)$)[a-z][\w-]*$/i.test(value);
   return isWord ? value : JSON.stringify(value);
 }

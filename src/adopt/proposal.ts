@@ -54,7 +54,9 @@ export function propose(spaces: readonly SurveyedSpace[], user: string): Proposa
 function obstacleOf({ name, isReadable, indexes: [primary] }: SurveyedSpace, user: string): string | null {
   if (primary === undefined) return 'it has no index';
   if (!isReadable) return `${user} cannot read it: ${grantRead(user, name)}`;
-  return primary.kind === 'other' ? 'its primary index has a path, a descending part or a local collation' : null;
+  return primary.kind === 'other'
+    ? 'its primary index has a path, a descending part or a local collation'
+    : null;
 }
 
 /** Renames the types of a space like `query`, or `user` beside `users`. Returns the problem if that does not help. */
@@ -65,7 +67,8 @@ function withFreeNames(name: string, entry: SpaceEntry, others: Entries): SpaceE
 }
 
 /** vshard's routers choose the replica set of a row. */
-export const isSharded = ({ format }: SurveyedSpace): boolean => format.some(({ name }) => name === 'bucket_id');
+export const isSharded = ({ format }: SurveyedSpace): boolean =>
+  format.some(({ name }) => name === 'bucket_id');
 
 function entryOf(space: SurveyedSpace): SpaceEntry {
   const names = fieldNamesOf(space);
@@ -113,7 +116,9 @@ function fieldNamesOf(space: SurveyedSpace): readonly string[] {
 const wideTypes = ['integer', 'number', 'scalar', 'any'];
 
 function fieldOf(space: SurveyedSpace, position: number): Omit<FieldEntry, 'name'> {
-  const parts = usableIndexesOf(space).flatMap((index) => index.parts.filter(({ field }) => field === position));
+  const parts = usableIndexesOf(space).flatMap((index) =>
+    index.parts.filter(({ field }) => field === position),
+  );
   const rules = [...space.format.slice(position, position + 1), ...parts];
   const [type = sampledType(space, position)] = rules
     .map((rule) => rule.type)
@@ -134,7 +139,10 @@ function sampledType({ sample }: SurveyedSpace, position: number): string {
 }
 
 /** The space that a field like `user_id` can refer to. */
-export function suggestReference(field: FieldEntry, { owner, entries }: { owner: string; entries: Entries }): string | null {
+export function suggestReference(
+  field: FieldEntry,
+  { owner, entries }: { owner: string; entries: Entries },
+): string | null {
   const entry = entries.get(owner);
   const target = [...entries].find(
     ([name]) => name !== owner && `${singularOf(snakeCase(name))}_id` === snakeCase(field.name),

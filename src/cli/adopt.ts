@@ -27,7 +27,10 @@ const timeoutMs = 60_000;
 
 /** `employee-gateway adopt`: prints a config.yaml, and a report on the standard error. Resolves to the exit code. */
 export async function adopt(args: AdoptArguments): Promise<number> {
-  const given = await readOrReport(async () => ({ addresses: parseAddresses(args), login: await readLogin(args) }));
+  const given = await readOrReport(async () => ({
+    addresses: parseAddresses(args),
+    login: await readLogin(args),
+  }));
   if (given === null) return 2;
   const { addresses, login } = given;
   const nodes: SurveyedNode[] = [];
@@ -51,14 +54,19 @@ function parseAddresses({ addresses = [] }: AdoptArguments): readonly [Address, 
     const address = parseAddress(text);
     if (typeof address !== 'string' && !isWildcard(address)) return address;
     // The text can contain a password.
-    throw new ConfigError(`Invalid address ${at + 1}`, [typeof address === 'string' ? address : 'it has no host']);
+    throw new ConfigError(`Invalid address ${at + 1}`, [
+      typeof address === 'string' ? address : 'it has no host',
+    ]);
   });
   if (first === undefined) throw new ConfigError('Missing address', ['give HOST:PORT of each node']);
   return [first, ...others];
 }
 
 async function readLogin(args: AdoptArguments): Promise<Login> {
-  const settings = parseSettings(await readEnvironment(args.environmentFile), { cwd: process.cwd(), packageRoot });
+  const settings = parseSettings(await readEnvironment(args.environmentFile), {
+    cwd: process.cwd(),
+    packageRoot,
+  });
   const { user = settings.tarantoolUser, passwordFile = settings.tarantoolPasswordFile } = args;
   const password = passwordFile === null ? settings.tarantoolPassword : await readPasswordFile(passwordFile);
   if (password !== null || user === 'guest') return { user, password: password ?? '' };
@@ -68,14 +76,20 @@ async function readLogin(args: AdoptArguments): Promise<Login> {
 }
 
 /** Rejects with OperatorError. */
-async function ask<T>(address: Address, login: Login, question: (session: Session) => Promise<T>): Promise<T> {
+async function ask<T>(
+  address: Address,
+  login: Login,
+  question: (session: Session) => Promise<T>,
+): Promise<T> {
   const name = formatAddress(address);
   const { node, failure } = await connect({ ...address, name }, { login, clock: systemClock });
   try {
     if (failure !== null) throw failure;
     return await question(new Session(node, systemClock.now() + timeoutMs));
   } catch (cause) {
-    throw new OperatorError(`Cannot read ${name} as user ${JSON.stringify(login.user)}`, [messageOf(cause)], { cause });
+    throw new OperatorError(`Cannot read ${name} as user ${JSON.stringify(login.user)}`, [messageOf(cause)], {
+      cause,
+    });
   } finally {
     node.stop();
   }

@@ -25,7 +25,9 @@ export async function check(options: readonly string[], environmentFile?: string
   const findings = [...runChecks(settingsChecks, facts)];
   if (!options.includes('--settings')) {
     const clusterFacts = await gatherClusterFacts(facts, systemClock);
-    const checks = facts.cluster.isPlain ? plainChecks : { ...clusterChecks, ...nodeConfigChecks, ...timingChecks };
+    const checks = facts.cluster.isPlain
+      ? plainChecks
+      : { ...clusterChecks, ...nodeConfigChecks, ...timingChecks };
     findings.unshift(...runChecks(checks, clusterFacts));
   }
   const terminal = openTerminal(process.stdout, process.env);

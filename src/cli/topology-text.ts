@@ -39,7 +39,9 @@ export function renderSummaryLine(view: ReplicaSetView, paint: Paint): string {
   return paint(
     allHealthy ? 'green' : 'yellow',
     `Writable: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable, ` +
-      (broken === 0 ? `replication ${links.length === 0 && reachable > 1 ? 'unknown' : 'healthy'}` : `replication broken in ${broken} of ${links.length} rows`) +
+      (broken === 0
+        ? `replication ${links.length === 0 && reachable > 1 ? 'unknown' : 'healthy'}`
+        : `replication broken in ${broken} of ${links.length} rows`) +
       (orphans.length === 0 ? '' : `, cannot lead yet: ${orphans.join(', ')}`) +
       (problems === 0 ? '' : `, problems of declared spaces: ${problems}`),
   );

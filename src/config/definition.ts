@@ -56,6 +56,9 @@ export function defineReplicaSet(document: unknown): Definition {
   return problems.length > 0 ? { kind: 'invalid', problems } : define(document);
 }
 
+const switchCaution =
+  ': a restart with it can lose writes, so follow docs/existing-data.md; or remove roles.records from roles to only read';
+
 function define(document: ConfigMap): Definition {
   const replicaSets = findReplicaSets(document);
   const [replicaSet, ...others] = replicaSets;
@@ -80,9 +83,13 @@ function define(document: ConfigMap): Definition {
   problems.push(...findDuplicates(defined));
   const declared = replicaSet.instances.map(({ options }) => recordsSettingsOf(options)['spaces']);
   const declaration = parseDeclaration(declared[0]);
-  const elects = replicaSet.instances.every(({ options }) => valueAt(options, 'replication', 'failover') === 'election');
+  const elects = replicaSet.instances.every(
+    ({ options }) => valueAt(options, 'replication', 'failover') === 'election',
+  );
   const hasRole = replicaSet.instances.some(({ options }) => hasRecordsRole(options));
-  if (hasRole && !elects) problems.push('replication.failover must be "election" for every instance');
+  const caution = declaration.spaces.some(({ isExisting }) => isExisting) ? switchCaution : '';
+  if (hasRole && !elects)
+    problems.push(`replication.failover must be "election" for every instance${caution}`);
   const misspelt = new Set(replicaSet.instances.flatMap(({ options }) => checkRecordsSettings(options)));
   problems.push(...misspelt);
   // Spaces are missing because of their misspelt key.

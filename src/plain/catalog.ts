@@ -39,7 +39,13 @@ const maxIndexes = 128;
 
 export async function readStoredSpaces(session: Session): Promise<readonly StoredSpace[]> {
   const key = [encodeValue(firstUserSpace)];
-  const { tuples } = await session.select({ space: spacesView, index: 0, iterator: 'GE', key, limit: maxSpaces });
+  const { tuples } = await session.select({
+    space: spacesView,
+    index: 0,
+    iterator: 'GE',
+    key,
+    limit: maxSpaces,
+  });
   const spaces: StoredSpace[] = [];
   for (const tuple of tuples) spaces.push(await describe(tuple, session));
   return spaces;
@@ -51,7 +57,8 @@ export async function readStoredSpace(name: string, session: Session): Promise<S
   return tuples[0] === undefined ? null : describe(tuples[0], session);
 }
 
-const option = (map: Value | undefined, key: string): Value => (map instanceof Map ? (map.get(key) ?? null) : null);
+const option = (map: Value | undefined, key: string): Value =>
+  map instanceof Map ? (map.get(key) ?? null) : null;
 const listOf = (value: Value | undefined): Value[] => (Array.isArray(value) ? value : []);
 const textOf = (value: Value | undefined): string => (typeof value === 'string' ? value : '');
 
@@ -60,8 +67,15 @@ const decodeAll = (tuple: Tuple): Value[] => tuple.map((field) => decodeValue(fi
 async function describe(tuple: Tuple, session: Session): Promise<StoredSpace> {
   const [id, , name, engine, , flags, format] = decodeAll(tuple);
   const key = tuple.slice(0, 1);
-  const { tuples } = await session.select({ space: indexesView, index: 0, iterator: 'EQ', key, limit: maxIndexes });
-  const isTemporary = option(flags, 'temporary') === true || textOf(option(flags, 'type')).endsWith('temporary');
+  const { tuples } = await session.select({
+    space: indexesView,
+    index: 0,
+    iterator: 'EQ',
+    key,
+    limit: maxIndexes,
+  });
+  const isTemporary =
+    option(flags, 'temporary') === true || textOf(option(flags, 'type')).endsWith('temporary');
   return {
     id: Number(id),
     name: textOf(name),
@@ -95,7 +109,10 @@ function parseIndex(tuple: Tuple): StoredIndex {
     option(options, 'func') !== null ||
     !parts.every(isComparable) ||
     listOf(given).some(
-      (part) => option(part, 'path') !== null || option(part, 'exclude_null') === true || option(part, 'sort_order') === 'desc',
+      (part) =>
+        option(part, 'path') !== null ||
+        option(part, 'exclude_null') === true ||
+        option(part, 'sort_order') === 'desc',
     );
   const kind = textOf(type).toLowerCase();
   return {

@@ -24,7 +24,10 @@ const rowsOf = ({ table }: TableReader, tuples: readonly Tuple[]): Rows => ({
   bytes: tuples.flat().reduce((sum, field) => sum + (field?.length ?? 0), 0),
 });
 
-async function get({ space, ids }: { space: string; ids?: readonly unknown[] }, open: OpenReader): Promise<Rows> {
+async function get(
+  { space, ids }: { space: string; ids?: readonly unknown[] },
+  open: OpenReader,
+): Promise<Rows> {
   if (ids === undefined) throw new Refusal(`The nodes do not record changes: ${addRole}`);
   const reader = await open(space);
   const keys = ids
@@ -51,7 +54,10 @@ async function pages(scans: readonly Scan[], open: OpenReader): Promise<{ pages:
   return { pages: read };
 }
 
-async function count({ space, filter }: { space: string; filter: RowFilter }, open: OpenReader): Promise<{ count: number }> {
+async function count(
+  { space, filter }: { space: string; filter: RowFilter },
+  open: OpenReader,
+): Promise<{ count: number }> {
   return { count: await countRows(await open(space), filter) };
 }
 

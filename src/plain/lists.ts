@@ -54,12 +54,17 @@ function choicesOf({ space, indexes }: Table, filter: RowFilter): readonly Range
   const fields = filteredFields(space, filter);
   const indexed = new Set(indexes.flatMap(({ parts }) => parts.map(({ field }) => field)));
   if (fields.length > 0 && !fields.some(({ index }) => indexed.has(index)))
-    throw new Refusal(`This filter of ${space.name} needs an index: run ${createIndex(space, fields.slice(0, 1))}, or ${addRole}`);
-  return indexes.map((index) => rangesOf(index, { space, filter })).toSorted((a, b) => narrownessOf(b) - narrownessOf(a));
+    throw new Refusal(
+      `This filter of ${space.name} needs an index: run ${createIndex(space, fields.slice(0, 1))}, or ${addRole}`,
+    );
+  return indexes
+    .map((index) => rangesOf(index, { space, filter }))
+    .toSorted((a, b) => narrownessOf(b) - narrownessOf(a));
 }
 
 async function* scanAll(reader: TableReader, ranges: Ranges): AsyncGenerator<Tuple> {
-  for (const range of ranges) yield* scanRange(reader, { ...range, descending: false, after: null, wanted: 100 });
+  for (const range of ranges)
+    yield* scanRange(reader, { ...range, descending: false, after: null, wanted: 100 });
 }
 
 /** The rows between the cursors that can match, in the order of the scan. */
@@ -71,11 +76,15 @@ async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tu
   const fields = orderFieldsOf(table.space, scan);
   const ordered = choices.find((ranges) => isOrderedBy(fields, { ranges, table }));
   const [range = { index: table.primary, prefix: [] }] = ordered ?? [];
-  const [after = null, before = null] = [scan.after, scan.before].map((key) => key && positionOf(key, { fields, range }));
+  const [after = null, before = null] = [scan.after, scan.before].map(
+    (key) => key && positionOf(key, { fields, range }),
+  );
   if (ordered === undefined) {
     const isSortable = narrownessOf(narrowest) > 0;
-    if (fields !== table.space.key || (!isSortable && (scan.descending || before !== null))) throw needsTree(table.space, scan);
-    if (!isSortable) return yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
+    if (fields !== table.space.key || (!isSortable && (scan.descending || before !== null)))
+      throw needsTree(table.space, scan);
+    if (!isSortable)
+      return yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
   }
   const compare = comparatorOf(orderOf(table, range.index), scan);
   const isWider = ordered === undefined || narrownessOf(ordered) < narrownessOf(narrowest);
@@ -103,7 +112,8 @@ async function* scanInOrder(
   for (const range of descending ? ranges.toReversed() : ranges) {
     const compare = comparatorOf(range.index.parts.slice(0, range.prefix.length), { descending });
     const distance = after === null ? 1 : compare(positionOf([], { fields: [], range }), after);
-    if (distance >= 0) yield* scanRange(reader, { ...range, descending, after: distance === 0 ? after : null, wanted: limit });
+    if (distance >= 0)
+      yield* scanRange(reader, { ...range, descending, after: distance === 0 ? after : null, wanted: limit });
   }
 }
 
@@ -120,13 +130,21 @@ function needsTree(space: Space, scan: Scan): Refusal {
 }
 
 /** Parts with the same value in all ranges have no effect on the order. */
-function isOrderedBy(fields: readonly SpaceField[], { ranges, table }: { ranges: Ranges; table: Table }): boolean {
+function isOrderedBy(
+  fields: readonly SpaceField[],
+  { ranges, table }: { ranges: Ranges; table: Table },
+): boolean {
   const [first] = ranges;
   if (first?.index.kind !== 'tree') return false;
-  const fixed = first.index.parts.filter((_, at) => ranges.every(({ prefix }) => at < prefix.length && prefix[at] === first.prefix[at]));
+  const fixed = first.index.parts.filter((_, at) =>
+    ranges.every(({ prefix }) => at < prefix.length && prefix[at] === first.prefix[at]),
+  );
   const varying = (positions: readonly number[]): string =>
     [...new Set(positions)].filter((position) => !fixed.some(({ field }) => field === position)).join();
-  return varying(orderOf(table, first.index).map(({ field }) => field)) === varying(fields.map(({ index }) => index));
+  return (
+    varying(orderOf(table, first.index).map(({ field }) => field)) ===
+    varying(fields.map(({ index }) => index))
+  );
 }
 
 /** A tuple with the values of a key, and with the prefix of the range in its other fields. */

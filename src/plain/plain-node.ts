@@ -9,7 +9,13 @@ import { TableReader } from './table-reader.js';
 import { missingIndexesOf, openTable, type Table } from './table.js';
 
 /** Makes the function that creates the connections to one replica set. */
-export function nodeOpenerOf({ isPlain, spaces }: { isPlain: boolean; spaces: readonly Space[] }): (options: TarantoolNodeOptions) => TarantoolNode {
+export function nodeOpenerOf({
+  isPlain,
+  spaces,
+}: {
+  isPlain: boolean;
+  spaces: readonly Space[];
+}): (options: TarantoolNodeOptions) => TarantoolNode {
   const master = new Master();
   return (options) => (isPlain ? new PlainNode(options, { spaces, master }) : new TarantoolNode(options));
 }
@@ -65,7 +71,10 @@ class PlainNode extends TarantoolNode {
   override async call(fn: string, args: readonly unknown[], deadlineAt: number): Promise<Reply> {
     const session = new Session(this, deadlineAt);
     try {
-      return { status: 'ok', ...(await (fn === 'replicaset.status' ? this.#status(session) : this.#read(fn, args, session))) };
+      return {
+        status: 'ok',
+        ...(await (fn === 'replicaset.status' ? this.#status(session) : this.#read(fn, args, session))),
+      };
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       const { code, message } = error;
@@ -80,7 +89,8 @@ class PlainNode extends TarantoolNode {
     if (consistency === 'linearizable' || bookmark !== undefined)
       throw new Refusal(`The nodes serve neither LINEARIZABLE nor bookmarks: ${addRole}`);
     const node = await session.info();
-    if (consistency === 'leader' && !node.isWritable) throw session.failure('READ_ONLY', 'The node is read-only');
+    if (consistency === 'leader' && !node.isWritable)
+      throw session.failure('READ_ONLY', 'The node is read-only');
     return read(Object(request), async (name) => {
       const table = await this.#table(findSpace(name, this.#options.spaces), { session, node });
       if (typeof table === 'string') throw new Refusal(`The space ${name} ${table}`);
@@ -116,7 +126,8 @@ class PlainNode extends TarantoolNode {
       return messages.map((message) => ({ space: space.name, path: `spaces.${space.name}`, message }));
     } catch (error) {
       // A node whose schema is being changed is reachable.
-      if (error instanceof NodeError && (error.code === 'TRY_AGAIN' || error.code === 'NODE_FAILURE')) return [];
+      if (error instanceof NodeError && (error.code === 'TRY_AGAIN' || error.code === 'NODE_FAILURE'))
+        return [];
       throw error;
     }
   }

@@ -15,7 +15,7 @@ export interface RangeScan extends Range {
 
 /** Rejects like the reader. */
 export async function* scanRange(reader: TableReader, first: RangeScan): AsyncGenerator<Tuple> {
-  for (let scan = first; ; ) {
+  for (let scan = first; ;) {
     const { tuples, isLast } = await (scan.after === null
       ? reader.select(startOf(scan), scan.wanted)
       : selectAfter(reader, scan, scan.after));
@@ -29,7 +29,8 @@ export async function* scanRange(reader: TableReader, first: RangeScan): AsyncGe
 }
 
 function startOf({ index, prefix, low, high, descending }: RangeScan): Search {
-  if (index.kind === 'hash') return { index: index.id, iterator: prefix.length > 0 ? 'EQ' : 'ALL', key: prefix };
+  if (index.kind === 'hash')
+    return { index: index.id, iterator: prefix.length > 0 ? 'EQ' : 'ALL', key: prefix };
   const bound = descending ? high : low;
   if (bound === undefined) return { index: index.id, iterator: descending ? 'REQ' : 'EQ', key: prefix };
   const iterator = `${descending ? 'L' : 'G'}${bound.isExclusive ? 'T' : 'E'}` as const;
@@ -59,7 +60,9 @@ async function selectAfter(reader: TableReader, scan: RangeScan, after: Tuple): 
   const batch = await reader.select({ ...ties, iterator: descending ? 'LT' : 'GT' }, wanted);
   // A hash index has nothing after a key that it lacks, which would look like the end of the list.
   if (index.kind === 'hash' && batch.tuples.length === 0 && (await reader.select(ties, 1)).isLast)
-    throw new Refusal(`The hash index of ${reader.table.space.name} cannot continue after a removed row: start the list again`);
+    throw new Refusal(
+      `The hash index of ${reader.table.space.name} cannot continue after a removed row: start the list again`,
+    );
   return batch;
 }
 
@@ -70,7 +73,11 @@ const maxOverlap = 32;
  * Before Tarantool 2.11, only an offset leads into rows with equal keys. Writes shift offsets, so the batch must begin with a row
  * that is not after the position. Otherwise it is returned empty, to be repeated.
  */
-async function selectTiesAfter(reader: TableReader, { after, ...ties }: Search & { after: Tuple }, wanted: number): Promise<Batch> {
+async function selectTiesAfter(
+  reader: TableReader,
+  { after, ...ties }: Search & { after: Tuple },
+  wanted: number,
+): Promise<Batch> {
   const compare = comparatorOf(reader.table.primary.parts, { descending: ties.iterator === 'REQ' });
   const isPassed = (tuple: Tuple): boolean => compare(tuple, after) <= 0;
   const passed = await reader.countWhile(ties, isPassed);

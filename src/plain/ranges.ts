@@ -26,7 +26,10 @@ interface Conditions {
 }
 
 /** The ranges of an index that have all matching rows, and possibly others. They are ascending and do not overlap. */
-export function rangesOf(index: StoredIndex, { space, filter }: { space: Space; filter: RowFilter }): readonly Range[] {
+export function rangesOf(
+  index: StoredIndex,
+  { space, filter }: { space: Space; filter: RowFilter },
+): readonly Range[] {
   let prefixes: Buffer[][] = [[]];
   for (const part of index.parts) {
     const field = space.fields[part.field];
@@ -61,13 +64,17 @@ function boundsOf({ part, field, given }: Conditions): Pick<Range, 'low' | 'high
     // No UTF-8 text has the byte that replaces the last one.
     const end = encodeValue(`${start}?`);
     end[end.length - 1] = 0xfe;
-    return { low: { value: encodeValue(start), isExclusive: false }, high: { value: end, isExclusive: true } };
+    return {
+      low: { value: encodeValue(start), isExclusive: false },
+      high: { value: end, isExclusive: true },
+    };
   }
   const bound = (name: string): Bound | undefined => {
     const value = given[name] === undefined ? undefined : toKeyPart(given[name], field);
     return value && { value, isExclusive: !name.endsWith('e') };
   };
-  const notNull = part.isNullable && Object.keys(given).length > 0 ? { value: nil, isExclusive: true } : undefined;
+  const notNull =
+    part.isNullable && Object.keys(given).length > 0 ? { value: nil, isExclusive: true } : undefined;
   return { low: bound('gt') ?? bound('gte') ?? notNull, high: bound('lt') ?? bound('lte') };
 }
 

@@ -4,7 +4,15 @@ import { plainNumber } from '../records/exact-number.js';
 import { fieldTypes, type TypeName } from '../records/field-types.js';
 import type { Space, SpaceField } from '../records/space.js';
 import { encodeExtension, Extension } from '../tarantool/extensions.js';
-import { decodeValue, encodeDouble, encodeInteger, encodeValue, nil, type Tuple, type Value } from '../tarantool/msgpack.js';
+import {
+  decodeValue,
+  encodeDouble,
+  encodeInteger,
+  encodeValue,
+  nil,
+  type Tuple,
+  type Value,
+} from '../tarantool/msgpack.js';
 
 /** Fails its field when a client selects it. */
 const misfit = {};
@@ -23,7 +31,9 @@ function toWire(value: Value, type: TypeName): unknown {
   if (value === null) return null;
   if (fieldTypes[type].input === 'json') return toJson(value);
   if (type === 'varbinary')
-    return typeof value === 'string' || Buffer.isBuffer(value) ? Buffer.from(value).toString('base64') : misfit;
+    return typeof value === 'string' || Buffer.isBuffer(value)
+      ? Buffer.from(value).toString('base64')
+      : misfit;
   if (!(value instanceof Extension)) return typeof value === 'object' ? misfit : value;
   if (value.type === 'decimal' && type === 'number') return Number(value.text);
   return value.type === type ? value.text : misfit;
@@ -32,7 +42,8 @@ function toWire(value: Value, type: TypeName): unknown {
 /** @throws RangeError for a number that JSON does not have */
 function toJson(value: Value): string {
   if (Array.isArray(value)) return `[${value.map(toJson).join()}]`;
-  if (value instanceof Map) return `{${[...value].map(([key, item]) => `${toJsonKey(key)}:${toJson(item)}`).join()}}`;
+  if (value instanceof Map)
+    return `{${[...value].map(([key, item]) => `${toJsonKey(key)}:${toJson(item)}`).join()}}`;
   if (value instanceof Extension) return JSON.stringify(value.text);
   if (Buffer.isBuffer(value)) return JSON.stringify(value.toString('base64'));
   if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError(`${value} is not JSON`);

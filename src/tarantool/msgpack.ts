@@ -37,12 +37,15 @@ export function encodeInteger(value: bigint): Buffer {
 }
 
 export const encodeTuple = (tuple: Tuple): Buffer =>
-  Buffer.concat([Buffer.of(0xdc, tuple.length >> 8, tuple.length), ...Array.from(tuple, (field) => field ?? nil)]);
+  Buffer.concat([
+    Buffer.of(0xdc, tuple.length >> 8, tuple.length),
+    ...Array.from(tuple, (field) => field ?? nil),
+  ]);
 
 /** Splits consecutive values without decoding them. */
 export function splitValues(bytes: Buffer): Buffer[] {
   const values: Buffer[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = at;
     for (let left = 1; left > 0; left--) {
       const marker = bytes.readUInt8(at++);

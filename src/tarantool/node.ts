@@ -77,7 +77,8 @@ export class TarantoolNode {
 
   /** Does not connect. Throws a TypeError if the password is empty, because the driver would log in as guest. */
   constructor(options: TarantoolNodeOptions) {
-    if (options.password === '' && options.user !== 'guest') throw new TypeError(`The password of user ${options.user} is empty`);
+    if (options.password === '' && options.user !== 'guest')
+      throw new TypeError(`The password of user ${options.user} is empty`);
     this.#options = options;
     this.#password = options.password;
   }

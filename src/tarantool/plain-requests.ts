@@ -1,7 +1,16 @@
 /* The requests that need no stored function: SELECT needs the privilege `read`, and VOTE none. Neither changes anything. */
 import { prefixLength } from './frames.js';
 import type { PlainRequest } from './iproto.js';
-import { decodeValue, encodeInteger, encodeTuple, entryOf, itemsOf, nil, splitValues, type Tuple } from './msgpack.js';
+import {
+  decodeValue,
+  encodeInteger,
+  encodeTuple,
+  entryOf,
+  itemsOf,
+  nil,
+  splitValues,
+  type Tuple,
+} from './msgpack.js';
 
 const iterators = { EQ: 0, REQ: 1, ALL: 2, LT: 3, LE: 4, GE: 5, GT: 6 } as const;
 
@@ -16,7 +25,15 @@ export interface Select {
   readonly after?: Tuple;
 }
 
-export function selectRequest({ space, index, limit, offset = 0, iterator, key, after }: Select): PlainRequest {
+export function selectRequest({
+  space,
+  index,
+  limit,
+  offset = 0,
+  iterator,
+  key,
+  after,
+}: Select): PlainRequest {
   // IPROTO_SPACE_ID and the four keys that follow it.
   const entries = [space, index, limit, offset, iterators[iterator]].map((value, at) => [
     Buffer.of(0x10 + at),
@@ -24,7 +41,11 @@ export function selectRequest({ space, index, limit, offset = 0, iterator, key, 
   ]);
   entries.push([Buffer.of(0x20), encodeTuple(key)]);
   if (after !== undefined) entries.push([Buffer.of(0x2f), encodeTuple(after)]);
-  return { name: 'SELECT', type: 0x01, body: Buffer.concat([Buffer.of(0x80 + entries.length), ...entries.flat()]) };
+  return {
+    name: 'SELECT',
+    type: 0x01,
+    body: Buffer.concat([Buffer.of(0x80 + entries.length), ...entries.flat()]),
+  };
 }
 
 export const voteRequest: PlainRequest = { name: 'VOTE', type: 0x44, body: Buffer.alloc(0) };

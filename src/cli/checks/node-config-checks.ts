@@ -97,7 +97,8 @@ export const nodeConfigChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
             'run box.space.<name>:alter({is_sync = true}) on the console of the leader',
           ),
       );
-      if (found.length > 0 || nodes.length === 0) return found;
+      const weaker = facts.cluster.spaces.filter(({ isSync }) => !isSync).map(warnAsynchronous);
+      if (found.length + weaker.length > 0 || nodes.length === 0) return [...found, ...weaker];
       const spaces = new Set(nodes.flatMap(({ diagnosis }) => diagnosis.spaces.map(({ name }) => name)));
       return spaces.size === 0 ? [] : ok([...spaces].join(', '));
     },
@@ -124,6 +125,12 @@ export const nodeConfigChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     },
   },
 };
+
+const warnAsynchronous = ({ name }: { readonly name: string }): Finding =>
+  warning(
+    `${name} is declared asynchronous: a failover can lose its acknowledged writes`,
+    `run box.space['${name}']:alter({is_sync = true}) on the console of the leader, and remove is_sync: false`,
+  );
 
 function missingDiagnostics(facts: ClusterFacts): readonly Finding[] {
   return reachableNodes(facts).flatMap(({ name, diagnosis }) =>

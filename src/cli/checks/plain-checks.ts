@@ -11,18 +11,27 @@ export const plainChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     run: (facts) => {
       const writable = reachableNodes(facts).filter(({ status }) => status.writable);
       if (writable.length === 0)
-        return error('no node is writable: only reads with consistency REPLICA work', 'start the master, or add it to CLUSTER_CONFIG');
+        return error(
+          'no node is writable: only reads with consistency REPLICA work',
+          'start the master, or add it to CLUSTER_CONFIG',
+        );
       return writable.length === 1
         ? ok(`${namesOf(writable)} is writable`)
-        : warning(`${namesOf(writable)} are writable, and reads go to one of them`, 'list only nodes that have the same rows');
+        : warning(
+            `${namesOf(writable)} are writable, and reads go to one of them`,
+            'list only nodes that have the same rows',
+          );
     },
   },
   schema: {
     rule: 'The user can read the declared spaces, and they have the declared keys and indexes.',
     run: (facts) => {
       const nodes = reachableNodes(facts);
-      const problems = nodes.flatMap(({ status }) => status.declarationProblems ?? []).map(describeDeclarationProblem);
-      if (problems.length === 0 && nodes.length > 0) return ok(`${facts.login.user} can read ${namesOf(facts.cluster.spaces)}`);
+      const problems = nodes
+        .flatMap(({ status }) => status.declarationProblems ?? [])
+        .map(describeDeclarationProblem);
+      if (problems.length === 0 && nodes.length > 0)
+        return ok(`${facts.login.user} can read ${namesOf(facts.cluster.spaces)}`);
       return [...new Set(problems)].map((text) => ({ level: 'error', text, fix: null }));
     },
   },

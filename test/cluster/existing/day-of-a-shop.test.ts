@@ -21,7 +21,8 @@ let printed: { stdout: string; stderr: string };
 const sold = (): number[] => [...application.output.matchAll(/^sold (\d+)\n/gm)].map(([, id]) => Number(id));
 const failures = (): string[] => application.output.match(/^failed.*/gm) ?? [];
 const printedLines = (pattern: RegExp): string => printed.stderr.match(pattern)?.join(' ') ?? 'not printed';
-const leader = async (): Promise<string> => (await ask(gateway, '{ customers { answeredBy } }')).data.customers.answeredBy;
+const leader = async (): Promise<string> =>
+  (await ask(gateway, '{ customers { answeredBy } }')).data.customers.answeredBy;
 
 async function waitForSales(): Promise<void> {
   const { length } = sold();
@@ -37,12 +38,20 @@ async function restart(name: string): Promise<void> {
 }
 
 async function expectInvoice(): Promise<void> {
-  const query = '{ invoices(filter: {due: {gt: "2029-12-31T23:00:00.000000004Z"}}) { nodes { id sum due seal customer { mail } } } }';
-  const invoice = { id: 'A:1', sum: '7.50', due: '2029-12-31T23:00:00.000000005Z', seal: 'aGk=', customer: { mail: 'eva@example.org' } };
+  const query =
+    '{ invoices(filter: {due: {gt: "2029-12-31T23:00:00.000000004Z"}}) { nodes { id sum due seal customer { mail } } } }';
+  const invoice = {
+    id: 'A:1',
+    sum: '7.50',
+    due: '2029-12-31T23:00:00.000000005Z',
+    seal: 'aGk=',
+    customer: { mail: 'eva@example.org' },
+  };
   expect(await ask(gateway, query)).toEqual({ data: { invoices: { nodes: [invoice] } } });
 }
 
-const addCustomer = (mail: string) => ask(gateway, `mutation { addCustomer(input: {mail: "${mail}"}) { customer { mail } } }`);
+const addCustomer = (mail: string) =>
+  ask(gateway, `mutation { addCustomer(input: {mail: "${mail}"}) { customer { mail } } }`);
 
 describe.skipIf(tarantool.engine === 'tarantool2')('a shop with failover: manual', () => {
   beforeAll(async () => {
@@ -77,7 +86,9 @@ describe.skipIf(tarantool.engine === 'tarantool2')('a shop with failover: manual
     await shop.console('north', printedLines(/box\.space.*is_sync.*/g));
     const resign = () => shop.console('north', printedLines(/dofile.*resign\(\)/g));
     await expect(resign()).rejects.toThrow('restart it with failover: election first');
-    const additions = printedLines(/^ +roles:[^]*?(?=^\d)/gm).replace('<your roles>, ', '').replace('<the user of replication>', 'copier');
+    const additions = printedLines(/^ +roles:[^]*?(?=^\d)/gm)
+      .replace('<your roles>, ', '')
+      .replace('<the user of replication>', 'copier');
     const { roles_cfg } = parse(withRelations(printed.stdout).replaceAll('is_sync: false', ''));
     await shop.configure({ ...parse(additions), roles_cfg });
     await restart('south');
@@ -94,8 +105,11 @@ describe.skipIf(tarantool.engine === 'tarantool2')('a shop with failover: manual
     const customers = await follow([gateway], { one: 'customer', fields: 'id mail' });
     await expectInvoice();
     expect((await run(['check'], { CLUSTER_CONFIG: shop.configPath })).output).toContain('Passed');
+    expect((await run(['start'], { CLUSTER_CONFIG: shop.configPath })).output).toContain('runs elsewhere');
     expect(await addCustomer('max@example.org')).not.toHaveProperty('errors');
-    expect((await addCustomer('eva@example.org')).errors).toMatchObject([{ extensions: { code: 'CUSTOMER_EXISTS' } }]);
+    expect((await addCustomer('eva@example.org')).errors).toMatchObject([
+      { extensions: { code: 'CUSTOMER_EXISTS' } },
+    ]);
     expect(failures()).toEqual([]);
 
     await shop.stop(await leader(), 'SIGKILL');
@@ -107,7 +121,11 @@ describe.skipIf(tarantool.engine === 'tarantool2')('a shop with failover: manual
     await waitForSales();
     await shop.stop('application', 'SIGKILL');
     const ids = "table.concat(box.space.sales:pairs():map(function(sale) return sale[1] end):totable(), ',')";
-    const stored = new Set(String(await shop.console(await leader(), ids)).split(',').map(Number));
+    const stored = new Set(
+      String(await shop.console(await leader(), ids))
+        .split(',')
+        .map(Number),
+    );
     expect(sold().filter((id) => !stored.has(id))).toEqual([]);
   });
 });

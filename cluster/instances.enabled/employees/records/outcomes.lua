@@ -7,7 +7,11 @@ local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
+<<<<<<< HEAD
 local ownership = require('records.ownership')
+=======
+local triggers = require('changes.triggers')
+>>>>>>> feed
 
 local outcomes = {
     -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers
@@ -192,6 +196,7 @@ local function sweep()
         return false
     end
     box.begin()
+    triggers.skip_transaction()
     for _, id in ipairs(ids) do
         requests:delete(id)
     end
