@@ -7,11 +7,8 @@ local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
-<<<<<<< HEAD
 local ownership = require('records.ownership')
-=======
 local triggers = require('changes.triggers')
->>>>>>> feed
 
 local outcomes = {
     -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers

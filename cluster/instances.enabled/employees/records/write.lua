@@ -8,12 +8,9 @@ local json = require('json')
 local leadership = require('replicaset.leadership')
 local operations = require('records.operations')
 local outcomes = require('records.outcomes')
-<<<<<<< HEAD
 local ownership = require('records.ownership')
 local readiness = require('replicaset.readiness')
-=======
 local recorder = require('changes.recorder')
->>>>>>> feed
 local spaces = require('records.spaces')
 local validation = require('records.validation')
 local vinyl_writes = require('records.vinyl_writes')
