@@ -48,11 +48,12 @@ function summaryOf(space: SurveyedSpace, { key, fields }: SpaceEntry): string {
   return `${rows}; key ${key.join(':')}; filters on ${[...indexed].join(', ')}`;
 }
 
+const about = (named: readonly { name: string }[], note: string) =>
+  named.length > 0 && `${named.map(({ name }) => name).join(', ')}: ${note}`;
+
 function notesOn(space: SurveyedSpace, { fields, plural }: SpaceEntry): readonly string[] {
   const { format, indexes, engine, isReplicated } = space;
   const usable = usableIndexesOf(space);
-  const about = (named: readonly { name: string }[], note: string) =>
-    named.length > 0 && `${named.map(({ name }) => name).join(', ')}: ${note}`;
   return [
     about(
       fields.filter(({ type }) => ['map', 'array', 'any', 'scalar'].includes(type)),

@@ -79,12 +79,12 @@ async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tu
   const [after = null, before = null] = [scan.after, scan.before].map(
     (key) => key && positionOf(key, { fields, range }),
   );
-  if (ordered === undefined) {
-    const isSortable = narrownessOf(narrowest) > 0;
-    if (fields !== table.space.key || (!isSortable && (scan.descending || before !== null)))
-      throw needsTree(table.space, scan);
-    if (!isSortable)
-      return yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
+  if (ordered === undefined && fields !== table.space.key) throw needsTree(table.space, scan);
+  if (ordered === undefined && narrownessOf(narrowest) === 0) {
+    // The primary index is a hash, which has an order of its own.
+    if (scan.descending || before !== null) throw needsTree(table.space, scan);
+    yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
+    return;
   }
   const compare = comparatorOf(orderOf(table, range.index), scan);
   const isWider = ordered === undefined || narrownessOf(ordered) < narrownessOf(narrowest);

@@ -343,7 +343,7 @@ describe('a configuration is rejected', () => {
 
   test('with all problems at once', () => {
     const rooms = { colour: 'red', fields };
-    const everywhere = { roles_cfg: { 'roles.records': { spaces: { rooms } } } };
+    const everywhere = { ...declaration, roles_cfg: { 'roles.records': { spaces: { rooms } } } };
     expect(problemsOf(oneReplicaSet({ a: {}, b: listening('h'), c: listening('h:0') }, everywhere))).toEqual([
       expect.stringContaining('a has no address'),
       expect.stringContaining('b: invalid iproto.listen'),
