@@ -15,7 +15,7 @@ const bookmark = `
   bookmark: String!`;
 
 const asynchronous =
-  'The space is asynchronous: a failover can lose an acknowledged write, and a retry then applies it again.';
+  'The space is asynchronous: a failover can lose the acknowledged writes of other programs, and all rows if it is not replicated.';
 
 /** The mutations of a space, with their inputs and payloads. */
 export function defineMutations(space: Space): string {

@@ -59,7 +59,9 @@ function* writeRules(space: Space): Iterable<Rule> {
     const [input, own] = [`${type}Input.${field.graphqlName}`, privatePermissionsOf([field])];
     yield [`Expected${input}`, own];
     if (field.isNullable) yield [`Expected${input}: null`, own];
-    if (field.isUnique) for (const prefix of ['Add', 'New', 'Update']) yield [prefix + input, own];
+    // An existing space can have a unique index that is not declared.
+    if (field.isUnique || field.isExisting)
+      for (const prefix of ['Add', 'New', 'Update']) yield [prefix + input, own];
     yield [`Update${input}`, privatePermissionsOf(unique.filter((key) => key.includes(field)).flat())];
   }
 }

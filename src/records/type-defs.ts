@@ -179,7 +179,7 @@ function describeOrder(orders: readonly Order[]): string {
 
 const weaknessesOf = ({ isExisting, isSync }: Space): readonly (string | null)[] => [
   isExisting
-    ? 'Another program owns the space: a value that does not fit its type is null, with an error, and a reference can lead to no row.'
+    ? 'Another program owns the space: a value that does not fit its type is null, with an error, and a reference can lead to no row. With a hash index as primary key, pages have no order, go only forwards, and are not stable under writes.'
     : null,
   isSync
     ? null

@@ -28,7 +28,6 @@ async function show(space: string) {
 test('the row with the id "new" gets JSON, bytes, and a value in place of one that does not fit', async () => {
   const { page, press, save, closed } = await show('books');
   await page.getByRole('cell', { name: 'invalid value' }).waitFor();
-  await savePicture(page, 'keys-list');
   await press('Edit Emma');
   await save({ pages: '474', details: '{year', cover: '/wA=' });
   await page.locator('#details-problem', { hasText: 'Must be JSON' }).waitFor();
@@ -47,6 +46,8 @@ test('a row with a composite key is added and changed in the list of the row tha
   await press('Edit Cellar');
   await save({ shelf: '2' });
   await closed();
+  await page.setViewportSize({ width: 375, height: 800 });
+  await page.getByRole('link', { name: 'Dune' }).first().hover();
   await savePicture(page, 'keys-composite');
   expect(records.space('copies').rows.get('a%3A1:3')).toEqual(['a:1', 3, 'Cellar', 2]);
 });
@@ -57,7 +58,7 @@ test('a read-only space is listed without counts and changes', async () => {
       throw new NotAvailableError({ message: 'Add the role' });
   };
   const { page } = await show('rules');
-  await page.getByRole('cell', { name: '[14,"days"]' }).waitFor();
+  await page.getByRole('cell', { name: '[14,"days"]' }).hover();
   await page.getByText('Not live: changes are not recorded').waitFor();
   await savePicture(page, 'keys-read-only');
   expect(await page.getByRole('button', { name: /^(Add|Edit|Remove) / }).count()).toBe(0);

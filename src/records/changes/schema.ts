@@ -88,7 +88,7 @@ type ${name} {
 extend type Subscription {
   """
   Sends every change of ${names.many} once, in commit order, also through a change of the leader. Ends with
-  CURSOR_EXPIRED if it cannot: load the list again.${isSync ? '' : ' The space is asynchronous: a failover can undo a change that was sent.'}
+  CURSOR_EXPIRED if it cannot: load the list again.${isSync ? '' : ' The space is asynchronous: Tarantool 3 does not record its changes.'}
   """
   ${names.changed}(
     "The \`changesCursor\` of a list, or the \`cursor\` of a change. The default is about now."

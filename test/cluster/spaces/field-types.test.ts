@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { typeNames } from '../../../src/records/field-types.js';
 import { operatorsOf } from '../../../src/records/filter.js';
+import { follow } from '../../support/changes.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -141,6 +142,20 @@ const cluster = useCluster({
   adjust: (config) => {
     const { spaces } = Object(config['roles_cfg'])['roles.records'];
     for (const { name, type, limits } of fixtures) {
+      spaces[`${name}_keys`] = {
+        fields: [
+          { name: 'note', type: 'any', is_nullable: true },
+          { name: 'value', type, ...limits },
+        ],
+        key: ['value'],
+      };
+      spaces[`${name}_links`] = {
+        fields: [
+          { name: 'key_id', type, references: `${name}_keys` },
+          { name: 'value', type, ...limits },
+        ],
+        key: ['key_id', 'value'],
+      };
       spaces[`${name}_samples`] = {
         fields: [
           { name: 'id', type: 'unsigned' },
@@ -196,6 +211,23 @@ describe.each(fixtures)('$name: a field of type $type', ({ name, values, operato
     expect(await list({})).toEqual(rows);
     const found = await gateway.ask(`{ ${one}(id: 2) { ${fields} } }`);
     expect(found).toEqual({ [one]: rows[1] });
+  });
+
+  test('every value is a key, a reference and a part of a key, also in changes', async () => {
+    const live = await follow([gateway], { one: `${name}Link`, fields: 'id keyId value' });
+    const add = async (kind: string, input: object): Promise<string> => {
+      const added = pascalCase(name) + kind;
+      const query = `mutation ($input: Add${added}Input!) { added: add${added}(input: $input) { row: ${name}${kind} { id } } }`;
+      return Object(await gateway.ask(query, { input })).added.row.id;
+    };
+    for (const value of values) {
+      const id = await add('Link', { keyId: await add('Key', { value }), value });
+      const query = `query ($id: ID!) { link: ${name}Link(id: $id) { key { value links: ${name}Links { nodes { id } } } } }`;
+      expect(await gateway.ask(query, { id })).toEqual({
+        link: { key: { value, links: { nodes: [{ id }] } } },
+      });
+    }
+    expect(await live.expectComplete()).toHaveLength(values.length);
   });
 
   /** What a filter must find, by the place of each value in `values`. */

@@ -13,7 +13,10 @@ interface Props {
   readonly records: RecordsState;
 }
 
-const classOf = (field: FieldDescription): string => (isSerialId(field) || isNumber(field) ? 'number' : '');
+function classOf(field: FieldDescription): string {
+  if (isSerialId(field)) return 'number serial';
+  return isNumber(field) ? 'number' : '';
+}
 
 export function RecordTable({ space, address, records: { page, rows, isLoading } }: Props) {
   const { order: orderedBy, direction } = address;

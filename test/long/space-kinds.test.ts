@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseDeclaration } from '../../../src/records/declaration.js';
-import { conditionOf, ordersOf } from '../../../src/records/order.js';
-import { changeableFieldsOf, findSpace, type Space, type SpaceField } from '../../../src/records/space.js';
-import { useCluster, withSettings } from '../../support/cluster.js';
-import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { findTestTarantool } from '../../support/tarantool.js';
-import { createSpace, declarationOf, insertRow, kinds, valuesOf } from './kinds.js';
+import { parseDeclaration } from '../../src/records/declaration.js';
+import { conditionOf, ordersOf } from '../../src/records/order.js';
+import { changeableFieldsOf, findSpace, type Space, type SpaceField } from '../../src/records/space.js';
+import { useCluster, withSettings } from '../support/cluster.js';
+import { type TestGateway, startGateway } from '../support/gateway.js';
+import { findTestTarantool } from '../support/tarantool.js';
+import { createSpace, declarationOf, insertRow, kinds, valuesOf } from './space-kinds.js';
 
 /* The spaces of public applications, read and written through GraphQL. `bucket_id` is an ordinary field: there is no vshard. */
 

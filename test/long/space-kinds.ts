@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/* Builds a space for each line of kinds.tsv. The file has no positions of fields and indexes: these are made up. */
+/* Builds a space for each line of space-kinds.tsv. The file has no positions of fields and indexes: these are made up. */
 
 interface Field {
   readonly name: string;
@@ -69,7 +69,7 @@ const secondaryIndexes = {
   bucket_id: { word: 'bucket_id', of: 'unsigned', type: 'tree', unique: false },
 };
 
-const lines = (await readFile(join(import.meta.dirname, 'kinds.tsv'), 'utf8')).split('\n');
+const lines = (await readFile(join(import.meta.dirname, 'space-kinds.tsv'), 'utf8')).split('\n');
 export const kinds = lines.filter((line) => /^\d/.test(line)).map(parseKind);
 
 export function declarationOf({ key, fields, indexes, options }: Kind): object {

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { printSpaceTypes } from '../../../src/operations/space-types.js';
+import { fromPlainRow, toPlainRow } from '../../../src/operations/values.js';
+import { rowClassOf } from '../../../src/records/row.js';
+import { findSpace } from '../../../src/records/space.js';
+import { spaces } from '../../support/library.js';
+
+test('a value that does not fit throws only when it is read, in a function and in its result', () => {
+  const books = findSpace('book', spaces);
+  const plain = toPlainRow(books, new (rowClassOf(books))(['Emma', 'b', {}, '{"a":1}']));
+  for (const row of [plain, fromPlainRow(books, plain)].map(Object)) {
+    expect([row.id, row.title, row.details, row.cover]).toEqual(['b', 'Emma', { a: 1 }, null]);
+    expect(() => row.pages).toThrow('The stored value of pages does not fit');
+  }
+});
+
+test('the generated types have a text as the id of a composite key, and require its parts', () => {
+  const types = printSpaceTypes(spaces).replaceAll(/\s+/g, ' ');
+  expect(types).toContain('Copy { readonly id: string; readonly bookId: string; readonly id_: number;');
+  expect(types).toContain("key: 'bookId' | 'id_'; newRow: { bookId: string; id_: number;");
+});
