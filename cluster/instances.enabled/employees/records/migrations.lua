@@ -1,14 +1,16 @@
 -- Loads the schema migrations. Each is a file in migrations/, named after its version, such as 0002_department.lua. It
 -- returns a function that the leader runs. The function must be idempotent: it runs again if the leader fails midway.
 -- It may only add, because nodes and gateways of the previous version keep running. docs/operations.md has an example.
-local fio = require('fio')
 local files = require('replicaset.files')
+local fio = require('fio')
+local ownership = require('records.ownership')
 
 local DIRECTORIES = {
-    -- Of the project. `start` sets the variable, because its nodes have another working directory.
-    fio.abspath(os.getenv('RECORDS_MIGRATIONS_DIR') or 'migrations'),
     -- Of a copy of the application, as in version 0.3.0.
     fio.pathjoin(fio.dirname(fio.abspath(debug.getinfo(1, 'S').source:sub(2))), 'migrations'),
+    -- Of the project. `start` sets the variable, because its nodes have another working directory. Where another program
+    -- came first, the working directory can have that program's migrations.
+    os.getenv('RECORDS_MIGRATIONS_DIR') or (not ownership.is_shared() and fio.abspath('migrations') or nil),
 }
 -- The version that schema.lua creates.
 local FIRST_VERSION = 1

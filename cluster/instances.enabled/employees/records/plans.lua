@@ -167,8 +167,9 @@ end
 function plans.candidates(scan)
     local used = scan.plan.index.columns[1].number
     for _, index in ipairs(scan.plan.is_final and {} or scan.space.indexes) do
-        local ranges = index.is_tree and filter.ranges(scan.filter, index, 1)
-        if ranges and index.columns[1].number ~= used and rows.are_few(index, ranges) then
+        local first = index.is_tree and index.columns[1]
+        local ranges = first and first.number ~= used and filter.ranges(scan.filter, index, 1)
+        if ranges and rows.are_few(index, ranges) then
             return rows.sorted(scan, index, ranges)
         end
     end

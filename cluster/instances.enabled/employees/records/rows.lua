@@ -11,12 +11,16 @@ local indexes = require('records.indexes')
 
 local rows = {}
 
-local ASCENDING = {sign = 1, inclusive = 'GE', exclusive = 'GT', first = 'low', last = 'high'}
-local DESCENDING = {sign = -1, inclusive = 'LE', exclusive = 'LT', first = 'high', last = 'low'}
+local ASCENDING = {sign = 1, inclusive = 'GE', exclusive = 'GT', equal = 'EQ', first = 'low', last = 'high'}
+local DESCENDING = {sign = -1, inclusive = 'LE', exclusive = 'LT', equal = 'REQ', first = 'high', last = 'low'}
 -- Reading and sorting this many rows takes about 0.3 ms of Tarantool's thread.
 local MAX_SORTED_ROWS = 350
 
+-- Has no loop for the most frequent order: LuaJIT compiles short inner loops badly.
 function rows.key_of(order, row)
+    if #order == 1 then
+        return {row[order[1].number]}
+    end
     local key = {}
     for i = 1, #order do
         local value = row[order[i].number]
@@ -68,14 +72,15 @@ end
 -- Returns the key and the iterator type with which to start reading at a bound.
 local function start_of(index, prefix, bound, direction)
     if bound == nil then
-        return prefix, index.is_tree and direction.inclusive or 'ALL'
+        return prefix, index.is_tree and direction.equal or 'ALL'
     end
     local key = table.copy(prefix)
     key[#key + 1] = bound.value
     return key, bound.is_exclusive and direction.exclusive or direction.inclusive
 end
 
--- Returns an iterator from the start of a range, or from the key `after`; nil if the range is before that key.
+-- Returns an iterator from the start of a range, or from the key `after`; nil if the range is before that key. The second
+-- result is true if the iterator ends with the prefix.
 local function open_range(scan, plan, prefix, range)
     local index, direction = plan.index, scan.descending and DESCENDING or ASCENDING
     local is_after = scan.after ~= nil and plan == scan.plan and function(row)
@@ -93,23 +98,23 @@ local function open_range(scan, plan, prefix, range)
         end
     end
     local key, iterator = start_of(index, prefix, range[direction.first], direction)
-    return indexes.open(index, key, {iterator = iterator})
+    return indexes.open(index, key, {iterator = iterator}), iterator == direction.equal
 end
 
 -- Iterates over the ranges of one prefix.
 local function in_ranges(scan, plan, prefix)
     local ranges, column = plan.ranges, plan.index.columns[#prefix + 1]
     local direction = scan.descending and DESCENDING or ASCENDING
-    local opened, last, next_row = 0, nil, nil
+    local opened, last, next_row, is_exact = 0, nil, nil, false
     return function()
         while next_row ~= nil or opened < #ranges do
             if next_row == nil then
                 opened = opened + 1
                 local range = ranges[scan.descending and #ranges + 1 - opened or opened]
-                next_row, last = open_range(scan, plan, prefix, range), range[direction.last]
+                last, next_row, is_exact = range[direction.last], open_range(scan, plan, prefix, range)
             end
             local row = next_row and next_row()
-            if row ~= nil and has_prefix(plan.index, prefix, row) then
+            if row ~= nil and (is_exact or #prefix == 0 or has_prefix(plan.index, prefix, row)) then
                 scan.examined = scan.examined + 1
                 -- Decodes the field only if there is a bound: decoding is most of the cost here.
                 if last == nil or not is_beyond(column, last, row[column.number], direction.sign) then
