@@ -39,7 +39,7 @@ local function with_writes_held(step)
     local released = fiber.channel()
     for _, request in ipairs(WRITES) do
         trigger.set('box.iproto.override.' .. request, 'switch_to_election', function()
-            released:get(3 * TIMEOUT)
+            released:get(5 * TIMEOUT)
             return false
         end)
     end
@@ -92,6 +92,7 @@ local function resign()
     box.cfg({read_only = true})
     local done, problem = pcall(function()
         box.ctl.wal_sync()
+        wait_until(function() return box.info.synchro.queue.len == 0 end, 'Writes still wait for a quorum')
         wait_for_replicas()
         box.cfg({election_mode = 'voter'})
         wait_until(function() return box.info.synchro.queue.owner ~= box.info.id end, 'No other node was elected')

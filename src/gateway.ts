@@ -70,7 +70,14 @@ export async function createGateway(
   const importedFiles = new ImportedFiles();
   const operations = await loadOperations(cluster, importedFiles);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
-  const replicaSet = openReplicaSet({ ...settings, ...login, nodes: cluster.nodes, openNode: nodeOpenerOf(cluster), clock, log: logger });
+  const replicaSet = openReplicaSet({
+    ...settings,
+    ...login,
+    nodes: cluster.nodes,
+    openNode: nodeOpenerOf(cluster),
+    clock,
+    log: logger,
+  });
   const metrics =
     metricsAddress === null
       ? null

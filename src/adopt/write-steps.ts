@@ -12,10 +12,15 @@ const shippedConfig = defaultClusterConfigIn(packageRoot);
 const script = `dofile(${JSON.stringify(join(packageRoot, 'cluster/switch_to_election.lua'))})`;
 
 /** What must change in the cluster for writes, and what that means. docs/existing-data.md has the same steps. */
-export async function renderWriteSteps({ nodes }: Findings, spaces: readonly SurveyedSpace[]): Promise<string> {
+export async function renderWriteSteps(
+  { nodes }: Findings,
+  spaces: readonly SurveyedSpace[],
+): Promise<string> {
   const asynchronous = spaces.filter(({ isSync, isReplicated }) => isReplicated && !isSync);
   const steps = [
-    !nodes.every((node) => isAtLeast(node, '3.3')) && ['Upgrade to Tarantool 3.3 or later, configured by a config.yaml.'],
+    !nodes.every((node) => isAtLeast(node, '3.3')) && [
+      'Upgrade to Tarantool 3.3 or later, configured by a config.yaml.',
+    ],
     !nodes.some(({ canLead }) => canLead) && [
       'Have the master elected, on its console. Without this, the restarts below split the cluster and lose writes.',
       `  ${script}.lead()`,
@@ -34,7 +39,10 @@ export async function renderWriteSteps({ nodes }: Findings, spaces: readonly Sur
       'Restart the replicas one by one, with this at the start of LUA_PATH. The role adds spaces and functions of its own.',
       `  ${dirname(shippedConfig)}/?.lua;`,
     ],
-    ['Have the master resign, unless it is the only node. When it prints the new leader, restart it in the same way.', `  ${script}.resign()`],
+    [
+      'Have the master resign, unless it is the only node. When it prints the new leader, restart it in the same way.',
+      `  ${script}.resign()`,
+    ],
     ["Run check and serve with the nodes' config.yaml, as the user gateway."],
   ].filter((step) => step !== false);
   return [
@@ -55,7 +63,11 @@ async function renderAdditions(): Promise<readonly string[]> {
   };
   const document = new Document({
     roles: ['<your roles>', config['roles']].flat(),
-    replication: { failover: 'election', election_fencing_mode: 'strict' },
+    replication: {
+      failover: 'election',
+      election_timeout: valueAt(config, 'replication', 'election_timeout'),
+      election_fencing_mode: 'strict',
+    },
     database: config['database'],
     compat: config['compat'],
     iproto: { net_msg_max: valueAt(config, 'iproto', 'net_msg_max') },

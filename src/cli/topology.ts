@@ -23,7 +23,14 @@ export async function topology(
 ): Promise<number> {
   const { settings, cluster, login } = await readConfiguration(await readEnvironment(environmentFile));
   const { nodes } = cluster;
-  const replicaSet = openReplicaSet({ ...settings, ...login, nodes, openNode: nodeOpenerOf(cluster), clock: systemClock, log: silentLog });
+  const replicaSet = openReplicaSet({
+    ...settings,
+    ...login,
+    nodes,
+    openNode: nodeOpenerOf(cluster),
+    clock: systemClock,
+    log: silentLog,
+  });
   try {
     replicaSet.start();
     await waitForView(replicaSet, isComplete, timeoutSignal(timeoutMs, signal)).catch(() => {});

@@ -12,11 +12,16 @@ import type { TarantoolBinary } from './tarantool-binary.js';
  * New, empty nodes would take the addresses of nodes that are down, or join their replica set.
  * @throws ConfigError if the configuration describes the cluster of another application
  */
-export function checkOwnership({ cluster: { isPlain, spaces, path }, settings }: Configuration): void {
-  const isAdopted = spaces.every(({ isExisting }) => isExisting) && !existsSync(settings.dataDir);
+export function checkOwnership({ cluster: { isPlain, spaces, nodes, path }, settings }: Configuration): void {
+  const hasData = nodes.some(({ name }) => existsSync(nodeDirectory(settings.dataDir, name)));
+  const isAdopted = spaces.some(({ isExisting }) => isExisting) && !hasData;
   if (!isPlain && !isAdopted) return;
-  const reason = isPlain ? 'its roles lack roles.records' : `all its spaces are existing, and there is no ${settings.dataDir}`;
-  throw new ConfigError(`${path} describes a cluster that runs elsewhere`, [`${reason}. Run employee-gateway serve, which starts no nodes`]);
+  const reason = isPlain
+    ? 'its roles lack roles.records'
+    : `it has existing spaces, and its nodes have no data in ${settings.dataDir}`;
+  throw new ConfigError(`${path} describes a cluster that runs elsewhere`, [
+    `${reason}. Run employee-gateway serve, which starts no nodes`,
+  ]);
 }
 
 /**

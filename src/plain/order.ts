@@ -14,7 +14,8 @@ export interface Part {
   readonly isNullable: boolean;
 }
 
-const compareBytes = (a: string | Buffer, b: string | Buffer): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
+const compareBytes = (a: string | Buffer, b: string | Buffer): number =>
+  Buffer.compare(Buffer.from(a), Buffer.from(b));
 
 /** By id: none, `unicode`, `unicode_ci`, `binary`. Tarantool and Node.js both use ICU. */
 const collations = [null, 'variant', 'base', null] as const;
@@ -41,7 +42,8 @@ function rankOf(value: Scalar, { type }: Part): number {
 }
 
 const bare = (value: Scalar) => (value instanceof Extension ? value.text : (value ?? 0));
-const isText = (value: unknown): value is string | Buffer => typeof value === 'string' || Buffer.isBuffer(value);
+const isText = (value: unknown): value is string | Buffer =>
+  typeof value === 'string' || Buffer.isBuffer(value);
 
 export function compareFields(first: Buffer | undefined, second: Buffer | undefined, part: Part): number {
   const [one, other] = [decodeScalar(first), decodeScalar(second)];
@@ -54,7 +56,10 @@ export function compareFields(first: Buffer | undefined, second: Buffer | undefi
 }
 
 /** The order of a scan. */
-export function comparatorOf(parts: readonly Part[], { descending }: { readonly descending: boolean }): (a: Tuple, b: Tuple) => number {
+export function comparatorOf(
+  parts: readonly Part[],
+  { descending }: { readonly descending: boolean },
+): (a: Tuple, b: Tuple) => number {
   return (a, b) => {
     for (const part of parts) {
       const difference = compareFields(a[part.field], b[part.field], part);

@@ -1,10 +1,23 @@
 import { replyTooLarge } from '../tarantool/connection.js';
-import { classifyTarantoolError, NodeError, type NodeErrorCode, privilegeMissing } from '../tarantool/errors.js';
+import {
+  classifyTarantoolError,
+  NodeError,
+  type NodeErrorCode,
+  privilegeMissing,
+} from '../tarantool/errors.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { PlainRequest } from '../tarantool/iproto.js';
 import type { Tuple } from '../tarantool/msgpack.js';
 import type { TarantoolNode } from '../tarantool/node.js';
-import { type Ballot, parseBallot, parseTuples, type Select, selectRequest, splitFrame, voteRequest } from '../tarantool/plain-requests.js';
+import {
+  type Ballot,
+  parseBallot,
+  parseTuples,
+  type Select,
+  selectRequest,
+  splitFrame,
+  voteRequest,
+} from '../tarantool/plain-requests.js';
 
 /** A request that no retry helps. It becomes a reply with the status `rejected`. */
 export class Refusal extends Error {
@@ -23,7 +36,7 @@ export class TooLarge extends Refusal {
   }
 }
 
-export const addRole = 'add roles.records to the roles of the nodes (docs/existing-data.md)';
+export const addRole = 'add roles.records to the nodes, by the steps that employee-gateway adopt prints';
 
 /** What a node tells every user about itself. */
 export interface NodeInfo extends Ballot {

@@ -15,7 +15,8 @@ import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import {
   ClusterUnavailableError,
-  NodeOutdatedError, NotAvailableError,
+  NodeOutdatedError,
+  NotAvailableError,
   StoppingError,
   TransferRefusedError,
   TransferUnconfirmedError,

@@ -116,7 +116,11 @@ export class Connection {
   #begin(fn: string, deadlineAt: number, reject: PendingCall['reject']): PendingCall {
     const sentAt = this.#options.clock.now();
     if (!(deadlineAt > sentAt))
-      throw this.#error({ code: 'TIMEOUT', outcome: 'not-applied', message: `No time was left to send ${fn}` });
+      throw this.#error({
+        code: 'TIMEOUT',
+        outcome: 'not-applied',
+        message: `No time was left to send ${fn}`,
+      });
     return { fn, sentAt, deadlineAt, receivedBefore: this.#socket.receivedBytes, reject, index: -1 };
   }
 

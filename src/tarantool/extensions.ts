@@ -67,8 +67,12 @@ function encodeDecimal(text: string): Buffer {
 /** Seconds in UTC, then optionally nanoseconds and the zone. */
 function decodeTime(bytes: Buffer): string {
   const nanoseconds = bytes.length > 8 ? bytes.readInt32LE(8) : 0;
-  const fraction = String(nanoseconds).padStart(9, '0').replace(/(000)+$/, '');
-  return new Date(1000 * Number(bytes.readBigInt64LE())).toISOString().replace('.000', fraction && `.${fraction}`);
+  const fraction = String(nanoseconds)
+    .padStart(9, '0')
+    .replace(/(000)+$/, '');
+  return new Date(1000 * Number(bytes.readBigInt64LE()))
+    .toISOString()
+    .replace('.000', fraction && `.${fraction}`);
 }
 
 function encodeTime(text: string): Buffer {

@@ -6,7 +6,15 @@ import { checkDecodedSize } from './decoded-size.js';
 import type { NodeErrorCode } from './errors.js';
 import { readHeader, type FrameHeader } from './frame-header.js';
 import { FrameSplitter, checkGreeting, isWhole } from './frames.js';
-import { type CallReply, decodeReply, encodeCall, encodePlain, type PlainReply, type PlainRequest, syncOf } from './iproto.js';
+import {
+  type CallReply,
+  decodeReply,
+  encodeCall,
+  encodePlain,
+  type PlainReply,
+  type PlainRequest,
+  syncOf,
+} from './iproto.js';
 
 /** Why a connection was closed or could not be opened. */
 export interface DisconnectReason {
@@ -16,7 +24,8 @@ export interface DisconnectReason {
 }
 
 /** Who gets the reply to a request: the caller of a function, the sender of a plain request, or the driver. */
-type Receiver = ((reply: CallReply) => void) | { readonly onPlain: (reply: PlainReply) => void } | typeof driver;
+type Receiver =
+  ((reply: CallReply) => void) | { readonly onPlain: (reply: PlainReply) => void } | typeof driver;
 const driver = Symbol('driver');
 
 /** Emptied when the reply arrives: an old table of the Map could keep it alive (see `SwapRemoveSet`). */

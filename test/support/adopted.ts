@@ -7,9 +7,13 @@ const program = `${packageRoot}dist/bundled/employee-gateway.js`;
 
 /** Resolves to the config.yaml and the report. */
 export const adopt = (ports: readonly number[], { user, password }: { user: string; password: string }) =>
-  promisify(execFile)(process.execPath, [program, 'adopt', '--user', user, ...ports.map((port) => `127.0.0.1:${port}`)], {
-    env: { TARANTOOL_PASSWORD: password },
-  });
+  promisify(execFile)(
+    process.execPath,
+    [program, 'adopt', '--user', user, ...ports.map((port) => `127.0.0.1:${port}`)],
+    {
+      env: { TARANTOOL_PASSWORD: password },
+    },
+  );
 
 /** Runs a command to its end. */
 export async function run(args: readonly string[], environment: NodeJS.ProcessEnv) {
@@ -18,7 +22,8 @@ export async function run(args: readonly string[], environment: NodeJS.ProcessEn
 }
 
 /** Accepts the proposed relations that have an index. */
-export const withRelations = (config: string): string => config.replace(/ \} # (references: \w+)$/gm, ', $1 }');
+export const withRelations = (config: string): string =>
+  config.replace(/ \} # (references: \w+)$/gm, ', $1 }');
 
 /** Resolves to the whole response. */
 export async function ask({ url }: { url: string }, query: string) {

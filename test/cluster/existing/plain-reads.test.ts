@@ -26,16 +26,20 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-const onNode = (line: string) => evaluate(line, { path: `${folder}/console`, signal: AbortSignal.timeout(10_000) });
+const onNode = (line: string) =>
+  evaluate(line, { path: `${folder}/console`, signal: AbortSignal.timeout(10_000) });
 
 /** The ids of all pages. `list` is open, such as `books(first: 7`. */
 async function walk(list: string, onPage: (ids: string[]) => unknown = () => {}): Promise<string[]> {
   const isForwards = list.includes('first');
   const info = isForwards ? 'more: hasNextPage next: endCursor' : 'more: hasPreviousPage next: startCursor';
   const pages: string[][] = [];
-  for (let [more, next] = [true, null]; more; ) {
+  for (let [more, next] = [true, null]; more;) {
     const cursor = `${isForwards ? 'after' : 'before'}: ${JSON.stringify(next)}`;
-    const { data, errors } = await ask(gateway, `{ page: ${list} ${cursor}) { nodes { id } pageInfo { ${info} } } }`);
+    const { data, errors } = await ask(
+      gateway,
+      `{ page: ${list} ${cursor}) { nodes { id } pageInfo { ${info} } } }`,
+    );
     if (errors !== undefined) throw new Error(errors[0].message);
     const ids = data.page.nodes.map(({ id }: { id: string }) => id);
     pages.push(ids);
@@ -96,7 +100,9 @@ test.each<[string, (id: number) => boolean]>([
   for (const [field, valueOf] of Object.entries(orders)) {
     const sorted = bookIds.filter(matches).toSorted((a, b) => valueOf(a).localeCompare(valueOf(b)));
     for (const size of ['first: 13', 'last: 13'])
-      expect(await walk(`books(${size} filter: {${filter}} orderBy: {field: ${field}}`), field).toEqual(sorted.map(String));
+      expect(await walk(`books(${size} filter: {${filter}} orderBy: {field: ${field}}`), field).toEqual(
+        sorted.map(String),
+      );
   }
 });
 
@@ -104,7 +110,9 @@ test('pages follow a collation, a hash index, a composite key, and rows that sud
   expect(await walk('authors(first: 1 orderBy: {field: FULL_NAME}')).toEqual(['1', '0', '2', '3']);
   expect(await walk('authors(first: 1 filter: {fullName: {eq: "BO"}}')).toEqual(['2']);
   expect((await walk('kvs(first: 1')).toSorted()).toEqual(['a', 'b', 'c']);
-  expect(await walk('fines(last: 1 orderBy: {field: RATE}')).toEqual((await walk('fines(first: 1')).toReversed());
+  expect(await walk('fines(last: 1 orderBy: {field: RATE}')).toEqual(
+    (await walk('fines(first: 1')).toReversed(),
+  );
   expect(await walk('scans(first: 20')).toHaveLength(20);
 });
 
@@ -121,9 +129,13 @@ test.each([
 });
 
 test('a tree continues after the row of a cursor is removed, and a hash index says that it cannot', async () => {
-  const ids = await walk('books(first: 9 filter: {authorId: {eq: 2}}', (page) => onNode(`box.space.books:delete(${page.at(-1)})`));
+  const ids = await walk('books(first: 9 filter: {authorId: {eq: 2}}', (page) =>
+    onNode(`box.space.books:delete(${page.at(-1)})`),
+  );
   expect(ids).toEqual(bookIds.filter((id) => id % 3 === 2).map(String));
-  await expect(walk('kvs(first: 1', ([id]) => onNode(`box.space.kv:delete('${id}')`))).rejects.toThrow('start the list again');
+  await expect(walk('kvs(first: 1', ([id]) => onNode(`box.space.kv:delete('${id}')`))).rejects.toThrow(
+    'start the list again',
+  );
 });
 
 test('check and requests name a dropped index, and the printed statement restores it', async () => {
@@ -140,7 +152,10 @@ test('check and requests name a dropped index, and the printed statement restore
 test('the gateway is ready, topology has a leader, and start starts no nodes', async () => {
   expect((await fetch(`${gateway.url}/readyz`)).status).toBe(200);
   expect(await run(['topology'], environment)).toMatchObject({ code: 0 });
-  expect(await run(['start'], environment)).toEqual({ code: 1, output: expect.stringContaining('runs elsewhere') });
+  expect(await run(['start'], environment)).toEqual({
+    code: 1,
+    output: expect.stringContaining('runs elsewhere'),
+  });
 });
 
 test('adopt reports a wrong password, and guest needs none', async () => {

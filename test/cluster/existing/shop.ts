@@ -33,7 +33,10 @@ export class Shop {
 
   /** Writes config.yaml, with more options of the replica set. */
   async configure(options: ConfigMap): Promise<void> {
-    const instances = names.map((name, at) => [name, { iproto: { listen: [{ uri: `127.0.0.1:${this.ports[at]}` }] } }]);
+    const instances = names.map((name, at) => [
+      name,
+      { iproto: { listen: [{ uri: `127.0.0.1:${this.ports[at]}` }] } },
+    ]);
     const own = {
       credentials: { users: { copier: { password: 'copier-secret', roles: ['replication'] } } },
       iproto: { advertise: { peer: { login: 'copier' } } },
@@ -51,7 +54,11 @@ export class Shop {
   }
 
   startApplication(): Launched {
-    return this.#launch('application', [`${import.meta.dirname}/shop-application.lua`, ...this.ports.map(String)], {});
+    return this.#launch(
+      'application',
+      [`${import.meta.dirname}/shop-application.lua`, ...this.ports.map(String)],
+      {},
+    );
   }
 
   async stop(name: string, signal: NodeJS.Signals): Promise<void> {
@@ -74,7 +81,11 @@ export class Shop {
   }
 
   #launch(name: string, args: readonly string[], environment: NodeJS.ProcessEnv): Launched {
-    const launched = new Launched([this.#binary, ...args], { PATH: process.env['PATH'], ...environment }, this.folder);
+    const launched = new Launched(
+      [this.#binary, ...args],
+      { PATH: process.env['PATH'], ...environment },
+      this.folder,
+    );
     this.#processes.set(name, launched);
     return launched;
   }
