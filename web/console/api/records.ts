@@ -1,7 +1,6 @@
 import type { FieldDescription, RelationDescription, SpaceDescription } from '../../spaces.js';
-import type { Operation } from './operations.js';
+import type { Operation, Subscription } from './operations.js';
 import { invalidMarkOf } from './response.js';
-import type { Subscription } from './transports.js';
 
 export type Value = string | number | boolean | null;
 
