@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { NotAvailableError } from '../../src/records/errors.js';
+import { NotAvailableError } from '../../src/replicaset/errors.js';
 import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-under-test.js';
 import { savePicture, useBrowser } from '../support/browser.js';
 import { createRecords, spaces } from '../support/library.js';

@@ -26,7 +26,11 @@ export function RecordTable({ space, address, records: { page, rows, isLoading }
   return (
     <div class="scroll">
       <table
-        class={space.fields.length > 4 || space.referrers.length > 0 ? 'records wide' : 'records'}
+        class={
+          space.fields.length > 4 || space.referrers.length > 0 || !space.fields.some(isSerialId)
+            ? 'records wide'
+            : 'records'
+        }
         aria-busy={isLoading}
         data-testid={space.many}
       >
