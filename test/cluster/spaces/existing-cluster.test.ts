@@ -32,13 +32,6 @@ const createShop = `
       box.space[name]:insert({1, 'Lamp'})
   end
   for _, name in ipairs({'user_ids', 'note_ids'}) do box.schema.sequence.create(name):set(50) end
-  local fio = require('fio')
-  local home = fio.abspath(box.cfg.memtx_dir)
-  fio.mkdir(home .. '/migrations')
-  io.open(home .. '/migrations/01_shop.lua', 'w'):close()
-  package.setsearchroot(fio.cwd())
-  fio.chdir(home)
-  os.setenv('RECORDS_MIGRATIONS_DIR', nil)
   rawset(_G, 'employees', box.space.employees)
   box.schema.func.create('shop_status')
   box.schema.role.grant('public', 'execute', 'function', 'shop_status')`;

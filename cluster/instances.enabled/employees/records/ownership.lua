@@ -69,7 +69,7 @@ function ownership.has_spaces()
 end
 
 -- True if another program had spaces in this cluster before this project.
-function ownership.is_shared()
+local function is_shared()
     local format = box.space.requests and box.space.requests:format() or {}
     local is_own = #format >= 4 and format[2].name == 'fingerprint' and format[4].name == 'applied_at'
     return not is_own and ownership.has_spaces()
@@ -77,7 +77,7 @@ end
 
 -- The space for the outcomes of writes. Another program may have the plain name, or want it later.
 function ownership.requests_name()
-    return ownership.is_shared() and 'records.requests' or 'requests'
+    return is_shared() and 'records.requests' or 'requests'
 end
 
 local requests_name
