@@ -4,7 +4,7 @@ import { parseDeclaration } from '../records/declaration.js';
 import type { Space } from '../records/space.js';
 import { checkSources } from './config-sources.js';
 import { checkOptionTypes } from './option-types.js';
-import { checkRecordsSettings, recordsSettingsOf } from './former-role.js';
+import { checkRecordsSettings, hasRecordsRole, recordsSettingsOf } from './former-role.js';
 import { type ConfigMap, asMap, fillTemplate, hasTemplate, isMap, mergeScopes, valueAt } from './scopes.js';
 
 /** One node of the replica set. `host` and `port` are where clients reach it. */
@@ -23,6 +23,8 @@ export interface ReplicaSetDefinition {
   readonly timing: ClusterTiming;
   /** The declared spaces. */
   readonly spaces: readonly Space[];
+  /** True if the nodes lack the role: the gateway only reads, with plain requests. */
+  readonly isPlain: boolean;
   /** About the declaration. */
   readonly warnings: readonly string[];
 }
@@ -54,6 +56,9 @@ export function defineReplicaSet(document: unknown): Definition {
   return problems.length > 0 ? { kind: 'invalid', problems } : define(document);
 }
 
+const switchCaution =
+  ': a restart with it can lose writes, so follow docs/existing-data.md; or remove roles.records from roles to only read';
+
 function define(document: ConfigMap): Definition {
   const replicaSets = findReplicaSets(document);
   const [replicaSet, ...others] = replicaSets;
@@ -76,12 +81,15 @@ function define(document: ConfigMap): Definition {
   );
   const defined = nodes.filter((node) => node !== null);
   problems.push(...findDuplicates(defined));
-  const failover = replicaSet.instances.map(({ options }) => valueAt(options, 'replication', 'failover'));
-  if (failover.some((mode) => mode !== 'election')) {
-    problems.push('replication.failover must be "election" for every instance');
-  }
   const declared = replicaSet.instances.map(({ options }) => recordsSettingsOf(options)['spaces']);
   const declaration = parseDeclaration(declared[0]);
+  const elects = replicaSet.instances.every(
+    ({ options }) => valueAt(options, 'replication', 'failover') === 'election',
+  );
+  const hasRole = replicaSet.instances.some(({ options }) => hasRecordsRole(options));
+  const caution = declaration.spaces.some(({ isExisting }) => isExisting) ? switchCaution : '';
+  if (hasRole && !elects)
+    problems.push(`replication.failover must be "election" for every instance${caution}`);
   const misspelt = new Set(replicaSet.instances.flatMap(({ options }) => checkRecordsSettings(options)));
   problems.push(...misspelt);
   // Spaces are missing because of their misspelt key.
@@ -99,6 +107,8 @@ function define(document: ConfigMap): Definition {
       users: usersOf(replicaSet.instances),
       timing: timingOf(replicaSet.instances.map(({ options }) => options)),
       spaces: declaration.spaces,
+      // Nodes that found their spaces have the role without naming it: another role can depend on it.
+      isPlain: !hasRole && (!elects || declaration.spaces.every(({ isExisting }) => isExisting)),
       warnings: declaration.warnings,
     },
   };

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { type Address, formatAddress } from '../address.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
@@ -6,6 +7,22 @@ import { findObstacle } from './data-directory.js';
 import { nodeDirectory } from './node-command.js';
 import { probePort } from './ports.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
+
+/**
+ * New, empty nodes would take the addresses of nodes that are down, or join their replica set.
+ * @throws ConfigError if the configuration describes the cluster of another application
+ */
+export function checkOwnership({ cluster: { isPlain, spaces, nodes, path }, settings }: Configuration): void {
+  const hasData = nodes.some(({ name }) => existsSync(nodeDirectory(settings.dataDir, name)));
+  const isAdopted = spaces.some(({ isExisting }) => isExisting) && !hasData;
+  if (!isPlain && !isAdopted) return;
+  const reason = isPlain
+    ? 'its roles lack roles.records'
+    : `it has existing spaces, and its nodes have no data in ${settings.dataDir}`;
+  throw new ConfigError(`${path} describes a cluster that runs elsewhere`, [
+    `${reason}. Run employee-gateway serve, which starts no nodes`,
+  ]);
+}
 
 /**
  * Nodes on this machine get their users from the same configuration as the gateway.

@@ -16,6 +16,7 @@ import type { Reply } from '../tarantool/reply.js';
 import {
   ClusterUnavailableError,
   NodeOutdatedError,
+  NotAvailableError,
   StoppingError,
   TransferRefusedError,
   TransferUnconfirmedError,
@@ -115,6 +116,7 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
       const reply = await nodes
         .get(leader)
         ?.call('replicaset.transfer_leadership', [{ to, timeout }], deadlineAt);
+      if (reply?.['code'] === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
       if (reply?.status === 'rejected') throw this.#refusedBy(reply, to);
       return `${leader} confirmed the transfer`;
     } catch (error) {

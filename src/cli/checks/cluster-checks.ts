@@ -22,17 +22,19 @@ const maxLagSeconds = 5;
 
 const minVersion = '3.3.5';
 
+export const nodesCheck: Check<ClusterFacts> = {
+  rule: 'Every node is reachable and accepts the login of the gateway.',
+  run: ({ nodes, login }) =>
+    nodes.map((node) =>
+      node.result.kind === 'reply'
+        ? ok(`${node.name} at ${node.uri} responds in ${node.result.roundTripMs.toFixed(1)} ms`)
+        : explainConnectionFailure(node, node.result, login.user),
+    ),
+};
+
 /** The current state of the nodes. A check has no finding when no node returned what it needs. */
 export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
-  nodes: {
-    rule: 'Every node is reachable and accepts the login of the gateway.',
-    run: ({ nodes, login }) =>
-      nodes.map((node) =>
-        node.result.kind === 'reply'
-          ? ok(`${node.name} at ${node.uri} responds in ${node.result.roundTripMs.toFixed(1)} ms`)
-          : explainConnectionFailure(node, node.result, login.user),
-      ),
-  },
+  nodes: nodesCheck,
   leader: {
     rule: 'There is one leader, and it is writable.',
     run: (facts) => {
@@ -81,6 +83,11 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
       if (rights.size === 0) return nodes.length === 0 ? [] : ok('none that is too wide');
       // One statement for all: Tarantool 2.6 gives the role about 70 rights.
       const list = [...rights].join(', ');
+      if (facts.cluster.spaces.some(({ isExisting }) => isExisting))
+        return warning(
+          `every user has these rights: ${list}`,
+          'keep those that the application of the existing spaces needs',
+        );
       return warning(
         `every user has ${rights.size} rights that this application does not need`,
         'if no other application needs them, run on the console of the leader: ' +

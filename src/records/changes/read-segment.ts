@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { GraphQLError } from 'graphql';
 import type { Clock } from '../../clock.js';
-import { ClusterUnavailableError, OverloadedError } from '../../replicaset/errors.js';
+import { ClusterUnavailableError, NotAvailableError, OverloadedError } from '../../replicaset/errors.js';
 import type { ReplicaSet } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { rowClassOf } from '../row.js';
@@ -50,6 +50,7 @@ export async function readSegment(
 
 function parseSegment(space: Space, reply: Reply): Segment {
   if (reply.status === 'rejected') {
+    if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
     throw reply.code === 'NOT_RECORDED'
       ? notRecorded(space)
       : new Error(`A read of changes was rejected: ${reply.code}`);

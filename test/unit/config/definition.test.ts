@@ -9,7 +9,10 @@ const fields = [
   { name: 'id', type: 'unsigned' },
   { name: 'title', type: 'string' },
 ];
-const declaration = { roles_cfg: { 'roles.records': { spaces: { rooms: { fields } } } } };
+const declaration = {
+  roles: ['roles.records'],
+  roles_cfg: { 'roles.records': { spaces: { rooms: { fields } } } },
+};
 const election = { replication: { failover: 'election' }, ...declaration };
 const listening = (...uris: unknown[]) => ({ iproto: { listen: uris.map((uri) => ({ uri })) } });
 const advertised = (client: string) => ({ iproto: { advertise: { client } } });
@@ -340,7 +343,7 @@ describe('a configuration is rejected', () => {
 
   test('with all problems at once', () => {
     const rooms = { colour: 'red', fields };
-    const everywhere = { roles_cfg: { 'roles.records': { spaces: { rooms } } } };
+    const everywhere = { ...declaration, roles_cfg: { 'roles.records': { spaces: { rooms } } } };
     expect(problemsOf(oneReplicaSet({ a: {}, b: listening('h'), c: listening('h:0') }, everywhere))).toEqual([
       expect.stringContaining('a has no address'),
       expect.stringContaining('b: invalid iproto.listen'),
