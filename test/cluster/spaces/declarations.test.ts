@@ -15,7 +15,7 @@ import { findTestTarantool } from '../../support/tarantool.js';
 /* The nodes and the gateway read the same declaration. Both must report every problem of it at once, in the same words. */
 
 const type = typeNames.join(', ');
-const nameRule = 'must have lower-case letters, digits and single underscores, and begin with a letter';
+const nameRule = 'must have letters, digits and single underscores, and begin with a letter';
 const id = '{name: id, type: unsigned}';
 const title = '{name: title, type: string}';
 
@@ -57,17 +57,16 @@ const declarations: readonly Story[] = [
     changes: {fields: [${id}, ${title}]}
     requests: {fields: [${id}, ${title}]}
     bookmarks: {fields: [${id}, ${title}]}
-    sheep: {fields: [${id}, {name: title, type: text}]}
+    sheep: {plural: sheep, fields: [${id}, {name: title, type: text}]}
     wolves: {fields: [${id}, {name: sheep_id, type: unsigned, references: sheep}]}
     `,
     [
-      `spaces.Rooms: ${nameRule}`,
       `spaces.a__b: ${nameRule}`,
       'spaces.bookmarks.singular: is a reserved name',
       `spaces.c_: ${nameRule}`,
       'spaces.changes: is a reserved name',
       'spaces.requests: is a reserved name',
-      'spaces.sheep.singular: must be set to a name for one row that differs from sheep',
+      'spaces.sheep.plural: must differ from the singular',
       'spaces.sheep.fields[1].type: must be string, not text',
     ],
   ],
@@ -77,18 +76,39 @@ const declarations: readonly Story[] = [
     a: 5
     bs: {fields: [${id}], colour: red}
     cs: {fields: {id: unsigned}, rows: 5, description: 7}
-    ds: {fields: [${id}, title, {type: string}, {name: Big, type: string}]}
+    ds: {fields: [${id}, title, {type: string}, {name: too-big, type: string}]}
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use description, fields, rows, singular',
-      'spaces.bs.fields: must be a list of 2 to 100 fields',
+      'spaces.bs.colour: is unknown; use description, existing, fields, indexes, is_sync, key, plural, read_only, rows, singular, unique',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
-      'spaces.cs.fields: must be a list of 2 to 100 fields',
+      'spaces.cs.fields: must be a list of 1 to 100 fields',
       'spaces.ds.fields[1]: must be a map with name and type',
       `spaces.ds.fields[2].name: ${nameRule}`,
       `spaces.ds.fields[3].name: ${nameRule}`,
+    ],
+  ],
+  [
+    'primary keys, indexes and existing spaces',
+    `
+    desks: {key: [room], is_sync: false, indexes: [[id]], unique: [[id, tags]], fields: [${id}, {name: tags, type: array}]}
+    logs: {existing: true, rows: [[a]], fields: [{name: line, type: string, permission: 'lines:read'}]}
+    maps: {fields: [{name: shape, type: map}, {name: logId, type: uuid, references: logs}]}
+    pairs: {key: [id, title], rows: [[1, a], [1, a]], fields: [${id}, ${title}]}
+    uses: {fields: [${id}, {name: pair_id, type: unsigned, references: pairs}]}
+    `,
+    [
+      'spaces.desks.is_sync: can be false only with existing: true',
+      'spaces.desks.key: must be a list of different fields of the space',
+      'spaces.desks.indexes[0]: must be a list of 2 or more different fields of the space',
+      'spaces.desks.unique[0]: a field of type array cannot be in a key or an index',
+      'spaces.logs.rows: is not for an existing space',
+      'spaces.logs.fields[0].permission: is unknown; use description, index, max, min, name, references, type, unique',
+      'spaces.maps.fields[0]: a field of type map cannot be in a key or an index',
+      'spaces.maps.fields[1].type: must be string, as the primary key that it refers to',
+      'spaces.uses.fields[1].references: the key of pairs must be a single field',
+      'spaces.pairs.rows[1][0]: rows[0] has these values already',
     ],
   ],
   [
@@ -96,7 +116,7 @@ const declarations: readonly Story[] = [
     `
     rooms:
       fields:
-        - {name: id, type: string, index: true, min: 5}
+        - {name: id, type: unsigned, index: true, min: 5}
         - {name: title, type: varchar}
         - {name: size}
         - {name: floor, type: unsigned, nullable: true, index: yes please, min: one}
@@ -105,7 +125,6 @@ const declarations: readonly Story[] = [
     [
       'spaces.rooms.fields[0].index: is unknown; use description, name, type',
       'spaces.rooms.fields[0].min: is unknown; use description, name, type',
-      'spaces.rooms.fields[0].type: must be unsigned: the first field is the primary key',
       `spaces.rooms.fields[1].type: must be one of ${type}`,
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
@@ -131,7 +150,7 @@ const declarations: readonly Story[] = [
         - [1, true, 1.5, 2, Blue, 2026-12-22, A]
     `,
     [
-      'spaces.desks.fields[0].type: must be unsigned: the first field is the primary key',
+      'spaces.desks.fields[0].type: must be integer, not int',
       'spaces.desks.fields[1].type: must be unsigned, as the primary key that it refers to',
       'spaces.rooms.fields[1].type: must be boolean, not bool',
       'spaces.rooms.fields[2].type: must be double, not float',
@@ -360,7 +379,6 @@ const declarations: readonly Story[] = [
       'spaces.employees.fields[2]: the name employees.title in GraphQL is taken by spaces.employees.fields[1]; use another name',
       'spaces.employees.fields[3]: the name employees.expected in GraphQL is taken by the gateway; use another name',
       'spaces.employees.fields[4]: the name employees.idempotencyKey in GraphQL is taken by the gateway; use another name',
-      'spaces.rooms.fields[2]: the name rooms.id in GraphQL is taken by the gateway; use another name',
       'spaces.rooms.fields[3]: the name rooms.roomId in GraphQL is taken by spaces.rooms.fields[0]; use another name',
       'spaces.employees.fields[6]: the name employees.room in GraphQL is taken by spaces.employees.fields[5]; use another name',
       'spaces.employees.fields[6]: the name rooms.employees in GraphQL is taken by spaces.rooms.fields[1]; use another name',
