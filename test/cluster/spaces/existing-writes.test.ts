@@ -159,20 +159,21 @@ test('a space with bucket_id is read only on a storage of vshard', async () => {
   expect(await call('records.get', { space: 'shards', ids: [1] })).toMatchObject({ rows: [[1, 1]] });
 });
 
+const readChanges = (changes = {}) => call('records.get', { space: 'orders', changes });
+
 test.runIf(isTarantool3)('a space is recorded only while it is synchronous', async () => {
-  const read = (changes = {}) => call('records.get', { space: 'orders', changes });
   expect(
     await run(
       `return box.space['records.changes']:pairs('orders'):any(function(e) return e.kind == 'change' end)`,
     ),
   ).toBe(false);
-  const synchronize = (await read()).message.replace(/^.*?: /, '');
+  const synchronize = (await readChanges()).message.replace(/^.*?: /, '');
   await run(synchronize);
-  await expect.poll(() => read(), { timeout: 10_000 }).toMatchObject({ status: 'ok' });
-  const { start } = await read();
+  await expect.poll(() => readChanges(), { timeout: 10_000 }).toMatchObject({ status: 'ok' });
+  const { start } = await readChanges();
   await run(`box.space.orders:insert({20, 1, 'private'})`);
-  expect((await read({ from: start[0] })).entries[0].slice(3)).toEqual(['change', null, [20, 1]]);
+  expect((await readChanges({ from: start[0] })).entries[0].slice(3)).toEqual(['change', null, [20, 1]]);
   await run(`box.space.orders:alter({is_sync = false}) box.space.orders:delete(20) ${synchronize}`);
-  await expect.poll(() => read(), { timeout: 10_000 }).toMatchObject({ status: 'ok' });
-  expect((await read({ from: start[0] })).start).not.toEqual(start);
+  await expect.poll(() => readChanges(), { timeout: 10_000 }).toMatchObject({ status: 'ok' });
+  expect((await readChanges({ from: start[0] })).start).not.toEqual(start);
 });
