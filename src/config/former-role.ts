@@ -1,3 +1,4 @@
+import { checkRetention } from './retention-settings.js';
 import { type ConfigMap, asMap, valueAt } from './scopes.js';
 
 /*
@@ -54,7 +55,7 @@ const formerSettings = [
   'keep_outcomes_for',
 ];
 
-/** Finds misspelt settings of the role, and settings under a misspelt name of it. */
+/** Finds misspelt or invalid settings of the role, and settings under a misspelt name of it. */
 export function checkRecordsSettings(options: ConfigMap): readonly string[] {
   const roles = asMap(valueAt(options, 'roles_cfg'));
   const isFormer = hasFormerRole(options);
@@ -68,5 +69,7 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
   }
   return Object.keys(asMap(roles[name]))
     .filter((key) => !known.includes(key))
-    .map((key) => `roles_cfg["${name}"].${key}: is unknown; ${fix}`);
+    .map((key) => `${key}: is unknown; ${fix}`)
+    .concat(checkRetention(recordsSettingsOf(options)))
+    .map((problem) => `roles_cfg["${name}"].${problem}`);
 }

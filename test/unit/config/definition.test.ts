@@ -357,3 +357,18 @@ describe('a configuration is rejected', () => {
     );
   });
 });
+
+test.each([
+  [{ changes: false }, null],
+  [{ changes: { ttl: 1, max_rows: 1, max_bytes: 2 ** 33 }, idempotency_max_records: 1 }, null],
+  [{ changes: 'off' }, 'changes: must be false, or a map with max_bytes, max_rows, ttl'],
+  [{ changes: { maxRows: 10 } }, 'changes.maxRows: is unknown; use max_bytes, max_rows, ttl'],
+  [{ changes: { ttl: '1h' } }, 'changes.ttl: must be a whole number of seconds, at least 1'],
+  [{ changes: { max_bytes: 1.5 } }, 'changes.max_bytes: must be a whole number of bytes, at least 1'],
+  [{ idempotency_max_records: 0 }, 'idempotency_max_records: must be a whole number of records, at least 1'],
+])('the limits %j are checked before a node reads them', (limits, problem) => {
+  const config = oneReplicaSet({ a: { ...listening('h:1'), roles_cfg: { 'roles.records': limits } } });
+  expect(defineReplicaSet(config)).toMatchObject(
+    problem === null ? { kind: 'valid' } : { problems: [`roles_cfg["roles.records"].${problem}`] },
+  );
+});
