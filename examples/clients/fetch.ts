@@ -1,6 +1,7 @@
 /** An error of the gateway: see docs/errors.md. */
 export interface GatewayError {
   readonly message: string;
+  readonly path?: readonly (string | number)[];
   readonly extensions: { readonly code: string; readonly field?: string; readonly retryable?: true };
 }
 
@@ -52,9 +53,13 @@ async function send<Data>(url: string, operation: object, idempotencyKey: string
     signal: AbortSignal.timeout(attemptTimeoutMs),
   });
   const { data, errors } = JSON.parse(await response.text());
-  if (errors !== undefined) throw new GatewayFailure(errors, data);
-  return data;
+  if (errors === undefined || (data != null && errors.every(isPrivateField))) return data;
+  throw new GatewayFailure(errors, data);
 }
+
+/** A field of a row that the token cannot read is null, and the rest is valid. */
+const isPrivateField = ({ extensions, path = [] }: GatewayError): boolean =>
+  extensions.code === 'FORBIDDEN' && path.length > 1;
 
 /**
  * Anything but a `GatewayFailure` is a broken connection or a response of a proxy. One retryable error is enough: with the same

@@ -1,4 +1,4 @@
-import { type ApolloClient, CombinedGraphQLErrors, gql, type TypedDocumentNode } from '@apollo/client';
+import { type ApolloClient, gql, type TypedDocumentNode } from '@apollo/client';
 import { concatMap, defer, retry, tap, throwError, timer } from 'rxjs';
 
 type Edge = { node: { id: string; name: string } };
@@ -9,11 +9,13 @@ export const list: TypedDocumentNode<{ page: Page }> = gql(`query ($after: Strin
   first: 100, after: $after) { edges { node { id name } } changesCursor pageInfo { hasNextPage endCursor } } }`);
 const query: TypedDocumentNode<{ change: Change }> = gql(`subscription ($after: String) {
   change: employeeChanged(after: $after) { cursor id node: employee { id name } } }`);
+const policies = { fetchPolicy: 'network-only', errorPolicy: 'all' } as const; // Private fields can be null.
 
-async function load(client: ApolloClient, after?: string): Promise<string | undefined> {
-  const { data } = await client.query({ query: list, variables: { after }, fetchPolicy: 'network-only' });
-  if (data?.page.pageInfo.hasNextPage) await load(client, data.page.pageInfo.endCursor);
-  return data?.page.changesCursor; // That of the first page.
+async function load(client: ApolloClient, after?: string): Promise<string> {
+  const { data, error } = await client.query({ query: list, variables: { after }, ...policies });
+  if (data == null) throw error;
+  if (data.page.pageInfo.hasNextPage) await load(client, data.page.pageInfo.endCursor);
+  return data.page.changesCursor; // That of the first page.
 }
 
 function apply(page: Page, { id, node }: Change): Page {
@@ -22,19 +24,17 @@ function apply(page: Page, { id, node }: Change): Page {
 }
 
 // Apollo copies the variables. With `toJSON`, graphql-ws still sends the last cursor after a reconnect.
-const follow = (client: ApolloClient) => (cursor?: string) =>
-  client.subscribe({ query, variables: { after: { toJSON: () => cursor } } }).pipe(
+const follow = (client: ApolloClient) => (cursor: string) =>
+  client.subscribe({ query, variables: { after: { toJSON: () => cursor } }, ...policies }).pipe(
     tap(({ data, error }) => {
-      if (data === undefined) throw error;
+      if (data == null) throw error;
       cursor = data.change.cursor;
       client.cache.updateQuery({ query: list }, (old) => old && { page: apply(old.page, data.change) });
     }),
   );
 
-const isExpired = (error: unknown) =>
-  CombinedGraphQLErrors.is(error) && error.errors[0]?.extensions?.['code'] === 'CURSOR_EXPIRED';
+const isExpired = (error: unknown) => Object(error).errors?.[0].extensions?.code === 'CURSOR_EXPIRED';
 const delay = (error: unknown) => (isExpired(error) ? timer(1_000 * Math.random()) : throwError(() => error));
-
 /** Keeps `list` current in the cache while it has a subscriber. */
 export const liveEmployees = (client: ApolloClient) =>
   defer(() => load(client)).pipe(concatMap(follow(client)), retry({ delay }));

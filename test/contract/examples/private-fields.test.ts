@@ -1,0 +1,57 @@
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
+import { createApolloClient } from '../../../examples/clients/apollo.js';
+import { request } from '../../../examples/clients/fetch.js';
+import { list, liveEmployees } from '../../../examples/clients/live-list-apollo.js';
+import { followEmployees } from '../../../examples/clients/live-list.js';
+import { createSocketClient } from '../../../examples/clients/socket.js';
+import { parseDeclaration } from '../../../src/records/declaration.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { identityWith } from '../../support/identities.js';
+import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
+
+const fields = [
+  { name: 'id', type: 'unsigned' },
+  { name: 'name', type: 'string', permission: 'names:read' },
+  { name: 'position', type: 'string' },
+  { name: 'salary', type: 'unsigned' },
+];
+
+let gateway: GatewayUnderTest;
+let url: string;
+beforeEach(async () => {
+  gateway = await startGateway({
+    spaces: parseDeclaration({ employees: { fields } }).spaces,
+    rows: [[1, 'Ann', 'Manager', 1]],
+    authenticator: { identify: () => identityWith('employees:read', 'employees:write') },
+  });
+  url = `${gateway.url}/graphql`;
+});
+afterEach(() => gateway.stop());
+
+test('the live lists show rows with a field that the token cannot read', async () => {
+  const socket = createSocketClient(url.replace('http', 'ws'), { webSocketImpl: WebSocket });
+  let plain: unknown[] = [];
+  const following = followEmployees(url, socket, (rows) => (plain = rows));
+  const apollo = createApolloClient(url, socket);
+  const subscription = liveEmployees(apollo).subscribe();
+  onTestFinished(() => apollo.stop());
+  const copies = () => [plain, apollo.readQuery({ query: list })?.page.edges.map(({ node }) => node)];
+
+  await waitFor('both are loaded', () => copies().every((rows) => rows?.length === 1));
+  await gateway.post(
+    'mutation { addEmployee(input: {name: "Bob", position: "Cook", salary: 1}) { bookmark } }',
+  );
+  await waitFor('both have the new row', () => copies().every((rows) => rows?.length === 2));
+  for (const rows of copies()) expect(rows).toMatchObject(['1', '2'].map((id) => ({ id, name: null })));
+  subscription.unsubscribe();
+  await Promise.all([socket.dispose(), following]);
+});
+
+test('fetch.ts rejects a forbidden mutation', async () => {
+  const query =
+    'mutation { updateEmployee(input: {id: 1, salary: 2, expected: {name: "Ann"}}) { bookmark } }';
+  await expect(request(url, { query })).rejects.toMatchObject({
+    errors: [{ extensions: { code: 'FORBIDDEN' } }],
+  });
+});
