@@ -26,12 +26,12 @@ export function encodeCursor(key: Key, { order, filterFingerprint }: CursorScope
 export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' | 'before'): Key {
   const [order, filterFingerprint, ...parts] = decodeList(cursor);
   if (typeof order !== 'string' || typeof filterFingerprint !== 'string') {
-    throw new BadInputError(field, 'must be a cursor from an earlier answer');
+    throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   }
   if (order !== scope.order.field.name)
     throw new BadInputError(field, 'must be a cursor from the same order');
   const key = parseKey(parts, scope.order);
-  if (key === null) throw new BadInputError(field, 'must be a cursor from an earlier answer');
+  if (key === null) throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   if (filterFingerprint !== scope.filterFingerprint) {
     throw new BadInputError(field, 'must be a cursor from the same filter');
   }

@@ -68,7 +68,7 @@ describe('a cursor', () => {
     [forged(['value', filterFingerprint, '2030-02-30T00:00:00Z', 1]), fieldWith({ type: 'datetime' })],
   ])('cannot be %j', (cursor, order) => {
     expect(() => decodeCursor(cursor, scope(order), 'after')).toThrow(
-      'after must be a cursor from an earlier answer',
+      'after must be a cursor from edges or pageInfo',
     );
   });
 });

@@ -102,8 +102,8 @@ test.each<[PageArgs, string]>([
   [{ first: 201 }, 'first must be from 1 to 200'],
   [{ last: -1 }, 'last must be from 1 to 200'],
   [{ first: 1, last: 1 }, 'last must not be given together with first'],
-  [{ after: 'garbage' }, 'after must be a cursor from an earlier answer'],
-  [{ before: '' }, 'before must be a cursor from an earlier answer'],
+  [{ after: 'garbage' }, 'after must be a cursor from edges or pageInfo'],
+  [{ before: '' }, 'before must be a cursor from edges or pageInfo'],
 ])('%j is rejected', (args, message) => {
   expect(() => parsePageRequest(things, args)).toThrow(message);
 });

@@ -25,7 +25,8 @@ local settings = {}
 
 -- Validates the setting `changes`. Returns a list of messages, each starting with a path.
 function retention.validate(given)
-    if given == nil or type(given) == 'boolean' then
+    -- An empty key is '' on Tarantool 2.6.
+    if given == nil or given == '' or type(given) == 'boolean' then
         return {}
     elseif type(given) ~= 'table' or given[1] ~= nil then
         return {'changes: must be false, or a map with max_bytes, max_rows, ttl'}
