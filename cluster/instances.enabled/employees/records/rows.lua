@@ -80,7 +80,7 @@ local function start_of(index, prefix, bound, direction)
 end
 
 -- Returns an iterator from the start of a range, or from the key `after`; nil if the range is before that key. The second
--- result is true if the iterator ends with the range.
+-- result is true if the iterator ends with the prefix.
 local function open_range(scan, plan, prefix, range)
     local index, direction = plan.index, scan.descending and DESCENDING or ASCENDING
     local is_after = scan.after ~= nil and plan == scan.plan and function(row)
@@ -118,7 +118,7 @@ local function in_ranges(scan, plan, prefix)
             if row ~= nil and (is_exact or #prefix == 0 or has_prefix(plan.index, prefix, row)) then
                 scan.examined = scan.examined + 1
                 -- Decodes the field only if there is a bound: decoding is most of the cost here.
-                if is_exact or last == nil or not is_beyond(column, last, row[column.number], direction.sign) then
+                if last == nil or not is_beyond(column, last, row[column.number], direction.sign) then
                     return row
                 end
             end
