@@ -4,7 +4,7 @@ import { ObjectType } from 'type-graphql';
 import { InvalidStoredValueError } from './errors.js';
 import { fieldTypeOf, fieldTypes } from './field-types.js';
 import { formatId, toIdPart, type Id } from './ids.js';
-import { jsonScalar, parseJson } from './json.js';
+import { jsonScalar, parseStoredJson } from './json.js';
 import { isAcceptedBy } from './scalars.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
@@ -73,7 +73,7 @@ export function outputOf(row: Row, field: SpaceField): unknown {
   const { scalar } = fieldTypeOf(field);
   if (!fits(value, field) || (scalar === GraphQLInt && !isAcceptedBy(scalar, value)))
     throw new InvalidStoredValueError(field);
-  if (scalar === jsonScalar) return parseJson(value);
+  if (scalar === jsonScalar) return parseStoredJson(String(value));
   return scalar === GraphQLID && !field.isSerial ? formatId(Row.idPart(row, field)) : value;
 }
 

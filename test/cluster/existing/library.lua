@@ -34,7 +34,7 @@ for id = 1, 20 do
 end
 space('fines', {{'amount', 'decimal'}, {'card', 'uuid'}, {'rate', 'double'}, {'details', 'any'}},
     {{parts = {'card', 'amount'}}, {parts = {'amount'}}, {parts = {'rate'}}}, {
-        {decimal.new('-0.050'), uuid.fromstr('6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234'), ffi.cast('double', 2), {days = {1, 2}}},
+        {decimal.new('-0.050'), uuid.fromstr('6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234'), ffi.cast('double', 2), {days = {1, 9007199254740993ULL}}},
         {decimal.new('120'), uuid.fromstr('6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234'), 0.5, 0 / 0},
     })
 space('kv', nil, {{type = 'hash', parts = {1, 'string'}}}, {{'a', 1}, {'b', 2.5}, {'c', 3, true}})

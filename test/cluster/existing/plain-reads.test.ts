@@ -72,7 +72,7 @@ test('rows are read by id and through relations, with any name and type', async 
       none: null,
       kv: { field2: 3, field3: true },
       queryRow: { no: 'n', aB: 'a', field4: 'i', constructorValue: 'c' },
-      fine: { amount: '-0.050', details: { days: [1, 2] } },
+      fine: { amount: '-0.050', details: { days: [1, '9007199254740993'] } },
       fines: { nodes: [{ amount: '120', details: null }] },
       events: { totalCount: 12_000 },
     },

@@ -73,13 +73,27 @@ test.each([
   [[]],
   [[null, {}, [], null]],
   [{ a: null, 1: '/\0😀' }],
-  [[1e20, -1e19, 2 ** 64, 1e300, 2 ** 53, 5e-324]],
+  [[1e20, -1e19, 2 ** 64, 1e300, 2 ** 53 - 1, 5e-324]],
   ['100000000000000000000'],
 ])('the JSON value %j is added and updated without a change', async (value) => {
   const data = JSON.stringify(value);
   const [[added, id]] = (await add('by_uuid', [data, null])).rows;
   const [[updated]] = (await write('update', 'by_uuid', { id, changes: { data } })).rows;
   expect([JSON.parse(added), JSON.parse(updated)]).toEqual([value, value]);
+});
+
+test.each([
+  ['{ids = {1, -9007199254740993LL}}', 'an integer beyond 2^53'],
+  ['{cart = {[5000] = 1}}', 'a key that is no string'],
+  [`{require('decimal').new(1)}`, 'a decimal'],
+  [`require('uuid').new()`, 'a uuid'],
+])('the value %s is not overwritten by its JSON', async (id, part) => {
+  await run(`box.space.by_string:insert({${id}, ...})`, id);
+  const [[data]] = (await call('records.get', { space: 'by_string', ids: [id] })).rows;
+  expect(await write('update', 'by_string', { id, changes: { data }, expected: { data } })).toMatchObject({
+    code: 'INVALID_WRITE',
+    message: expect.stringContaining(part),
+  });
 });
 
 test('a unique index of the owner rejects a duplicate, and the sequence loses no id', async () => {

@@ -28,6 +28,21 @@ local function is_json(value, depth)
     return type(value) ~= 'string' or utf8.len(value) ~= nil
 end
 
+local function shown_as_text(value)
+    if ffi.istype('int64_t', value) or ffi.istype('uint64_t', value) then
+        return math.abs(tonumber(value)) >= 2 ^ 53 and 'an integer beyond 2^53' or nil
+    elseif type(value) == 'cdata' and value ~= nil then
+        return 'a uuid, a decimal, a time or bytes'
+    end
+    for key, item in pairs(type(value) == 'table' and value or {}) do
+        local found = is_map(value) and type(key) ~= 'string' and 'a key that is no string' or shown_as_text(item)
+        if found ~= nil then
+            return found
+        end
+    end
+    return nil
+end
+
 local function encode_scalar(value)
     if type(value) == 'number' or ffi.istype('double', value) then
         local number = tonumber(value)
@@ -94,6 +109,7 @@ local function json_type(example, has_shape)
         has = has,
         key = encode,
         text = encode,
+        shown_as_text = shown_as_text,
         is_unordered = true,
         example = example,
     }

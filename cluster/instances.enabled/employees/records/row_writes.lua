@@ -34,13 +34,29 @@ local function has_values(row, expected)
     return true
 end
 
+-- A client that edits a JSON value sends all of it back, which would change the type of the parts that JSON lacks.
+local function check_json(space, row, changes)
+    for number, value in pairs(changes) do
+        local field = space.fields[number]
+        local part = value ~= nil and field.type.shown_as_text and field.type.shown_as_text(row[number])
+        if part then
+            return rejections.invalid(('the stored %s has %s, which JSON would turn into a string; change it in Tarantool')
+                :format(field.name, part))
+        end
+    end
+    return nil
+end
+
 local function update(space, write, known)
     local row = box.space[space.name]:get(write.key)
-    if row == nil or not has_values(row, write.expected) then
+    local rejection = row and check_json(space, row, write.changes)
+    if rejection ~= nil then
+        return nil, rejection
+    elseif row == nil or not has_values(row, write.expected) then
         return nil, rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
     end
     local changed = spaces.change(row, write.changes)
-    local rejection = constraints.check(space, changed, row, known)
+    rejection = constraints.check(space, changed, row, known)
     if rejection ~= nil then
         return nil, rejection
     end

@@ -10,6 +10,7 @@
 -- Optional:
 --
 --   text(value)         converts a value for the gateway
+--   shown_as_text(value)  names a part of a stored value that clients cannot tell from a string, or nil
 --   check(field, value) returns why a parsed value cannot be stored, or nil and the stored form; replaces the check of min and max
 --   forms(value)        all stored values that count as equal to it
 --   is_declarable(value)  false if config.yaml cannot have this value
