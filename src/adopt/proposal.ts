@@ -44,14 +44,20 @@ const problemOf = (spaces: Iterable<readonly [string, object]>): string | undefi
 export function propose(spaces: readonly SurveyedSpace[], user: string): Proposal {
   const [entries, obstacles] = [new Map<string, SpaceEntry>(), new Map<string, string>()];
   for (const space of spaces) {
-    const result = obstacleOf(space, user) ?? withFreeNames(space.name, entryOf(space), entries);
+    const result = obstacleOf(space, user) ?? withFreeNames(space, entries);
     if (typeof result === 'string') obstacles.set(space.name, result);
     else entries.set(space.name, result);
   }
   return { entries, obstacles };
 }
 
-function obstacleOf({ name, isReadable, indexes: [primary] }: SurveyedSpace, user: string): string | null {
+function obstacleOf(
+  { name, format, isReadable, indexes: [primary] }: SurveyedSpace,
+  user: string,
+): string | null {
+  const hasOutcomes = format[1]?.name === 'fingerprint' && format[3]?.name === 'applied_at';
+  if (name.startsWith('records.') || (name === 'requests' && hasOutcomes))
+    return 'it belongs to roles.records';
   if (primary === undefined) return 'it has no index';
   if (!isReadable) return `${user} cannot read it: ${grantRead(user, name)}`;
   return primary.kind === 'other'
@@ -59,11 +65,20 @@ function obstacleOf({ name, isReadable, indexes: [primary] }: SurveyedSpace, use
     : null;
 }
 
-/** Renames the types of a space like `query`, or `user` beside `users`. Returns the problem if that does not help. */
-function withFreeNames(name: string, entry: SpaceEntry, others: Entries): SpaceEntry | string {
-  if (problemOf([...others, [name, entry]]) === undefined) return entry;
-  const renamed = { singular: `${snakeCase(name)}_row`, plural: `${snakeCase(name)}_rows`, ...entry };
-  return problemOf([...others, [name, renamed]])?.replace(`spaces.${name}:`, 'its name') ?? renamed;
+/** `e-mail` -> `e_mail` */
+const wordsOf = (name: string): string => name.match(/[a-z\d]+/gi)?.join('_') ?? '';
+
+/** Renames the types of a space like `query`, `chat-log`, or `user` beside `users`. Returns the problem if that does not help. */
+function withFreeNames(space: SurveyedSpace, others: Entries): SpaceEntry | string {
+  const [entry, words] = [entryOf(space), snakeCase(wordsOf(space.name))];
+  const problemWith = (each: SpaceEntry) => problemOf([...others, [space.name, each]]);
+  const named = (stem: string) => ({ singular: `${stem}_row`, plural: `${stem}_rows`, ...entry });
+  const numbered = named(`space${space.id}`);
+  return (
+    [entry, named(words)].find((each) => problemWith(each) === undefined) ??
+    problemWith(numbered)?.replace(`spaces.${space.name}:`, 'its name') ??
+    numbered
+  );
 }
 
 /** vshard's routers choose the replica set of a row. */
@@ -106,7 +121,7 @@ function fieldNamesOf(space: SurveyedSpace): readonly string[] {
   for (let position = 0; position < Math.min(count, maxFields); position++) {
     const [index] = ownIndexesOf(space, position);
     const given = format[position]?.name ?? (index?.id === 0 ? 'id' : index?.name) ?? '';
-    const cleaned = given.match(/[a-z\d]+/gi)?.join('_') ?? '';
+    const cleaned = wordsOf(given);
     names.push([cleaned, `${cleaned}_value`].find(isFree) ?? `field${position + 1}`);
   }
   return names;

@@ -77,7 +77,8 @@ function notesOn(space: SurveyedSpace, { fields, plural }: SpaceEntry): readonly
       indexes.filter((index) => !usable.includes(index)),
       'this kind of index is not used',
     ),
-    plural !== undefined && `its name is taken in GraphQL, so it is ${plural}`,
+    plural !== undefined &&
+      `its name is taken or invalid in GraphQL, so it is ${plural}: see singular and plural`,
     indexes[0]?.kind === 'hash' && 'hash index: lists are unsorted, and go forwards only',
     isSharded(space) &&
       'has bucket_id: only the rows of this replica set are read, and writes would bypass vshard',

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, OperatorError } from '../errors.js';
+import { isIdentifier } from '../records/declared-field.js';
 import { fieldTypeOf } from '../records/field-types.js';
 import { operatorsOf } from '../records/filter.js';
 import { ordersBy } from '../records/order.js';
@@ -94,7 +95,7 @@ function partsOf(space: Space): string[] {
     `order: ${union([...new Set(['id', ...namesOf(ordered)])])};`,
     `permission: ${union(permissionsOfSpaces([space]))};`,
   ];
-  return block(`${name}:`, parts, ';');
+  return block(isIdentifier(name) ? `${name}:` : `'${name}':`, parts, ';');
 }
 
 const namesOf = (fields: readonly SpaceField[]): string[] => fields.map(({ graphqlName }) => graphqlName);

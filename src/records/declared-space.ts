@@ -32,16 +32,10 @@ const spaceKeys = {
 const maxFields = 100;
 /** Tarantool's limit per space. */
 const maxIndexes = 128;
-/** Used by internal spaces, permissions (`cluster:read`), and fields of payloads and inputs. */
-const reservedNames = [
-  'bookmark',
-  'changes',
-  'cluster',
-  'constructor',
-  'election_terms',
-  'idempotency_key',
-  'requests',
-];
+/** Used by permissions (`cluster:read`), JavaScript objects, and an internal space. */
+const reservedSpaces = ['cluster', 'constructor', 'election_terms'];
+/** Also fields of payloads and inputs. */
+const reservedNames = [...reservedSpaces, 'bookmark', 'changes', 'idempotency_key'];
 
 export interface ParsedSpace {
   readonly space: Space;
@@ -76,7 +70,8 @@ function outlineOf(given: Entry): Outline {
 /** `all` has the entries of all spaces. Null if the space has no valid names or no valid field. */
 export function parseSpace(name: string, all: Entry, report: Report): ParsedSpace | null {
   const [path, given] = [`spaces.${name}`, all[name]];
-  report(path, problemWithName(name));
+  const nameProblem = problemWithSpaceName(name, Object(given));
+  report(path, nameProblem);
   if (!isEntry(given)) {
     report(path, 'must be a map with fields');
     return null;
@@ -84,7 +79,7 @@ export function parseSpace(name: string, all: Entry, report: Report): ParsedSpac
   const keys = checkKeys(given, spaceKeys, path, report);
   const { rows = [], description = null, existing: isExisting = false } = keys;
   const { read_only: isReadOnly = false, is_sync: isSync = true } = keys;
-  const names = problemWithName(name) === null ? parseNames(name, keys, report) : null;
+  const names = nameProblem === null ? parseNames(name, keys, report) : null;
   report(`${path}.is_sync`, !isSync && !isExisting && 'can be false only with existing: true');
   report(`${path}.rows`, rows.length > 0 && isExisting && 'is not for an existing space');
   const fields = parseFields(keys, { path, all }, report);
@@ -165,6 +160,17 @@ function parseIndexes(
 function problemWithName(name: string): string | null {
   if (!isIdentifier(name)) return identifierRule;
   return reservedNames.includes(name) ? 'is a reserved name' : null;
+}
+
+/** Only with `singular` and `plural` does GraphQL not need the name. It is still a part of paths, permissions and printed statements. */
+function problemWithSpaceName(name: string, { existing, singular, plural }: Entry): string | null {
+  // The outcomes of writes are in `requests`, unless another program was there first.
+  if (reservedSpaces.includes(name) || (name === 'requests' && existing !== true))
+    return 'is a reserved name';
+  if (existing !== true || singular == null || plural == null) return problemWithName(name);
+  return /^(?!_)[\w :\P{ASCII}-]+$/u.test(name) && Buffer.byteLength(name) <= 60
+    ? null
+    : 'must have up to 60 bytes of letters, digits, spaces and -:_, and not begin with _';
 }
 
 function parseRows(

@@ -40,5 +40,8 @@ space('fines', {{'amount', 'decimal'}, {'card', 'uuid'}, {'rate', 'double'}, {'d
 space('kv', nil, {{type = 'hash', parts = {1, 'string'}}}, {{'a', 1}, {'b', 2.5}, {'c', 3, true}})
 space('query', {{'id', 'unsigned'}, {'no', 'string'}, {'a: b #', 'string'}, {'имя', 'string'}, {'constructor', 'string'}},
     {{}}, {{18446744073709551615ULL, 'n', 'a', 'i', 'c'}})
-space('old: books', nil, {{}})
+space('old: books', nil, {{}}, {{1}})
+space('книги', nil, {{}}, {{2}})
+space('requests', nil, {{}}, {{3}})
+space('books.bak', nil, {{}})
 space('inbox', nil, {{}})

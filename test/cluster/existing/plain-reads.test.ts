@@ -51,7 +51,7 @@ async function walk(list: string, onPage: (ids: string[]) => unknown = () => {})
 
 test('adopt lists every space, with the reason for those that are not served, and prints no password', () => {
   expect(printed.stderr).toMatch(/^fines +full +2 rows; key card:amount/m);
-  expect(printed.stderr).toMatch(/^old: books +not served +its name must have letters/m);
+  expect(printed.stderr).toMatch(/^books\.bak +not served +its name must have/m);
   expect(printed.stderr).toMatch(/^inbox +not served .*grant\("reader", "read", "space", "inbox"\)/m);
   expect(printed.stdout + printed.stderr).not.toContain(login.password);
 });
@@ -78,6 +78,12 @@ test('rows are read by id and through relations, with any name and type', async 
     },
     errors: [{ path: ['fines', 'nodes', 0, 'details'] }],
   });
+});
+
+test('spaces with punctuation, another script or the name requests are served', async () => {
+  const lists = ['oldBooksRows', `${/space\d+/.exec(printed.stdout)?.[0]}Rows`, 'requests'];
+  const { data } = await ask(gateway, `{ ${lists.map((list) => `${list} { nodes { id } }`).join(' ')} }`);
+  expect(Object.values(data)).toEqual(['1', '2', '3'].map((id) => ({ nodes: [{ id }] })));
 });
 
 const bookIds = Array.from({ length: 150 }, (_, at) => at + 1);

@@ -71,6 +71,21 @@ const declarations: readonly Story[] = [
     ],
   ],
   [
+    'names of existing spaces',
+    `
+    a.b: {existing: true, singular: ab, plural: abs, fields: [${id}]}
+    c-d: {existing: true, fields: [${id}]}
+    cluster: {existing: true, singular: group, plural: groups, fields: [${id}]}
+    requests: {existing: true, fields: [${id}]}
+    склад-1: {existing: true, singular: item, plural: items, fields: [${id}]}
+    `,
+    [
+      'spaces.a.b: must have up to 60 bytes of letters, digits, spaces and -:_, and not begin with _',
+      `spaces.c-d: ${nameRule}`,
+      'spaces.cluster: is a reserved name',
+    ],
+  ],
+  [
     'the form of spaces and fields',
     `
     a: 5

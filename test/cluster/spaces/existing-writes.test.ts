@@ -29,6 +29,8 @@ const { add, call, page, problems, run, write } = useExistingSpaces(
     users: existing(fieldsOf('id:unsigned email:string')),
     orders: existing(fieldsOf('id:unsigned user_id:unsigned', { user_id: { references: 'users' } })),
     files: existing(fieldsOf('id:unsigned bytes:varbinary')),
+    'склад-1': existing(fieldsOf('id:unsigned'), { singular: 'item', plural: 'items' }),
+    requests: existing(fieldsOf('id:string')),
     caches: existing(fieldsOf('id:unsigned')),
     shards: existing(fieldsOf('id:unsigned bucket_id:unsigned')),
     members: { fields: fieldsOf('id:unsigned team:unsigned name:string'), unique: [['team', 'name']] },
@@ -45,6 +47,7 @@ const { add, call, page, problems, run, write } = useExistingSpaces(
    create('orders'):insert({7, 1})
    create('files', {format = {{'id', 'unsigned'}, {'bytes', 'varbinary'}, {'weight', 'double'}}})
    box.execute([[INSERT INTO "files" VALUES (1, X'41', 2e0)]])
+   create('склад-1')
    create('caches', {temporary = true})
    create('shards'):create_index('bucket_id', {unique = false, parts = {{2, 'unsigned'}}})`,
 );
@@ -127,6 +130,16 @@ test('the refusals for a missing sequence and a missing index have the lines tha
   expect(await add('orders', [null, 1])).toMatchObject({ rows: [[8, 1]] });
   expect(await add('orders', [null, 99])).toMatchObject({ code: 'USER_NOT_FOUND', id: 99 });
   expect(await write('remove', 'users', { id: 1 })).toMatchObject({ code: 'USER_IN_USE' });
+});
+
+test('such a line also runs for a name that is no identifier', async () => {
+  await run((await add('склад-1', [null])).message.replace(/^.*?: /, ''));
+  expect(await add('склад-1', [null])).toMatchObject({ rows: [[1]] });
+});
+
+test('the outcomes of writes cannot be declared as an existing space', async () => {
+  await expect(page({ space: 'requests', order: 'id' })).rejects.toThrow('requests');
+  expect(await problems()).toContain('spaces.requests: the role keeps the outcomes of writes in it');
 });
 
 test('a required field that is not declared prevents new rows, and survives an update', async () => {

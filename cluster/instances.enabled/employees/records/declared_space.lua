@@ -13,10 +13,10 @@ local SPACE_KEYS = {
     description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
     plural = 'string', read_only = 'boolean', rows = 'list', singular = 'string', unique = 'list',
 }
--- Used by internal spaces, permissions, and fields of payloads and inputs.
-local RESERVED_NAMES = validation.set({
-    'bookmark', 'changes', 'cluster', 'constructor', 'election_terms', 'idempotency_key', 'requests',
-})
+-- Used by permissions, JavaScript objects, and an internal space.
+local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})
+-- Of payloads and inputs.
+local RESERVED_FIELDS = validation.set({'bookmark', 'changes', 'idempotency_key'})
 local MAX_FIELDS = 100
 -- Tarantool's limit per space.
 local MAX_INDEXES = 128
@@ -76,7 +76,19 @@ local function parse_rows(fields, given, path, report)
 end
 
 local function problem_with_name(name)
-    return not entries.is_name(name) and entries.NAME_RULE or (RESERVED_NAMES[name] and 'is a reserved name' or nil)
+    return not entries.is_name(name) and entries.NAME_RULE or ((RESERVED_SPACES[name] or RESERVED_FIELDS[name]) and 'is a reserved name' or nil)
+end
+
+-- Only with `singular` and `plural` does GraphQL not need the name. It is still a part of paths, permissions and printed statements.
+local function problem_with_space_name(name, given)
+    -- The outcomes of writes are in `requests`, unless another program was there first.
+    if RESERVED_SPACES[name] or (name == 'requests' and given.existing ~= true) then
+        return 'is a reserved name'
+    elseif given.existing ~= true or given.singular == nil or given.plural == nil then
+        return problem_with_name(name)
+    end
+    local is_valid = #name <= 60 and name:match('^[%w_ :\128-\255-]+$') and not name:startswith('_')
+    return not is_valid and 'must have up to 60 bytes of letters, digits, spaces and -:_, and not begin with _' or nil
 end
 
 -- Returns the singular and the plural in snake case, or nil.
@@ -135,13 +147,14 @@ end
 -- `all` has the entries of all spaces. Returns nil if the space has no valid names or no valid field.
 function declared_space.parse(name, all, report)
     local path = 'spaces.' .. name
-    report(path, problem_with_name(name))
+    local name_problem = problem_with_space_name(name, entries.table_of(all[name]))
+    report(path, name_problem)
     if not entries.is_map(all[name]) then
         return report(path, 'must be a map with fields')
     end
     local given = entries.check_keys(all[name], SPACE_KEYS, path, report)
     local space = {name = name, existing = given.existing, is_read_only = given.read_only == true, is_sync = given.is_sync ~= false}
-    if problem_with_name(name) == nil then
+    if name_problem == nil then
         space.singular, space.plural = parse_names(name, given, report)
     end
     report(path .. '.is_sync', not space.is_sync and not space.existing and 'can be false only with existing: true')

@@ -2,6 +2,7 @@
 local indexes = require('records.indexes')
 local layout = require('records.layout')
 local leadership = require('replicaset.leadership')
+local ownership = require('records.ownership')
 local problems = require('records.problems')
 
 local needs = {}
@@ -16,12 +17,12 @@ function needs.index(space, fields, kind)
     while existing.index[name] ~= nil do
         name = name .. '_'
     end
-    return ("needs an index: box.space.%s:create_index('%s', {unique = %s, parts = {%s}})")
-        :format(space.name, name, kind == 'unique', table.concat(parts, ', '))
+    return ("needs an index: %s:create_index('%s', {unique = %s, parts = {%s}})")
+        :format(problems.in_lua(space), name, kind == 'unique', table.concat(parts, ', '))
 end
 
 local function sync_line(space)
-    return ('box.space.%s:alter({is_sync = true})'):format(space.name)
+    return problems.in_lua(space) .. ':alter({is_sync = true})'
 end
 
 local function is_asynchronous(space)
@@ -62,6 +63,8 @@ end
 function needs.conflicts(space, existing)
     if existing == nil or existing.index[0] == nil then
         return {problems.new(space, nil, 'its owner has not created it, or its primary index')}
+    elseif space.name == ownership.requests_name() then
+        return {problems.new(space, nil, 'the role keeps the outcomes of writes in it')}
     end
     local format, of_key = existing:format(), conflict_in_key(space, existing.index[0])
     local found = {of_key and problems.new(space, nil, of_key)}

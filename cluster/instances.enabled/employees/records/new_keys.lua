@@ -1,6 +1,7 @@
 -- The primary key of a new row. One that is omitted is a serial id, a random uuid, or comes from the sequence of the index.
 local binary = require('records.binary')
 local ids = require('records.ids')
+local problems = require('records.problems')
 local rejections = require('records.rejections')
 local rows = require('records.rows')
 local uuid = require('uuid')
@@ -25,8 +26,8 @@ local function missing_key(space, field)
     local primary = box.space[space.name].index[0]
     local start = primary.type == 'TREE' and ('(s.index[0]:max() or {[%d] = 0})[%d] + 1'):format(field.number, field.number)
         or ('s:pairs():reduce(function(last, row) return math.max(last, row[%d]) end, 0) + 1'):format(field.number)
-    return ("%s, or a sequence: local s = box.space.%s s.index[0]:alter({sequence = box.schema.sequence.create('%s_seq', {start = %s}).id})")
-        :format(message, space.name, space.name, start)
+    return ("%s, or a sequence: local s = %s s.index[0]:alter({sequence = box.schema.sequence.create('%s_seq', {start = %s}).id})")
+        :format(message, problems.in_lua(space), space.name, start)
 end
 
 -- Before the transaction: refuses a row whose key cannot be generated, or would use up a sequence.

@@ -23,6 +23,11 @@ function problems.new(space, number, message)
     return problems.at('spaces.' .. space.name .. (number and ('.fields[%d]'):format(number - 1) or ''), message)
 end
 
+-- The space in a Lua statement that a message proposes.
+function problems.in_lua(space)
+    return (space.name:match('^[a-zA-Z][a-zA-Z0-9_]*$') and 'box.space.%s' or "box.space['%s']"):format(space.name)
+end
+
 -- `path: message`
 function problems.text(problem)
     return ('%s: %s'):format(problem.path, problem.message)
