@@ -26,7 +26,7 @@ export async function renderWriteSteps(
       `  ${script}.lead()`,
     ],
     asynchronous.length > 0 && [
-      'Make the spaces synchronous there, and remove their is_sync: false. Each write then waits for a majority.',
+      'Make these spaces synchronous there, and remove their is_sync: false. Each write then waits for a majority.',
       'If one stays asynchronous, a failover can lose its acknowledged writes, and the old leader must then be rebuilt.',
       ...asynchronous.map(({ name }) => `  box.space[${JSON.stringify(name)}]:alter({is_sync = true})`),
     ],

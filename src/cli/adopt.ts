@@ -55,7 +55,7 @@ function parseAddresses({ addresses = [] }: AdoptArguments): readonly [Address, 
     if (typeof address !== 'string' && !isWildcard(address)) return address;
     // The text can contain a password.
     throw new ConfigError(`Invalid address ${at + 1}`, [
-      typeof address === 'string' ? address : 'it has no host',
+      typeof address === 'string' ? address : 'it has no host: give HOST:PORT',
     ]);
   });
   if (first === undefined) throw new ConfigError('Missing address', ['give HOST:PORT of each node']);
@@ -71,7 +71,7 @@ async function readLogin(args: AdoptArguments): Promise<Login> {
   const password = passwordFile === null ? settings.tarantoolPassword : await readPasswordFile(passwordFile);
   if (password !== null || user === 'guest') return { user, password: password ?? '' };
   throw new ConfigError(`No password for user ${JSON.stringify(user)}`, [
-    'give --user and --password-file, or set TARANTOOL_USER and TARANTOOL_PASSWORD',
+    'give --user and --password-file, or set TARANTOOL_USER and TARANTOOL_PASSWORD; without a login, give --user guest',
   ]);
 }
 

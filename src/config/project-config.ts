@@ -18,6 +18,8 @@ export async function findProjectConfig(folder: string): Promise<ProjectConfig> 
   if (!existsSync(path)) return {};
   const text = await readConfigText(path).catch(() => null);
   if (text === null) return { problem: `${path} cannot be read` };
+  // A failed `adopt > config.yaml` leaves it.
+  if (text === '') return { path, problem: `${path} is empty` };
   return /\broles\.(?:records|employees)\b/.test(text)
     ? { path }
     : { problem: `${path} does not name the role roles.records` };

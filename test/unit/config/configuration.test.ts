@@ -145,6 +145,11 @@ describe('the config.yaml of the working directory', () => {
     expect((await readConfiguration({ CLUSTER_CONFIG: example })).warnings).toEqual([]);
   });
 
+  test('is not replaced by the example if it is empty', async () => {
+    await writeFile(CLUSTER_CONFIG, '');
+    await expect(readConfiguration({})).rejects.toThrow(CLUSTER_CONFIG);
+  });
+
   test('is not replaced by the example if it has a mistake', async () => {
     await writeFile(CLUSTER_CONFIG, 'roles: [roles.records');
     await expect(readConfiguration({})).rejects.toThrow('it is not YAML');
