@@ -138,7 +138,7 @@ test('such a line also runs for a name that is no identifier', async () => {
 });
 
 test('the outcomes of writes cannot be declared as an existing space', async () => {
-  await expect(page({ space: 'requests', order: 'id' })).rejects.toThrow('requests');
+  expect(await page({ space: 'requests', order: 'id' })).toMatchObject({ code: 'NOT_AVAILABLE' });
   expect(await problems()).toContain('spaces.requests: the role keeps the outcomes of writes in it');
 });
 
