@@ -39,6 +39,8 @@ const withConnectableHost = (url: string) =>
 
 /** The leader creates new spaces within this time. Later, one that is not served has a problem, which may not be among the listed ones. */
 const newSpacesMs = 5_000;
+/** These concern one space, and can last until its owner acts. */
+const spaceErrorCodes = new Set<unknown>(['NODE_OUTDATED', 'NOT_AVAILABLE', 'INVALID_STORED_VALUE']);
 
 interface FirstResponse {
   readonly spaces: readonly Space[];
@@ -63,7 +65,7 @@ async function waitForFirstResponse(url: string, { spaces, observer, signal }: F
     return problemsOfRequest(observer.view.declarationProblems, [{ space }]).length > 0;
   };
   const isExplained = ({ path: [list] = [], extensions }: SpaceError): boolean =>
-    extensions.code === 'NODE_OUTDATED' && (hasProblem(list) || performance.now() > newSpacesUntil);
+    spaceErrorCodes.has(extensions.code) && (hasProblem(list) || performance.now() > newSpacesUntil);
   const query = `{ topology { leader { name } } ${lists.join(' ')} }`;
   for (;;) {
     const response = await fetch(`${url}/graphql`, {

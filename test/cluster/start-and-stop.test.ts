@@ -1,4 +1,7 @@
+import { readFile, writeFile } from 'node:fs/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { existing, fieldsOf } from '../support/existing-spaces.js';
 import { Place } from '../support/launched.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 
@@ -55,6 +58,14 @@ describe('npm start', () => {
     });
     await launched.waitForOutput(isUp);
     expect((await fetch(`${place.url}/graphql?query={__typename}`)).status).toBe(401);
+  });
+
+  test('gets ready although the space of another program is missing', async () => {
+    const config = parse(await readFile(place.configPath, 'utf8'));
+    config.roles_cfg['roles.records'].spaces.orders = existing(fieldsOf('id:unsigned'));
+    await writeFile(place.configPath, stringify(config));
+    await place.start().waitForOutput(isUp);
+    await expect(place.query('{ orders { nodes { id } } }')).rejects.toThrow('NOT_AVAILABLE');
   });
 
   test('treats two SIGINT in a row as one, because npm forwards a Ctrl-C', async () => {
