@@ -95,7 +95,7 @@ function partsOf(space: Space): string[] {
     `order: ${union([...new Set(['id', ...namesOf(ordered)])])};`,
     `permission: ${union(permissionsOfSpaces([space]))};`,
   ];
-  return block(isIdentifier(name) ? `${name}:` : `'${name}':`, parts, ';');
+  return block(`${isIdentifier(name) ? name : union([name])}:`, parts, ';');
 }
 
 const namesOf = (fields: readonly SpaceField[]): string[] => fields.map(({ graphqlName }) => graphqlName);

@@ -61,6 +61,11 @@ describe('npm start', () => {
   });
 
   test('gets ready although the space of another program is missing', async () => {
+    // Without data, start refuses existing spaces.
+    const first = place.start();
+    await first.waitForOutput(isUp);
+    first.signal('SIGTERM');
+    await first.exit();
     const config = parse(await readFile(place.configPath, 'utf8'));
     config.roles_cfg['roles.records'].spaces.orders = existing(fieldsOf('id:unsigned'));
     await writeFile(place.configPath, stringify(config));
