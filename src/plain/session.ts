@@ -36,7 +36,8 @@ export class TooLarge extends Refusal {
   }
 }
 
-export const addRole = 'add roles.records to the nodes, by the steps that employee-gateway adopt prints';
+export const addRole =
+  'add roles.records to the nodes and to the config.yaml of the gateway, by the steps that employee-gateway adopt prints';
 
 /** What a node tells every user about itself. */
 export interface NodeInfo extends Ballot {

@@ -5,7 +5,7 @@ import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-un
 import { savePicture, useBrowser } from '../support/browser.js';
 import { FakeRecords } from '../support/fake-records.js';
 import { declare } from '../support/spaces.js';
-import { employeeRows, untilLoaded } from './console-page.js';
+import { employeeRows, untilLoaded } from '../browser/console-page.js';
 
 /* The address has what a user has chosen, and drafts have what was typed. */
 

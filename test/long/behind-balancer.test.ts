@@ -5,7 +5,7 @@ import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-un
 import { useBrowser } from '../support/browser.js';
 import { seeText } from '../support/editor-scenario.js';
 import { type PrefixProxy, startPrefixProxy } from '../support/prefix-proxy.js';
-import { untilLoaded } from './console-page.js';
+import { untilLoaded } from '../browser/console-page.js';
 
 /* Subscriptions reach one gateway, and all other requests one whose clock is ten minutes ahead. The browser is years late. */
 
