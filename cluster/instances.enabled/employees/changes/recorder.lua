@@ -179,6 +179,7 @@ end
 
 -- Creates the log, and marks the spaces in it. Idempotent.
 function recorder.ensure()
+    triggers.resume()
     if log.index() == nil then
         older_leaders.remember(COMMIT_TIMEOUT)
         log.create()

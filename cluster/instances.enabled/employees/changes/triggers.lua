@@ -35,9 +35,44 @@ local observers = {}
 -- The id of a transaction.
 local skipped
 
+-- {event -> trigger}, on Tarantool 3.
+local events = {}
+local is_suspended = false
+
+-- A follower cannot write before an election, and calling the triggers would slow down its replication.
+local function suspend_on_follower()
+    if box.cfg.election_mode ~= 'off' and box.info.election.state == 'follower' then
+        is_suspended = true
+        for event in pairs(events) do
+            trigger.del(event, TRIGGER_NAME)
+        end
+    end
+end
+
+local function resume()
+    if is_suspended then
+        is_suspended = false
+        for event, handler in pairs(events) do
+            trigger.set(event, TRIGGER_NAME, handler)
+        end
+    end
+end
+
+local function set_event(event, handler)
+    resume()
+    events[event] = handler
+    if handler == nil then
+        trigger.del(event, TRIGGER_NAME)
+    else
+        trigger.set(event, TRIGGER_NAME, handler)
+    end
+end
+
 local function before_commit(statements)
-    if is_replicated() or transaction_id() == skipped then
+    if transaction_id() == skipped then
         return
+    elseif is_replicated() then
+        return suspend_on_follower()
     end
     for _, previous, row, space_id in statements() do
         local space = box.space[space_id]
@@ -68,17 +103,11 @@ local function set_before_commit(name, on_change)
     observers[name] = on_change
     -- Not the events of single spaces: with those, every follower of 3.3.5 crashes on a transaction over two such spaces
     -- that has a statement which a before_replace trigger has skipped.
-    trigger.set('box.before_commit', TRIGGER_NAME, before_commit)
+    set_event('box.before_commit', next(observers) and before_commit)
     -- With such a trigger, `replace` counts as a read. Without, two overlapping ones would both commit with the same `previous`.
-    local on_replace = ('box.space.%s.on_replace'):format(name)
-    if on_change == nil then
-        trigger.del(on_replace, TRIGGER_NAME)
-    else
-        trigger.set(on_replace, TRIGGER_NAME, remember)
-    end
-    if next(observers) == nil then
-        trigger.del('box.before_commit', TRIGGER_NAME)
-    end
+    set_event(('box.space.%s.on_replace'):format(name), on_change and remember)
+    -- Runs before the node can become writable.
+    trigger.set('box.ctl.on_election', TRIGGER_NAME, resume)
 end
 
 -- By the current name: a space keeps its triggers when it is renamed.
@@ -108,6 +137,8 @@ end
 return {
     set = has_events and set_before_commit or set_on_replace,
     transaction_id = transaction_id,
+    -- For a new leader, in case an on_election trigger of the application has failed before ours.
+    resume = resume,
     count = function() return seen.count end,
     notify_if_single = notify_if_single,
     -- Saves the examination of the open transaction, which changes no observed space.
