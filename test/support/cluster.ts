@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { PrivateCluster, type PrivateClusterOptions } from '../../tools/testkit/private-cluster.js';
 import type { Adjust } from '../../tools/testkit/private-config.js';
+import { waitForLinks } from './replication.js';
 import { findTestTarantool } from './tarantool.js';
 
 /** Which cluster a test wants; three nodes with the shipped names otherwise. */
@@ -17,9 +18,12 @@ export const withSettings =
 export type TestCluster = PrivateCluster;
 
 export const TestCluster = {
-  /** Starts every node and resolves when a leader is writable. */
-  start: async (options: ClusterOptions = {}): Promise<TestCluster> =>
-    PrivateCluster.start({ ...options, tarantool: await findTestTarantool() }),
+  /** Starts every node, and resolves when all replicate: two nodes can have a leader before the third has joined. */
+  start: async (options: ClusterOptions = {}): Promise<TestCluster> => {
+    const cluster = await PrivateCluster.start({ ...options, tarantool: await findTestTarantool() });
+    await waitForLinks(cluster);
+    return cluster;
+  },
 
   /** All but the processes: `restart` starts them one by one. */
   prepare: async (options: ClusterOptions = {}): Promise<TestCluster> =>

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { TestCluster } from './cluster.js';
+import type { PrivateCluster } from '../../tools/testkit/private-cluster.js';
 import type { Employee, Ledger } from './ledger.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 
@@ -7,18 +7,21 @@ import { waitFor } from '../../tools/testkit/wait-for.js';
 const timeoutMs = 30_000;
 
 /** Resolves when all nodes replicate from each other. Clients may write meanwhile. */
-export async function waitForLinks(cluster: TestCluster): Promise<void> {
+export async function waitForLinks(cluster: PrivateCluster): Promise<void> {
   await waitFor('every link follows', () => isEveryLinkGood(cluster), { timeoutMs });
 }
 
 /** Resolves when all nodes replicate from each other and have identical rows. No client may write meanwhile. */
-export async function waitForReplication(cluster: TestCluster): Promise<void> {
+export async function waitForReplication(cluster: PrivateCluster): Promise<void> {
   await waitForLinks(cluster);
   await waitFor('all nodes hold the same rows', () => areAllEqual(cluster), { timeoutMs });
 }
 
 /** Has a node replicate from no other. Resolves to a function that has it replicate again. */
-export async function stopReplication(cluster: TestCluster, name: string): Promise<() => Promise<unknown>> {
+export async function stopReplication(
+  cluster: PrivateCluster,
+  name: string,
+): Promise<() => Promise<unknown>> {
   // On Tarantool 2.6, a follower reconnects to the leader first, and some time later to all others.
   const isSettled = 'return box.info.election ~= nil or #box.cfg.replication == ...';
   await waitFor(`${name} replicates from all others`, () =>
@@ -31,7 +34,7 @@ export async function stopReplication(cluster: TestCluster, name: string): Promi
   return () => cluster.evaluate(name, 'box.cfg({replication = ...})', sources);
 }
 
-async function isEveryLinkGood(cluster: TestCluster): Promise<boolean> {
+async function isEveryLinkGood(cluster: PrivateCluster): Promise<boolean> {
   const words = await Promise.all(cluster.names.map((name) => cluster.status(name)));
   const streams = words.flatMap(({ replication }) =>
     replication.flatMap(({ upstream, downstream }) => [upstream, downstream]),
@@ -39,7 +42,7 @@ async function isEveryLinkGood(cluster: TestCluster): Promise<boolean> {
   return streams.every((stream) => stream?.status === 'follow');
 }
 
-async function areAllEqual(cluster: TestCluster): Promise<boolean> {
+async function areAllEqual(cluster: PrivateCluster): Promise<boolean> {
   const digests = await Promise.all(cluster.names.map((name) => cluster.evaluate(name, digestOfRows)));
   return new Set(digests).size === 1;
 }
@@ -63,12 +66,12 @@ const employees = `
 `;
 
 /** What a node has, committed or not: asked of the space itself. */
-export async function employeesOn(cluster: TestCluster, name: string): Promise<readonly Employee[]> {
+export async function employeesOn(cluster: PrivateCluster, name: string): Promise<readonly Employee[]> {
   return Object(await cluster.evaluate(name, employees));
 }
 
 /** Every node is in its place, all hold the same, and that is what the clients were told. The load must have stopped. */
-export async function expectNothingLost(cluster: TestCluster, ledger: Ledger): Promise<void> {
+export async function expectNothingLost(cluster: PrivateCluster, ledger: Ledger): Promise<void> {
   await waitForReplication(cluster);
   for (const name of cluster.names) {
     const contradictions = ledger.contradictions(await employeesOn(cluster, name));
