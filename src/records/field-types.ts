@@ -7,9 +7,10 @@ import {
   type GraphQLScalarType,
 } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
+import { parseJson } from '../json.js';
 import { compareTimes, dateTime } from './date-time.js';
 import { compareExactly, isDecimalWithin, isExactNumber } from './exact-number.js';
-import { jsonScalar, parseJson } from './json.js';
+import { jsonScalar } from './json.js';
 import type { OperatorGroup } from './operators.js';
 import { base64Scalar, bigIntScalar, decimalScalar, isAcceptedBy, isBase64 } from './scalars.js';
 import type { Comparison, Limits, StoredValue } from './stored-value.js';
@@ -175,7 +176,7 @@ const integer = integerType(-(2n ** 63n), 2n ** 63n - 1n);
 /** Its values travel as JSON text. */
 function jsonType(noun: string, example: string, has: (value: unknown) => boolean): FieldType {
   const accepts = (text: unknown): boolean => {
-    const value = parseJson(text);
+    const value = typeof text === 'string' ? parseJson(text) : undefined;
     return value != null && has(value);
   };
   return {

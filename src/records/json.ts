@@ -36,15 +36,6 @@ export const jsonScalar = new GraphQLScalarType({
   parseLiteral: (node, variables) => parseValue(valueFromASTUntyped(node, variables)),
 });
 
-/** Undefined for anything but JSON text. */
-export function parseJson(text: unknown): unknown {
-  try {
-    return typeof text === 'string' ? JSON.parse(text) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 const quoteLongInteger = (token: string): string =>
   /^-?\d+$/.test(token) && isLongInteger(Number(token)) ? `"${token}"` : token;
 
