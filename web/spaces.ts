@@ -11,5 +11,5 @@ export const wordsOf = (name: string): string =>
 /** `officeRooms` becomes `Office rooms`. */
 export const titleOf = (name: string): string => `${name.charAt(0).toUpperCase()}${wordsOf(name.slice(1))}`;
 
-/** True for an id that the nodes count up: nobody has to enter it. */
+/** True for an id that the nodes generate, so that a form needs no input for it. */
 export const isSerialId = ({ name, input }: FieldDescription): boolean => name === 'id' && input === 'id';

@@ -18,7 +18,7 @@ export const operationsFolderOf = ({ path }: Pick<Project, 'path'>): string =>
   join(dirname(path), 'operations');
 
 /**
- * Runs the files in operations/ beside config.yaml, anew with each call, and resolves to the operations that they export. Writes
+ * Runs the files in operations/ beside config.yaml, again with each call, and resolves to the operations that they export. Writes
  * nothing. Rejects with OperatorError, which has every mistake with its file and line.
  */
 export async function loadOperations(

@@ -134,7 +134,7 @@ class PlainNode extends TarantoolNode {
 
   async #table(space: Space, { session, node }: Read): Promise<Table | string> {
     const { clock, user } = this.#options;
-    // A restarted node counts its versions anew.
+    // A restart resets the schema version.
     const version = JSON.stringify([this.phase, node.schemaVersion]);
     const cached = this.#tables.get(space);
     if (cached?.version === version && clock.now() < cached.expiresAt) return cached.table;

@@ -116,7 +116,7 @@ export class ChangeFeed {
     followed.stopped.abort();
   }
 
-  /** The next subscriber starts anew. */
+  /** The next subscriber opens the log again. */
   #forget(space: Space, followed: Followed): void {
     if (this.#followed.get(space) === followed) this.#followed.delete(space);
   }

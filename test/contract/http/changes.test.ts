@@ -136,7 +136,7 @@ test('a variable below the root field keeps executions apart', async () => {
   expect(changesIn(listeners.flat())).toEqual([{ id: '1', kind: 'UPDATED' }, { id: '1' }]);
 });
 
-test('a client that does not read is not buffered for, delays nobody, and loses nothing', async () => {
+test('a client that does not read is not buffered for, delays no other, and loses nothing', async () => {
   const slow = await openAcknowledged(gateway.socketUrl);
   const payload = { query: queryOf('id employee { name }'), variables: { after: await cursorOf() } };
   const fast = await follow('id');

@@ -1,4 +1,4 @@
--- Records the changes of the declared spaces in the log, whoever makes them. Where a change cannot be recorded, the log
+-- Records the changes of the declared spaces in the log, from any client. Where a change cannot be recorded, the log
 -- gets a reset, so that no reader passes the gap.
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')

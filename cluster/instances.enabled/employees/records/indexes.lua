@@ -1,4 +1,4 @@
--- The indexes that a space has, found by their parts, whoever has created and named them.
+-- The indexes that a space has, found by their parts, not by their names.
 --
 -- An index is {handle, is_tree, width, columns, by_number, is_complete}. Its columns are its `width` parts, then the rest of the
 -- primary key, by which Tarantool sorts equal rows. They end before the first part that is unusable; `is_complete` is false then.

@@ -56,7 +56,7 @@ end
 local function refresh()
     served, differences, all_problems = {}, {}, mistakes
     for name, space in pairs(spaces.declared) do
-        -- Other programs can define what nobody has foreseen. That must not stop the other spaces, nor the status.
+        -- Other programs can define unsupported spaces. That must not stop the other spaces, nor the status.
         local done, result, found = pcall(compare, space, box.space[name])
         served[name], found = done and result or nil, found or {problems.new(space, nil, tostring(result))}
         differences[name] = served[name] == nil and #found > 0 and found or nil
