@@ -1,222 +1,24 @@
 -- Filters, as the gateway sends them: {field = {operator = operand}}. All conditions must match.
-local texts = require('records.texts')
+local conditions = require('records.conditions')
 local validation = require('records.validation')
 
 local filter = {}
 
--- The gateway has the same limit. Each value can cost an index lookup.
-local MAX_VALUES = 100
-
--- A number that the field cannot have, such as -1 for an unsigned one, is kept: it can still be compared.
-local function parse_value(field, value)
-    local parsed = field.type.parse(value)
-    if parsed == nil and type(value) ~= 'number' then
-        validation.refuse('a value of another type in a filter of %s', field.name)
-    end
-    return parsed == nil and value or parsed
-end
-
--- A set has every form of a text, so that stored texts need not be normalized for a comparison.
-local function key_in_set(value, field_type)
-    return field_type.forms and value or field_type.key(value)
-end
-
--- Returns {key -> value}.
-local function parse_set(field, list)
-    if #list > MAX_VALUES then
-        validation.refuse('a list of %d values in a filter: %d are the most', #list, MAX_VALUES)
-    end
-    local set = {}
-    for _, value in ipairs(list) do
-        local parsed = parse_value(field, value)
-        for _, form in ipairs(field.type.forms and field.type.forms(parsed) or {parsed}) do
-            set[key_in_set(form, field.type)] = form
-        end
-    end
-    return set
-end
-
-local function is_in_set(value, set, field_type)
-    return set[key_in_set(value, field_type)] ~= nil
-end
-
--- Returns the Unicode forms of a part of a text.
-local function parse_part(field, part)
-    local text = parse_value(field, part)
-    return field.type.forms and texts.forms(text, true) or {text}
-end
-
-local function has_any_form(has_part)
-    return function(text, forms)
-        for _, part in ipairs(forms) do
-            if has_part(text, part) then
-                return true
-            end
-        end
-        return false
-    end
-end
-
--- The filter operators. A new one is an entry here, and one in src/records/operators.ts for the gateway.
---
---   group                          the types with this group have the operator (records/types.lua); without one, all types do
---   parse(field, operand)          converts the operand; the default is one value of the field
---   matches(value, operand, type)  for a value that is not null
---   matches_null(operand)          the default is false
---   narrow(bounds, operand)        lets an index serve the condition: sets `values`, `prefixes`, `low` or `high`; optional
-local OPERATORS = {
-    eq = {
-        group = 'equality',
-        parse = function(field, value) return parse_set(field, {value}) end,
-        matches = is_in_set,
-        narrow = function(bounds, set) bounds.values = set end,
-    },
-    ['in'] = {
-        group = 'list',
-        parse = parse_set,
-        matches = is_in_set,
-        narrow = function(bounds, set) bounds.values = set end,
-    },
-    gt = {
-        group = 'range',
-        matches = function(value, low, type) return type.less(low, value) end,
-        narrow = function(bounds, low) bounds.low = {value = low, is_exclusive = true} end,
-    },
-    gte = {
-        group = 'range',
-        matches = function(value, low, type) return not type.less(value, low) end,
-        narrow = function(bounds, low) bounds.low = bounds.low or {value = low} end,
-    },
-    lt = {
-        group = 'range',
-        matches = function(value, high, type) return type.less(value, high) end,
-        narrow = function(bounds, high) bounds.high = {value = high, is_exclusive = true} end,
-    },
-    lte = {
-        group = 'range',
-        matches = function(value, high, type) return not type.less(high, value) end,
-        narrow = function(bounds, high) bounds.high = bounds.high or {value = high} end,
-    },
-    starts_with = {
-        group = 'text',
-        parse = parse_part,
-        matches = has_any_form(function(text, prefix) return text:sub(1, #prefix) == prefix end),
-        narrow = function(bounds, prefixes) bounds.prefixes = prefixes end,
-    },
-    contains = {
-        group = 'text',
-        parse = parse_part,
-        matches = has_any_form(function(text, part) return text:find(part, 1, true) ~= nil end),
-    },
-    is_null = {
-        parse = function(_, is_null) return is_null end,
-        matches = function(_, is_null) return not is_null end,
-        matches_null = function(is_null) return is_null end,
-        narrow = function(bounds, is_null) bounds.values = is_null and {box.NULL} or bounds.values end,
-    },
-}
-
--- Compiles the conditions of one field. Null operands are ignored. `matches_any` is for a stored value of another type.
-local function compile_field(field, given)
-    local compiled = {field = field, conditions = {}, bounds = {}, matches_null = true, matches_any = true}
-    for name, operand in pairs(given) do
-        local operator = OPERATORS[name]
-        if operator == nil or (operator.group ~= nil and not field.type.operators[operator.group]) then
-            validation.refuse('%s in a filter of %s', tostring(name), field.name)
-        elseif operand ~= nil then
-            local parsed = (operator.parse or parse_value)(field, operand)
-            table.insert(compiled.conditions, {matches = operator.matches, operand = parsed})
-            compiled.matches_null = compiled.matches_null and operator.matches_null ~= nil and operator.matches_null(parsed)
-            compiled.matches_any = compiled.matches_any and name == 'is_null' and not parsed
-            if operator.narrow ~= nil then
-                operator.narrow(compiled.bounds, parsed)
-            end
-        end
-    end
-    return compiled
-end
-
-local function matches_value(compiled, value)
-    local field = compiled.field
-    if value == nil then
-        value = field.default
-    end
-    if value == nil then
-        return compiled.matches_null
-    elseif compiled.is_untyped and not field.type.has(value) then
-        return compiled.matches_any
-    end
-    for _, condition in ipairs(compiled.conditions) do
-        if not condition.matches(value, condition.operand, field.type) then
-            return false
-        end
-    end
-    return true
-end
-
--- False if the column cannot have this value. An untrimmed text is looked up: it is rare, and a range costs more than the lookup.
-local function can_have(index, column, value)
-    if value == nil then
-        return column.is_nullable
-    elseif column.field.type.forms and column == index.columns[1] and index.is_tree and (value:match('^ .') or value:match('. $')) then
-        return #index.handle:select({value}, {limit = 1}) > 0
-    end
-    return type(value) ~= 'number' or column.field.type.parse(value) ~= nil
-end
-
--- With a collation, different values can be one range.
-local function sort_distinct(ranges, compare)
-    table.sort(ranges, function(a, b) return compare(a.low.value, b.low.value) < 0 end)
-    for i = #ranges, 2, -1 do
-        if compare(ranges[i - 1].low.value, ranges[i].low.value) == 0 then
-            table.remove(ranges, i)
-        end
-    end
-    return ranges
-end
-
-local function ranges_of(compiled, index, column)
-    local bounds, ranges = compiled.bounds, {}
-    if bounds.values ~= nil then
-        ranges.are_values = true
-        for _, value in pairs(bounds.values) do
-            if matches_value(compiled, value) and can_have(index, column, value) then
-                table.insert(ranges, {low = {value = value}, high = {value = value}})
-            end
-        end
-    elseif bounds.prefixes ~= nil and column.collation == nil then
-        for i, prefix in ipairs(bounds.prefixes) do
-            -- No UTF-8 text has this byte. With '\255', LuaJIT of Tarantool 2.6 crashes when it compiles the concatenation.
-            ranges[i] = {low = {value = prefix}, high = {value = prefix .. '\254'}}
-        end
-    else
-        local low, high, lowest = bounds.low, bounds.high, column.field.type.lowest
-        if lowest ~= nil and high ~= nil and high.value < lowest then
-            return {}
-        elseif low == nil or (lowest ~= nil and low.value < lowest) then
-            low = column.is_nullable and not compiled.matches_null and {value = box.NULL, is_exclusive = true} or nil
-        end
-        return (low or high) and {{low = low, high = high}}
-    end
-    return sort_distinct(ranges, column.compare)
-end
-
--- The ascending ranges (records/rows.lua) of a column of an index that contain all matches: {} if no row can match, nil if
--- any row can. The list has `are_values` if each range is one value.
+-- conditions.ranges() for the column at a position of an index.
 function filter.ranges(compiled, index, position)
     local column = position <= index.width and index.columns[position]
     local one = column and compiled.by_number[column.number]
     if not one then
         return nil
     end
-    compiled.ranges[column] = compiled.ranges[column] or ranges_of(one, index, column)
+    compiled.ranges[column] = compiled.ranges[column] or conditions.ranges(one, index, column)
     return compiled.ranges[column]
 end
 
 -- True if the row matches all conditions.
 function filter.matches(compiled, row)
     for _, one in ipairs(compiled.fields) do
-        if not matches_value(one, row[one.field.number]) then
+        if not conditions.matches(one, row[one.field.number]) then
             return false
         end
     end
@@ -227,10 +29,10 @@ end
 function filter.compile(space, given)
     validation.check_keys(given, space.by_name, 'a filter')
     local compiled = {fields = {}, by_number = {}, ranges = {}}
-    for name, conditions in pairs(given ~= nil and given or {}) do
-        local one = compile_field(space.by_name[name], conditions)
+    for name, operands in pairs(given ~= nil and given or {}) do
+        local one = conditions.compile(space, space.by_name[name], operands)
         table.insert(compiled.fields, one)
-        compiled.by_number[one.field.number], one.is_untyped = one, space.is_existing
+        compiled.by_number[one.field.number] = one
     end
     return compiled
 end

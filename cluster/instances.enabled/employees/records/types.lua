@@ -1,7 +1,7 @@
 -- The field types, by their names in Tarantool. A new one is an entry here, and one in src/records/field-types.ts for the gateway.
 --
 --   scalars             its names in GraphQL, which no space can have
---   operators           the set of its groups of filter operators (records/filter.lua)
+--   operators           the set of its groups of filter operators (records/conditions.lua)
 --   parse(value)        converts a value from the gateway or config.yaml; nil if it has another type
 --   has(value)          true if a stored value has the type
 --   less(a, b)          the order of an index; neither value is null
@@ -69,7 +69,7 @@ end
 
 types.string = {
     scalars = {'String'},
-    operators = {equality = true, list = true, text = true},
+    operators = {equality = true, list = true, range = true, text = true},
     parse = function(value) return is_text(value) and value or nil end,
     has = is_text,
     less = less,
