@@ -1,5 +1,7 @@
-import { fieldTypes, idLimits, isTypeName, noLimits, storedTypeOf, typeNames } from './field-types.js';
+import { noLimits } from './field-type.js';
+import { fieldTypes, isTypeName, storedTypeOf, typeNames } from './field-types.js';
 import { avoiding, camelCase } from './names.js';
+import { idLimits } from './number-types.js';
 import type { SpaceField } from './space.js';
 import { isStoredValue, type Limits, type StoredValue } from './stored-value.js';
 import { toNormal } from './values.js';
@@ -22,9 +24,11 @@ type Keys = Readonly<Record<string, keyof Kinds>>;
 type Values<K extends Keys> = { readonly [Key in keyof K]?: Kinds[K[Key]] };
 
 const fieldKeys = {
+  collation: 'string',
   default: 'any',
   description: 'string',
   index: 'boolean',
+  inverse: 'string',
   is_nullable: 'boolean',
   max: 'number',
   min: 'number',
@@ -34,6 +38,7 @@ const fieldKeys = {
   references: 'string',
   type: 'any',
   unique: 'boolean',
+  values: 'list',
 } as const;
 
 const serialKeys = { description: 'string', name: 'any', type: 'any' } as const;
@@ -42,12 +47,14 @@ const serialKeys = { description: 'string', name: 'any', type: 'any' } as const;
 const primaryKeyKeys = {
   description: 'string',
   index: 'boolean',
+  inverse: 'string',
   max: 'number',
   min: 'number',
   name: 'any',
   references: 'string',
   type: 'any',
   unique: 'boolean',
+  values: 'list',
 } as const;
 
 /** What fields need to know about their space, and about those that they refer to, before these are checked. */
@@ -116,6 +123,7 @@ export function parseField(given: unknown, place: FieldPlace, report: Report): S
   const unlimited = fieldOf({ ...keys, name: name ?? '', type }, place);
   const field = { ...unlimited, ...parseLimits(keys, unlimited, path, report) };
   report(`${path}.multiline`, field.isMultiline && type !== 'string' && 'is for strings only');
+  report(`${path}.collation`, keys.collation !== undefined && problemWithCollation(field));
   report(path, (field.isKey || field.isIndexed) && problemWithIndexOn(field));
   const defaultValue = parseDefault(keys.default, field, `${path}.default`, report);
   return name === null ? null : { ...field, default: defaultValue };
@@ -123,6 +131,11 @@ export function parseField(given: unknown, place: FieldPlace, report: Report): S
 
 export const problemWithIndexOn = ({ type }: SpaceField): string | null =>
   fieldTypes[type].isUnordered ? `a field of type ${type} cannot be in a key or an index` : null;
+
+function problemWithCollation({ type, references, collation }: SpaceField): string | null {
+  if (type !== 'string' || references !== null) return 'is for strings only, not for references';
+  return collation === null ? 'must be unicode_ci' : null;
+}
 
 function fieldOf(
   keys: FieldKeys & Pick<SpaceField, 'name' | 'type'>,
@@ -145,6 +158,9 @@ function fieldOf(
     isMultiline: keys.multiline === true,
     ...noLimits,
     references,
+    inverse: keys.inverse ?? null,
+    collation: keys.collation === 'unicode_ci' ? keys.collation : null,
+    values: keys.values?.map(String) ?? null,
     permission,
     description,
     default: null,

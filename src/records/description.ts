@@ -1,4 +1,5 @@
-import { fieldTypeOf, type FieldType } from './field-types.js';
+import type { FieldType } from './field-type.js';
+import { fieldTypeOf } from './field-types.js';
 import { filterFieldsOf } from './filter.js';
 import { conditionOf, ordersBy } from './order.js';
 import { requiredPermissionsOf } from './permissions.js';
@@ -26,7 +27,7 @@ export interface SpaceDescription {
 
 export interface FieldDescription {
   readonly name: string;
-  /** The name of the scalar. */
+  /** The name of the scalar or enum. */
   readonly type: string;
   readonly input: FieldType['input'];
   readonly example: string | null;
@@ -38,6 +39,10 @@ export interface FieldDescription {
   readonly isNullable: boolean;
   /** True if texts can have line breaks. */
   readonly isMultiline: boolean;
+  /** If set, filters and orders ignore case and accents. */
+  readonly collation: SpaceField['collation'];
+  /** The values of an enum, by their names in GraphQL. */
+  readonly values: readonly string[] | null;
   /** False if the client lacks the permission of the field. */
   readonly isReadable: boolean;
   /** The value of `orderBy.field`; null if the client cannot order every list by it. */
@@ -100,6 +105,8 @@ export function describeSpaces(
       isRequired: isRequired(space, field),
       isNullable,
       isMultiline,
+      collation: field.collation,
+      values: field.values,
       isReadable: isReadable(space, field),
       order: canOrder ? order : null,
       min,

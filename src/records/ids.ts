@@ -1,5 +1,6 @@
 import { BadInputError } from '../errors.js';
-import { checkId, idTypeOf } from './field-types.js';
+import { idTypeOf } from './field-types.js';
+import { checkId } from './number-types.js';
 import type { Space, SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
 import { keyOfValue } from './values.js';

@@ -84,6 +84,10 @@ export interface SpaceNames {
   readonly changed: string;
   /** `employee`: the field of a change that has the new row. */
   readonly changedRow: string;
+  /** `updateEmployees` */
+  readonly updateMany: string;
+  /** `removeEmployees` */
+  readonly removeMany: string;
 }
 
 /** A name that a later version generates gives way to existing ones, so that a valid declaration stays valid. */
@@ -98,6 +102,8 @@ export const namesOf = ({ plural, singular }: { plural: string; singular: string
   code: snakeCase(singular).toUpperCase(),
   changed: avoiding(`${camelCase(singular)}Changed`, ['leadershipChanged']),
   changedRow: avoiding(camelCase(singular), ['at', 'cursor', 'id', 'kind', 'previous']),
+  updateMany: `update${pascalCase(plural)}`,
+  removeMany: `remove${pascalCase(plural)}`,
 });
 
 /** The names of the types and queries of a space. */
@@ -147,4 +153,15 @@ export const builtInNames: readonly string[] = [
 export const builtInNamesWith = (fields: readonly { readonly type: TypeName }[]): readonly string[] => [
   ...builtInNames,
   ...fields.flatMap(({ type }) => namesOfScalar(fieldTypes[type].scalar)),
+];
+
+interface NamedSpace {
+  readonly names: SpaceNames;
+  readonly fields: readonly { readonly type: TypeName }[];
+}
+
+/** The names that never give way. Any further type is named `avoiding` these. */
+export const fixedNamesOf = (spaces: readonly NamedSpace[]): readonly string[] => [
+  ...new Set(builtInNamesWith(spaces.flatMap(({ fields }) => fields))),
+  ...spaces.flatMap(({ names }) => graphqlNamesOf(names)),
 ];

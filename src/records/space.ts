@@ -22,6 +22,12 @@ export interface SpaceField extends Required<Limits> {
   readonly isUnique: boolean;
   /** The name of the space that the field refers to. */
   readonly references: string | null;
+  /** The declared name of the list on the other side of a reference. */
+  readonly inverse: string | null;
+  /** If set, texts are compared without case and accents. */
+  readonly collation: 'unicode_ci' | null;
+  /** The only texts that the field can have, as they are stored. */
+  readonly values: readonly string[] | null;
   readonly permission: string | null;
   readonly description: string | null;
   /** Null if the field has no default. */

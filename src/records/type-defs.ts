@@ -1,7 +1,5 @@
-import { fieldTypeOf } from './field-types.js';
-import { filterFieldsOf, operatorsOf } from './filter.js';
+import { defineFieldFilters, defineFilterAndOrder } from './filter-type-defs.js';
 import { defineMutations } from './mutation-type-defs.js';
-import { conditionOf, ordersOf, type Order } from './order.js';
 import { lines, text, typed } from './sdl.js';
 import { findSpace, hasSerialIds, isId, relationNameOf, type Space, type SpaceField } from './space.js';
 
@@ -57,26 +55,11 @@ const sharedTypes = /* GraphQL */ `
 
 /** All types, and the fields of `Query` and `Mutation`. The types of rows exist already, without fields: see row.ts. */
 export function typeDefsOf(spaces: readonly Space[]): string {
-  const fields = spaces.flatMap(filterFieldsOf);
-  const filters = new Map(fields.map((field) => [filterTypeOf(field), defineFilter(field)]));
   return [
     sharedTypes,
-    ...filters.values(),
+    ...defineFieldFilters(spaces),
     ...spaces.map((space) => defineSpace(space, spaces) + defineMutations(space)),
   ].join('\n');
-}
-
-const filterTypeOf = (field: SpaceField): string =>
-  `${field.isNullable ? 'Nullable' : ''}${fieldTypeOf(field).scalar.name}Filter`;
-
-function defineFilter(field: SpaceField): string {
-  const { scalar, operators } = fieldTypeOf(field);
-  const types = { value: scalar.name, list: `[${scalar.name}!]`, flag: 'Boolean' };
-  return `
-"All conditions must match. Null is ignored.${operators.includes('text') ? ' Case-sensitive.' : ''}"
-input ${filterTypeOf(field)} {
-  ${lines(operatorsOf(field), ({ description, graphqlName, operand }) => `${text(description)} ${graphqlName}: ${types[operand]}`)}
-}`;
 }
 
 function defineSpace(space: Space, spaces: readonly Space[]): string {
@@ -116,20 +99,7 @@ type ${type}Edge {
   cursor: String!
 }
 
-"All conditions must match. Null is ignored."
-input ${type}Filter {
-  ${lines(filterFieldsOf(space), (field) => `${field.graphqlName}: ${filterTypeOf(field)}`)}
-}
-
-input ${type}Order {
-  field: ${type}OrderField!
-  direction: OrderDirection! = ASC
-}
-
-"The field to order by. Strings are compared by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
-enum ${type}OrderField {
-  ${lines([...ordersOf(space)], ([name, orders]) => `${describeOrder(orders)} ${name}`)}
-}
+${defineFilterAndOrder(space)}
 
 extend type Query {
   ${text(`Returns the ${one} with this id, or null.`, ...weaker)}
@@ -166,15 +136,6 @@ function describeId(space: Space): string {
   const form = space.key.map(({ graphqlName }) => graphqlName).join(':');
   const escapes = space.key.length > 1 ? ' In each part, "%" is written as %25 and ":" as %3A.' : '';
   return `The primary key \`${form}\`, as a string.${escapes}`;
-}
-
-function describeOrder(orders: readonly Order[]): string {
-  const condition = conditionOf(orders);
-  const hasFollowing = orders.some(({ following }) => following !== null && following.length > 0);
-  return text(
-    condition && `Needs a filter with ${condition}.`,
-    hasFollowing ? 'Equal values are first ordered by the next fields of the index.' : null,
-  );
 }
 
 const weaknessesOf = ({ isExisting, isSync }: Space): readonly (string | null)[] => [

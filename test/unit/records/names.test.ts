@@ -21,6 +21,8 @@ test('the names of a space come from its name and its singular', () => {
   expect(namesOf({ plural: 'office_rooms', singular: 'office_room' })).toEqual({
     changed: 'officeRoomChanged',
     changedRow: 'officeRoom',
+    updateMany: 'updateOfficeRooms',
+    removeMany: 'removeOfficeRooms',
     one: 'officeRoom',
     many: 'officeRooms',
     type: 'OfficeRoom',

@@ -1,6 +1,7 @@
 -- One field of a declaration (records/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
--- is_indexed, is_unique, is_multiline, min, max, references, default}. `type` is an entry of records/types.lua. A serial
--- field has the ids of records/ids.lua. `is_indexed` and `is_unique` ask for more than the primary index.
+-- is_indexed, is_unique, is_multiline, min, max, collation, values, references, inverse, default}. `type` is an entry of
+-- records/types.lua. A serial field has the ids of records/ids.lua.
+-- `is_indexed` and `is_unique` ask for more than the primary index.
 local entries = require('records.entries')
 local types = require('records.types')
 local values = require('records.values')
@@ -8,13 +9,14 @@ local values = require('records.values')
 local declared_field = {}
 
 local FIELD_KEYS = {
-    default = 'any', description = 'string', index = 'boolean', is_nullable = 'boolean', max = 'number', min = 'number',
-    multiline = 'boolean', name = 'any', permission = 'string', references = 'string', type = 'any', unique = 'boolean',
+    collation = 'string', default = 'any', description = 'string', index = 'boolean', inverse = 'string', is_nullable = 'boolean',
+    max = 'number', min = 'number', multiline = 'boolean', name = 'any', permission = 'string', references = 'string', type = 'any',
+    unique = 'boolean', values = 'list',
 }
 local SERIAL_KEYS = {description = 'string', name = 'any', type = 'any'}
 local PRIMARY_KEY_KEYS = {
-    description = 'string', index = 'boolean', max = 'number', min = 'number', name = 'any', references = 'string', type = 'any',
-    unique = 'boolean',
+    description = 'string', index = 'boolean', inverse = 'string', max = 'number', min = 'number', name = 'any',
+    references = 'string', type = 'any', unique = 'boolean', values = 'list',
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1
@@ -59,6 +61,13 @@ local function parse_limits(given, field, place, report)
     return min, max
 end
 
+local function problem_with_collation(field)
+    if field.type_name ~= 'string' or field.references ~= nil then
+        return 'is for strings only, not for references'
+    end
+    return field.collation ~= 'unicode_ci' and 'must be unicode_ci'
+end
+
 local function field_of(given, place)
     local space, field_type = place.space, types[given.type]
     local is_key, is_first_of_key = space.is_key[place.number] == true, space.key[1] == place.number
@@ -75,6 +84,9 @@ local function field_of(given, place)
         is_multiline = given.multiline == true,
         is_indexed = not is_first_of_key and (given.index == true or is_unique or given.references ~= nil),
         references = given.references,
+        inverse = given.inverse,
+        collation = given.collation,
+        values = given.values,
     }
 end
 
@@ -108,6 +120,7 @@ function declared_field.parse(given, place, report)
     local field = field_of(given, place)
     field.min, field.max = parse_limits(given, field, place, report)
     report(path .. '.multiline', given.multiline and given.type ~= 'string' and 'is for strings only')
+    report(path .. '.collation', field.collation and problem_with_collation(field))
     report(path, (field.is_key or field.is_indexed) and declared_field.problem_with_index_on(field))
     field.default = parse_default(given.default, field, path .. '.default', report)
     return entries.is_name(given.name) and field or nil
