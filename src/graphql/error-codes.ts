@@ -19,6 +19,7 @@ export const errorCodes = {
   OVERLOADED: { retryable: true },
   INTERNAL_SERVER_ERROR: { retryable: false },
   LIMIT_EXCEEDED: { retryable: false },
+  FILTER_TOO_EXPENSIVE: { retryable: false },
   RATE_LIMITED: { retryable: true },
   // Invalid GraphQL requests.
   GRAPHQL_PARSE_FAILED: { retryable: false },

@@ -6,15 +6,10 @@ import {
   GraphQLError,
   GraphQLIncludeDirective,
   GraphQLSkipDirective,
-  isEnumType,
-  isInputObjectType,
-  isListType,
-  isNonNullType,
   isObjectType,
   type DocumentNode,
   type FieldNode,
   type GraphQLField,
-  type GraphQLInputType,
   type GraphQLObjectType,
   type GraphQLSchema,
   type OperationDefinitionNode,
@@ -29,6 +24,7 @@ import {
   selectionsInside,
   type CollectedFields,
 } from './execution/collect-fields.js';
+import { InputCoordinates } from './input-coordinates.js';
 import type { FieldPermissions } from './permission-table.js';
 
 type Variables = Readonly<Record<string, unknown>>;
@@ -55,8 +51,9 @@ export function createOperationAuthorizer(
     const fragments = fragmentsOf(document);
     const isIncluded = (selection: SelectionNode) => !isSkipped(selection, coerced);
     const collect = (sets: readonly SelectionSetNode[]) => collectFields(sets, fragments, isIncluded);
+    const inputs = new InputCoordinates();
     for (const selected of selectedFields(type, [operation.selectionSet], collect)) {
-      for (const coordinate of coordinatesOf(selected, coerced)) {
+      for (const coordinate of coordinatesOf(selected, coerced, inputs)) {
         const required = fieldPermissions.get(coordinate) ?? [];
         const permission = required.find((each) => !identity.permissions.has(each));
         if (permission !== undefined) return forbidden(coordinate, permission, selected.root);
@@ -119,7 +116,11 @@ function* selectedFields(
 }
 
 /** A root field, and the input fields and enum values in the arguments of any field: of literals, variables and defaults. */
-function* coordinatesOf({ type, field, node, root }: SelectedField, variables: Variables): Generator<string> {
+function* coordinatesOf(
+  { type, field, node, root }: SelectedField,
+  variables: Variables,
+  inputs: InputCoordinates,
+): Generator<string> {
   if (node === root) yield `${type.name}.${field.name}`;
   let values: Variables;
   try {
@@ -128,26 +129,7 @@ function* coordinatesOf({ type, field, node, root }: SelectedField, variables: V
     // A required argument is missing or null. Execution reports it, and does not resolve the field.
     return;
   }
-  for (const argument of field.args) yield* coordinatesInValue(values[argument.name], argument.type);
-}
-
-function* coordinatesInValue(value: unknown, type: GraphQLInputType): Generator<string> {
-  if (value == null) return;
-  if (isNonNullType(type)) {
-    yield* coordinatesInValue(value, type.ofType);
-  } else if (isListType(type)) {
-    for (const item of Array.isArray(value) ? value : []) yield* coordinatesInValue(item, type.ofType);
-  } else if (isEnumType(type)) {
-    yield `${type.name}.${String(type.serialize(value))}`;
-  } else if (isInputObjectType(type)) {
-    const fields = new Map(Object.entries(value));
-    for (const { name, type: fieldType } of Object.values(type.getFields())) {
-      const member = fields.get(name);
-      if (member === undefined) continue;
-      yield `${type.name}.${name}${member === null ? ': null' : ''}`;
-      yield* coordinatesInValue(member, fieldType);
-    }
-  }
+  for (const argument of field.args) yield* inputs.inValue(values[argument.name], argument.type);
 }
 
 /**
@@ -169,11 +151,12 @@ export function createMaxRequiredPermissions(
     if (type == null) return required;
     const fragments = fragmentsOf(document);
     const collect = (sets: readonly SelectionSetNode[]) => collectFields(sets, fragments);
+    const inputs = new InputCoordinates();
     for (const { field, node, root } of selectedFields(type, [operation.selectionSet], collect)) {
       if (node === root) add(`${type.name}.${field.name}`);
-      const given = new Set(node.arguments?.map(({ name }) => name.value));
-      for (const { name, type: argumentType, defaultValue } of field.args) {
-        if (given.has(name) || defaultValue !== undefined) coordinatesInType(argumentType).forEach(add);
+      for (const argument of field.args) {
+        const given = node.arguments?.find(({ name }) => name.value === argument.name);
+        for (const coordinate of inputs.possibleIn(given?.value, argument)) add(coordinate);
       }
     }
     return required;
@@ -184,18 +167,4 @@ export function createMaxRequiredPermissions(
     cache.set(operation, required);
     return required;
   };
-}
-
-/** Every input field and enum value that a value of this type can contain. */
-function coordinatesInType(type: GraphQLInputType, found = new Set<string>()): ReadonlySet<string> {
-  if (isNonNullType(type) || isListType(type)) return coordinatesInType(type.ofType, found);
-  if (isEnumType(type)) for (const { name } of type.getValues()) found.add(`${type.name}.${name}`);
-  if (!isInputObjectType(type)) return found;
-  for (const field of Object.values(type.getFields())) {
-    const coordinate = `${type.name}.${field.name}`;
-    if (found.has(coordinate)) continue;
-    found.add(coordinate);
-    coordinatesInType(field.type, found);
-  }
-  return found;
 }

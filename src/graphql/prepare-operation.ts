@@ -17,6 +17,7 @@ import { createCostEstimator } from './limits/cost.js';
 import { createIntrospectionMeter } from './limits/introspection-size.js';
 import { limitExceeded } from './limits/limits.js';
 import { rateLimited, type RateLimiter } from './limits/rate-limiter.js';
+import { checkVariableDepth } from './limits/variable-depth.js';
 import { GraphQLHttpError } from './http-error.js';
 import { createOperationAuthorizer } from './operation-authorization.js';
 import type { FieldPermissions } from './permission-table.js';
@@ -75,6 +76,8 @@ export function createPrepare(
     const { tracker, identity } = contextValue;
     const waitMs = rateLimiter?.take(identity.subject) ?? 0;
     if (waitMs > 0) return [rateLimited(waitMs)];
+    const tooDeep = checkVariableDepth(variables);
+    if (tooDeep !== null) return [tooDeep];
     const found = persistedQueries.find({ query, extensions });
     if (found instanceof GraphQLError) return [found];
     if (found.text === '') return [noQuery()];

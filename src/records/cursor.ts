@@ -18,8 +18,12 @@ export function fingerprintOf(filter: object): string {
   return createHash('sha256').update(JSON.stringify(filter)).digest('base64url').slice(0, 8);
 }
 
+/** Such as `position,-salary`. */
+const labelOf = ({ field, thenBy }: Order): string =>
+  field.name + (thenBy?.map((next) => `,${next.isReversed ? '-' : ''}${next.field.name}`).join('') ?? '');
+
 export function encodeCursor(key: Key, { order, filterFingerprint }: CursorScope): string {
-  return encodeList([order.field.name, filterFingerprint, ...key]);
+  return encodeList([labelOf(order), filterFingerprint, ...key]);
 }
 
 /** @throws BadInputError for anything that `encodeCursor` did not make for this list. */
@@ -28,8 +32,7 @@ export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' 
   if (typeof order !== 'string' || typeof filterFingerprint !== 'string') {
     throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   }
-  if (order !== scope.order.field.name)
-    throw new BadInputError(field, 'must be a cursor from the same order');
+  if (order !== labelOf(scope.order)) throw new BadInputError(field, 'must be a cursor from the same order');
   const key = parseKey(parts, scope.order);
   if (key === null) throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   if (filterFingerprint !== scope.filterFingerprint) {

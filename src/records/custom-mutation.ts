@@ -34,7 +34,7 @@ export class CustomMutation {
   /** Reads matching rows from the leader: up to 101, so that `updateAll` rejects an incomplete list. `T` has the declared fields. */
   async find<T>(space: string, filter: Fields): Promise<readonly (T & Row)[]> {
     const { spaces, reader } = this.#context;
-    const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxUpdates + 1 });
+    const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxUpdates + 1 }, { spaces });
     const { nodes } = await readPage(request, reader, parseReadMode(null), this.#context);
     return nodes.map((row): T & Row => Object(row));
   }

@@ -1,9 +1,8 @@
 import type { FieldType } from './field-type.js';
 import { fieldTypeOf } from './field-types.js';
-import { filterFieldsOf } from './filter.js';
 import { conditionOf, ordersBy } from './order.js';
 import { requiredPermissionsOf } from './permissions.js';
-import { isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
+import { isId, isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
@@ -101,7 +100,7 @@ export function describeSpaces(
       input,
       example,
       isKey,
-      isFilterable: filterFieldsOf(space).includes(field),
+      isFilterable: fieldTypeOf(field).operators.length > 0 && !(isId(field) && field.isSerial),
       isRequired: isRequired(space, field),
       isNullable,
       isMultiline,

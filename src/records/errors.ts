@@ -85,6 +85,30 @@ export class ScanTooLongError extends Error {
   }
 }
 
+/** A list or count has spent its budget of rows. Takes `too_expensive` of a node, which has the names of config.yaml. */
+export class FilterTooExpensiveError extends GraphQLError {
+  constructor({
+    space,
+    fields: given,
+    can_index: canIndex,
+    is_order: isOrder,
+  }: Readonly<Record<string, unknown>>) {
+    const fields = Array.isArray(given) ? given.map(String) : [];
+    const names = fields.join(', ');
+    const index = isOrder === true ? `indexes: [[${names}]]` : `index: true for ${names}`;
+    const advice =
+      canIndex === true
+        ? `declare ${index} in config.yaml, or narrow the filter`
+        : `no index can serve it${names && ` on ${names}`}; add eq, in, startsWith or a range on a field with an index`;
+    super(
+      `This ${isOrder === true ? 'order' : 'filter'} examines too many rows of ${String(space)}: ${advice}`,
+      {
+        extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
+      },
+    );
+  }
+}
+
 const byteRules = {
   rowBytes: (max: string) => `A row may have ${max} at most`,
   mutationBytes: (max: string) => `The rows of a mutation may have ${max} at most; nothing was applied`,

@@ -1,47 +1,80 @@
 import { fieldTypeOf } from './field-types.js';
-import { filterFieldsOf, operatorsOf } from './filter.js';
-import { conditionOf, ordersOf, type Order } from './order.js';
+import { graphqlFilterKeysOf, hasIdType, idFieldOf, type FilterKey } from './filter-keys.js';
+import { namedOperators, operatorsOf } from './filter.js';
+import { conditionOf, maxOrderFields, ordersOf, type Order } from './order.js';
 import { lines, text } from './sdl.js';
-import type { Space, SpaceField } from './space.js';
+import { findSpace, type Space, type SpaceField } from './space.js';
 
 /* The inputs for `filter` and `orderBy`, in the schema definition language. */
 
 /** Fields with the same GraphQL type share one input. */
 export function defineFieldFilters(spaces: readonly Space[]): Iterable<string> {
-  const fields = spaces.flatMap(filterFieldsOf);
+  const keys = spaces.flatMap(graphqlFilterKeysOf);
+  const fields = [
+    ...spaces.map(idFieldOf),
+    ...keys.flatMap((key) => (key.kind === 'field' ? key.field : [])),
+  ];
   return new Map(fields.map((field) => [filterTypeOf(field), defineFilter(field)])).values();
 }
 
 const filterTypeOf = (field: SpaceField): string =>
   `${field.isNullable ? 'Nullable' : ''}${fieldTypeOf(field).scalar.name}Filter`;
 
+const allMatch = 'All conditions must match. Null is ignored.';
+
 function defineFilter(field: SpaceField): string {
-  const { scalar, operators } = fieldTypeOf(field);
+  const { scalar, operators: groups } = fieldTypeOf(field);
   const types = { value: scalar.name, list: `[${scalar.name}!]`, flag: 'Boolean' };
+  const [own, isId] = [operatorsOf(field), hasIdType(field)];
+  const operators = namedOperators.filter((one) => own.includes(one) || (isId && one.group === 'range'));
+  const about = text(
+    allMatch,
+    groups.includes('text') ? 'Case-sensitive, unless the field has a collation.' : null,
+    isId ? 'Ranges need an id that is one number, text or time.' : null,
+  );
   return `
-"All conditions must match. Null is ignored.${operators.includes('text') ? ' Case-sensitive.' : ''}"
+${about}
 input ${filterTypeOf(field)} {
-  ${lines(operatorsOf(field), ({ description, graphqlName, operand }) => `${text(description)} ${graphqlName}: ${types[operand]}`)}
+  ${lines(operators, ({ description, graphqlName, operand }) => `${text(description)} ${graphqlName}: ${types[operand]}`)}
 }`;
 }
 
-export function defineFilterAndOrder(space: Space): string {
+export function defineFilterAndOrder(space: Space, spaces: readonly Space[]): string {
   const { type } = space.names;
   return `
-"All conditions must match. Null is ignored."
+${text(allMatch)}
 input ${type}Filter {
-  ${lines(filterFieldsOf(space), (field) => `${field.graphqlName}: ${filterTypeOf(field)}`)}
+  ${lines(graphqlFilterKeysOf(space), (key) => defineKey(key, space, spaces))}
 }
 
 input ${type}Order {
   field: ${type}OrderField!
   direction: OrderDirection! = ASC
+  "Orders the rows that have equal values. Up to ${maxOrderFields} fields in all."
+  thenBy: ${type}Order
 }
 
-"The field to order by. Strings are compared by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
+"The field to order by. Strings are compared by their collation, or by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
 enum ${type}OrderField {
   ${lines([...ordersOf(space)], ([name, orders]) => `${describeOrder(orders)} ${name}`)}
 }`;
+}
+
+function defineKey(key: FilterKey, { names }: Space, spaces: readonly Space[]): string {
+  if (key.kind === 'field') {
+    const about = key.field.collation === null ? null : 'Ignores case and accents.';
+    return `${text(about)} ${key.name}: ${filterTypeOf(key.field)}`;
+  }
+  if (key.kind === 'relation') {
+    const about = key.isList ? 'At least one of these rows matches.' : 'This row exists, and matches.';
+    return `${text(about)} ${key.name}: ${findSpace(key.space, spaces).names.type}Filter`;
+  }
+  return {
+    id: 'id: IDFilter',
+    and: `"All of these filters match." ${key.name}: [${names.type}Filter!]`,
+    or: `"At least one of these filters matches." ${key.name}: [${names.type}Filter!]`,
+    not: `"This filter does not match." ${key.name}: ${names.type}Filter`,
+  }[key.kind];
 }
 
 function describeOrder(orders: readonly Order[]): string {

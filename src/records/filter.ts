@@ -1,54 +1,97 @@
-import { BadInputError } from '../errors.js';
-import { fieldTypeOf } from './field-types.js';
+import { fieldTypeOf, fieldTypes } from './field-types.js';
+import { hasIdType } from './filter-keys.js';
 import { camelCase } from './names.js';
-import { maxListLength, operators, type Operator } from './operators.js';
+import { operators } from './operators.js';
 import { fits, Row } from './row.js';
-import { isId, type Space, type SpaceField } from './space.js';
+import type { Space, SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
-import { parseOperand } from './values.js';
 
-type Operand = StoredValue | readonly StoredValue[];
 /** Operands by the name of their operator. */
-type Conditions = Readonly<Record<string, Operand>>;
+export type Conditions = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;
 
-/** A filter as it is sent to the nodes: conditions by field name. */
-export type RowFilter = Readonly<Record<string, Conditions>>;
-
-const everyRow: RowFilter = {};
-const named = operators.map((operator) => ({ ...operator, graphqlName: camelCase(operator.name) }));
-
-/** The operators that the filter of a field has in GraphQL. */
-export const operatorsOf = (field: SpaceField): typeof named =>
-  named.filter(({ group }) =>
-    group === 'null' ? field.isNullable : fieldTypeOf(field).operators.includes(group),
-  );
-
-/** The fields of a filter in GraphQL. A generated id is among them only if there is no other: an input cannot be empty. */
-export function filterFieldsOf({ fields, key }: Space): readonly SpaceField[] {
-  const found = fields.filter(
-    (field) => fieldTypeOf(field).operators.length > 0 && !(isId(field) && field.isSerial),
-  );
-  return found.length > 0 ? found : key;
+/** Matches if a row of `space` matches. The field `by` is in that row if `is_list`, otherwise in the filtered one. */
+interface Related {
+  readonly space: string;
+  readonly by: string;
+  readonly is_list: boolean;
+  readonly filter: RowFilter;
 }
 
-/** @throws BadInputError for an operand that is too long, or that the type of its field cannot have. */
-export function parseFilter(space: Space, given: object | null | undefined): RowFilter {
-  if (given == null) return everyRow;
-  const filter: Record<string, Conditions> = {};
-  for (const field of space.fields) {
-    const conditions: unknown = Reflect.get(given, field.graphqlName);
-    if (conditions != null) filter[field.name] = parseConditions(Object(conditions), field);
+interface Combinations {
+  readonly $and?: readonly RowFilter[];
+  readonly $or?: readonly RowFilter[];
+  readonly $not?: RowFilter;
+  readonly $related?: readonly Related[];
+}
+
+/** A filter as it is sent to the nodes: conditions by field name, and other filters. All keys must match. */
+export type RowFilter = Readonly<Record<string, Conditions>> & Combinations;
+
+export const combined = (others: Combinations, fields: Record<string, Conditions> = {}): RowFilter =>
+  Object.assign(fields, others);
+
+export const namedOperators = operators.map((operator) => ({
+  ...operator,
+  graphqlName: camelCase(operator.name),
+}));
+
+/** Ids share a type in GraphQL, but only some have an order. */
+export const hasRanges = (field: SpaceField): boolean =>
+  (hasIdType(field) ? fieldTypes[field.type] : fieldTypeOf(field)).operators.includes('range');
+
+/** The operators that a field supports. */
+export const operatorsOf = (field: SpaceField): typeof namedOperators =>
+  namedOperators.filter(({ group }) => {
+    if (group === 'range') return hasRanges(field);
+    return group === 'null' ? field.isNullable : fieldTypeOf(field).operators.includes(group);
+  });
+
+/** Merges filters that must all match. Conditions move to the top where they can, because orders and plain mode look there. */
+export function allOf(filters: readonly RowFilter[]): RowFilter {
+  const merged: Record<string, Conditions> = {};
+  const $and: RowFilter[] = [];
+  for (const filter of filters) {
+    for (const [key, value] of Object.entries<Conditions>(filter)) {
+      const known = merged[key];
+      if (key === '$and') $and.push(...(filter.$and ?? []));
+      else if (known === undefined) merged[key] = value;
+      else if (key.startsWith('$') || Object.keys(value).some((name) => name in known))
+        $and.push({ [key]: value });
+      else merged[key] = { ...known, ...value };
+    }
   }
-  return filter;
+  return $and.length === 0 ? merged : combined({ $and }, merged);
 }
 
-/** True if the filter has an empty `in`: no node needs to be asked. */
+/** True if the filter has an empty `in` or `or`: no node needs to be asked. */
 export function matchesNothing(filter: RowFilter): boolean {
-  return Object.values(filter).some(({ in: list }) => Array.isArray(list) && list.length === 0);
+  if (filter.$or?.length === 0) return true;
+  return Object.values<Conditions>(filter).some(({ in: list }) => Array.isArray(list) && list.length === 0);
 }
 
-/** Makes a function that tells whether a row matches, as records/filter.lua does. */
-export function matcherOf({ fields }: Space, filter: RowFilter): (row: Row) => boolean {
+/** False for the filters of version 0.3.0, which may scan a whole space. */
+export function needsBudget({ fields }: Space, filter: RowFilter): boolean {
+  return Object.entries<Conditions>(filter).some(([key, { ne, gt, gte, lt, lte }]) => {
+    if (key.startsWith('$') || ne !== undefined) return true;
+    if ((gt ?? gte ?? lt ?? lte) === undefined) return false;
+    return fields.some((field) => field.name === key && (field.type === 'string' || hasIdType(field)));
+  });
+}
+
+/** Makes a function that tells whether a row matches, as records/filter.lua does. @throws TypeError for a relation */
+export function matcherOf(space: Space, filter: RowFilter): (row: Row) => boolean {
+  const { $and = [], $or, $not, $related } = filter;
+  if ($related !== undefined) throw new TypeError('A filter that needs other rows');
+  const ofFields = fieldsMatcherOf(space, filter);
+  const all = $and.map((part) => matcherOf(space, part));
+  const any = $or?.map((part) => matcherOf(space, part));
+  const excluded = $not && matcherOf(space, $not);
+  if (any !== undefined) all.push((row) => any.some((matches) => matches(row)));
+  if (excluded !== undefined) all.push((row) => !excluded(row));
+  return all.length === 0 ? ofFields : (row) => ofFields(row) && all.every((matches) => matches(row));
+}
+
+function fieldsMatcherOf({ fields }: Space, filter: RowFilter): (row: Row) => boolean {
   const conditions = fields.flatMap((field) =>
     operators.flatMap(({ name, group, test }) => {
       const operand = filter[field.name]?.[name];
@@ -68,25 +111,3 @@ export function withEqual(filter: RowFilter, { name }: SpaceField, value: Stored
   const contradicts = (conditions['eq'] ?? value) !== value;
   return { ...filter, [name]: { ...conditions, ...(contradicts ? { in: [] } : { eq: value }) } };
 }
-
-function parseConditions(given: Readonly<Record<string, unknown>>, field: SpaceField): Conditions {
-  const conditions: Record<string, Operand> = {};
-  for (const { name, graphqlName, operand } of named) {
-    const value = given[graphqlName];
-    if (value == null) continue;
-    conditions[name] = parsers[operand](value, field, `filter.${field.graphqlName}.${graphqlName}`);
-  }
-  return conditions;
-}
-
-const parsers: Record<Operator['operand'], (given: unknown, field: SpaceField, path: string) => Operand> = {
-  flag: Boolean,
-  value: parseOperand,
-  list: (given, field, path) => {
-    const values = [given].flat();
-    if (values.length > maxListLength) {
-      throw new BadInputError(path, `must hold ${maxListLength} values at most, not ${values.length}`);
-    }
-    return values.map((value, index) => parseOperand(value, field, `${path}[${index}]`));
-  },
-};

@@ -16,6 +16,8 @@ export interface Order {
   readonly fixed: readonly SpaceField[];
   /** The fields behind it. Null unless the index is one of `indexes` or `unique`. */
   readonly following: readonly SpaceField[] | null;
+  /** The fields that order equal values, in place of `following`. `isReversed`: against the direction of `field`. */
+  readonly thenBy?: readonly { readonly field: SpaceField; readonly isReversed: boolean }[];
   /** The fields of a `Key`. */
   readonly parts: readonly SpaceField[];
 }
@@ -62,8 +64,48 @@ export function conditionOf(orders: readonly Order[]): string | null {
   return needs.includes('') ? null : `eq on ${needs.join(', or on ')}`;
 }
 
-/** @throws BadInputError if no index serves the order with this filter */
-export function findOrder(space: Space, name: string, filter: RowFilter): Order {
+/** The argument `orderBy`. */
+export interface OrderBy {
+  readonly field: string;
+  readonly direction: 'ASC' | 'DESC';
+  readonly thenBy?: OrderBy | null;
+}
+
+export const maxOrderFields = 4;
+
+/** @throws BadInputError if no index serves the first field with this filter, or for too many or repeated fields */
+export function parseOrder(space: Space, given: OrderBy | null | undefined, filter: RowFilter): Order {
+  const first = findOrder(space, given?.field ?? 'ID', filter);
+  if (given?.thenBy == null) return first;
+  const isReversedBy = new Map<SpaceField, boolean>();
+  for (const { field: name, direction } of stepsOf(given)) {
+    for (const field of name === 'ID' ? space.key : space.fields.filter((one) => orderNameOf(one) === name))
+      if (!isReversedBy.has(field)) isReversedBy.set(field, direction !== given.direction);
+    // No two rows are equal from here on.
+    if (space.key.every((field) => isReversedBy.has(field))) break;
+  }
+  const all = [...isReversedBy].map(([field, isReversed]) => ({ field, isReversed }));
+  // The index has this order already, so no rows need to be sorted.
+  if (all.every(({ field, isReversed }, at) => field === first.parts[at] && !isReversed)) {
+    if ((first.following?.length ?? 0) < all.length) return first;
+  }
+  return { ...first, following: null, thenBy: all.slice(1), parts: [...isReversedBy.keys(), ...space.key] };
+}
+
+function stepsOf(given: OrderBy): readonly OrderBy[] {
+  const steps: OrderBy[] = [];
+  for (let step: OrderBy['thenBy'] = given; step != null; step = step.thenBy) {
+    const name = step.field;
+    if (steps.length === maxOrderFields)
+      throw new BadInputError('orderBy', `must have ${maxOrderFields} fields at most`);
+    if (steps.some(({ field }) => field === name))
+      throw new BadInputError(`orderBy${'.thenBy'.repeat(steps.length)}.field`, `must not repeat ${name}`);
+    steps.push(step);
+  }
+  return steps;
+}
+
+function findOrder(space: Space, name: string, filter: RowFilter): Order {
   const orders = ordersOf(space).get(name);
   if (orders === undefined) throw new Error(`There is no order ${name}`);
   const found = orders.find(({ fixed }) => fixed.every((field) => filter[field.name]?.['eq'] !== undefined));
@@ -71,8 +113,12 @@ export function findOrder(space: Space, name: string, filter: RowFilter): Order 
   throw new BadInputError('orderBy.field', `can be ${name} only if the filter has ${conditionOf(orders)}`);
 }
 
-export const keyOf = (row: Row, { parts }: Order): Key =>
-  parts.map((field) => (field.isKey ? Row.idPart(row, field) : toStored(Row.read(row, field))));
+/** An index has null for a row that is older than a default. The fields of `thenBy` are compared as clients see them. */
+export const keyOf = (row: Row, { parts, thenBy }: Order): Key =>
+  parts.map((field, at) => {
+    if (field.isKey) return Row.idPart(row, field);
+    return toStored(thenBy !== undefined && at > 0 ? Row.readOrDefault(row, field) : Row.read(row, field));
+  });
 
 function isValueOf(value: StoredValue, field: SpaceField): boolean {
   const { type, isKey, isSerial, isExisting, isNullable } = field;

@@ -3,8 +3,10 @@ import type { Operation } from './batcher.js';
 import { encodeChangesCursor, type Position } from './changes/position.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from './cursor.js';
 import { NotAvailableError } from '../replicaset/errors.js';
-import { parseFilter, withEqual, type RowFilter } from './filter.js';
-import { findOrder, keyOf, type Key, type Order } from './order.js';
+import { FilterTooExpensiveError } from './errors.js';
+import { withEqual, type RowFilter } from './filter.js';
+import { keyOf, parseOrder, type Key, type Order, type OrderBy } from './order.js';
+import { parseFilter } from './parse-filter.js';
 import type { ReadMode } from './read-mode.js';
 import type { RecordReader, Scan } from './reader.js';
 import type { Row } from './row.js';
@@ -22,7 +24,7 @@ export interface PageArgs {
   readonly last?: number | null;
   readonly before?: string | null;
   readonly filter?: object | null;
-  readonly orderBy?: { readonly field: string; readonly direction: 'ASC' | 'DESC' } | null;
+  readonly orderBy?: OrderBy | null;
 }
 
 /** The validated arguments of a list. `after` and `before` refer to the order of the list. */
@@ -38,17 +40,20 @@ export interface PageRequest {
   readonly before: Key | null;
 }
 
-/** `refersTo` restricts the list to the rows that refer to one row. @throws BadInputError */
+/** Filters can lead to `spaces`. `refersTo` restricts the list to the rows that refer to one row. @throws BadInputError */
 export function parsePageRequest(
   space: Space,
   args: PageArgs,
-  refersTo: Reference | null = null,
+  {
+    spaces,
+    refersTo = null,
+  }: { readonly spaces?: readonly Space[]; readonly refersTo?: Reference | null } = {},
 ): PageRequest {
   const { first, last, after, before, orderBy } = args;
   if (first != null && last != null) throw new BadInputError('last', 'must not be given together with first');
-  const given = parseFilter(space, args.filter);
+  const given = parseFilter(space, args.filter, spaces);
   const filter = refersTo === null ? given : withEqual(given, refersTo.field, refersTo.id);
-  const order = findOrder(space, orderBy?.field ?? 'ID', filter);
+  const order = parseOrder(space, orderBy, filter);
   // Conditions on the reference match all rows of a relation or none, so cursors do not depend on them.
   const listed = refersTo === null ? given : { ...given, [refersTo.field.name]: { eq: refersTo.id } };
   const scope = new LazyScope(order, listed);
@@ -122,23 +127,31 @@ type ListReader = Pick<RecordReader, 'scan' | 'count'>;
 type Direction = 'forwards' | 'backwards';
 
 /** A scan of a list between two keys. */
-const scanOf = (
-  { space, scope, filter, descending }: PageRequest,
+function scanOf(
+  { space, scope: { order }, filter, descending: isListDescending }: PageRequest,
   direction: Direction,
   after: Key | null,
   before: Key | null,
   limit: number,
-): Scan => ({
-  space: space.name,
-  order: scope.order.field.name,
-  // oxlint-disable-next-line unicorn/no-thenable -- a list, which `await` does not call
-  ...(scope.order.following && { then: scope.order.following.map(({ name }) => name) }),
-  descending: direction === 'forwards' ? descending : !descending,
-  filter,
-  after,
-  before,
-  limit,
-});
+): Scan {
+  const descending = isListDescending === (direction === 'forwards');
+  const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
+    field: field.name,
+    descending: descending !== isReversed,
+  }));
+  return {
+    space: space.name,
+    order: order.field.name,
+    // oxlint-disable-next-line unicorn/no-thenable -- a list, which `await` does not call
+    ...(order.following && { then: order.following.map(({ name }) => name) }),
+    ...(thenBy && { then_by: thenBy }),
+    descending,
+    filter,
+    after,
+    before,
+    limit,
+  };
+}
 
 interface PageParts {
   readonly request: PageRequest;
@@ -207,8 +220,8 @@ export class Page {
       const { rows } = await reader.scan(space, scanOf(request, direction, from, null, 1), mode, operation);
       return rows.length > 0;
     } catch (error) {
-      // A hash index cannot be read backwards. There was a row when the cursor was made.
-      if (error instanceof NotAvailableError) return true;
+      // A hash index cannot be read backwards, or the next match is too far away. There was a row when the cursor was made.
+      if (error instanceof NotAvailableError || error instanceof FilterTooExpensiveError) return true;
       throw error;
     }
   }

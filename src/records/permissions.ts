@@ -1,6 +1,6 @@
-import { filterFieldsOf } from './filter.js';
+import { graphqlFilterKeysOf } from './filter-keys.js';
 import { ordersOf } from './order.js';
-import { changeableFieldsOf, mutationNamesOf, relationNameOf, type Space, type SpaceField } from './space.js';
+import { changeableFieldsOf, mutationNamesOf, type Space, type SpaceField } from './space.js';
 
 /**
  * The permissions that parts of the GraphQL schema require, by coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. An input field with
@@ -32,18 +32,15 @@ function* readRules(space: Space): Iterable<Rule> {
   const { one, many, type, changed } = space.names;
   for (const root of [`Query.${one}`, `Query.${many}`, `Subscription.${changed}`])
     yield [root, [readOf(space.name)]];
-  for (const field of space.fields) {
-    const own = privatePermissionsOf([field]);
-    yield [`${type}.${field.graphqlName}`, own];
-    if (field.references !== null)
-      yield [`${type}.${relationNameOf(field)}`, [readOf(field.references), ...own]];
+  for (const field of space.fields) yield [`${type}.${field.graphqlName}`, privatePermissionsOf([field])];
+  for (const key of graphqlFilterKeysOf(space)) {
+    if (key.kind === 'field') yield [`${type}Filter.${key.name}`, privatePermissionsOf([key.field])];
+    if (key.kind !== 'relation') continue;
+    for (const owner of [type, `${type}Filter`])
+      yield [`${owner}.${key.name}`, [readOf(key.space), ...privatePermissionsOf([key.field])]];
   }
-  for (const field of filterFieldsOf(space))
-    yield [`${type}Filter.${field.graphqlName}`, privatePermissionsOf([field])];
   for (const [name, orders] of ordersOf(space))
     yield [`${type}OrderField.${name}`, privatePermissionsOf(orders.flatMap(({ parts }) => parts))];
-  for (const { space: other, field, graphqlName } of space.referrers)
-    yield [`${type}.${graphqlName}`, [readOf(other), ...privatePermissionsOf([field])]];
 }
 
 function* writeRules(space: Space): Iterable<Rule> {

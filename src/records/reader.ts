@@ -6,8 +6,13 @@ import { replyTooLarge } from '../tarantool/connection.js';
 import type { Reply } from '../tarantool/reply.js';
 import { Batcher, type Operation, type ReadCall, type PendingRead } from './batcher.js';
 import { parsePosition, type Position } from './changes/position.js';
-import { BytesExceededError, ScanTooLongError, ScanUnfinishedError } from './errors.js';
-import { matchesNothing, type RowFilter } from './filter.js';
+import {
+  BytesExceededError,
+  FilterTooExpensiveError,
+  ScanTooLongError,
+  ScanUnfinishedError,
+} from './errors.js';
+import { matchesNothing, needsBudget, type RowFilter } from './filter.js';
 import { keyOfId, type Id } from './ids.js';
 import type { Key } from './order.js';
 import type { ReadMode } from './read-mode.js';
@@ -21,6 +26,8 @@ export interface Scan {
   readonly order: string;
   /** The fields behind `order`, if it is in an index over several fields. */
   readonly then?: readonly string[];
+  /** The fields that order equal values. Never together with `then`. */
+  readonly then_by?: readonly { readonly field: string; readonly descending: boolean }[];
   readonly descending: boolean;
   readonly filter: RowFilter;
   readonly after: Key | null;
@@ -44,6 +51,16 @@ type Fields = Readonly<Record<string, unknown>>;
 const maxIdsPerCall = 500;
 const maxPagesPerCall = 50;
 
+/** The rows that a list or count with a budget may examine without a match. A node needs less than 100 ms for them. */
+const fullBudget = 20_000;
+
+interface Budget {
+  readonly budget?: number;
+}
+
+const budgetAfter = ({ budget }: Budget, { examined = 0 }: Fields): Budget =>
+  budget === undefined ? {} : { budget: Math.max(0, budget - Number(examined)) };
+
 // 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.
 export const maxResponseBytes = 32 * 2 ** 20;
 // Smaller pages are not counted: the cost limit allows an operation only a few hundred.
@@ -58,6 +75,8 @@ export class RecordReader {
   readonly #clock: Clock;
   readonly #finders = new Map<Space, Batcher<Id, Row | null>>();
   readonly #scans: Batcher<PartialScan, ScanResult>;
+  /** They have their own calls: an older node refuses a whole call for one of them. */
+  readonly #scansWithBudget: Batcher<PartialScan, ScanResult>;
   /** The counted bytes of each operation. */
   readonly #bytesRead = new WeakMap<Operation, number>();
   readonly #counts: Batcher<{ readonly space: Space; readonly filter: RowFilter }, number>;
@@ -66,6 +85,7 @@ export class RecordReader {
     this.#replicaSet = replicaSet;
     this.#clock = clock;
     this.#scans = new Batcher(replicaSet, (reads, call) => this.#scanAll(reads, call));
+    this.#scansWithBudget = new Batcher(replicaSet, (reads, call) => this.#scanAll(reads, call));
     this.#counts = new Batcher(replicaSet, async (reads, call) => {
       await Promise.all(
         reads.map(({ item, resolve, reject }) =>
@@ -87,7 +107,9 @@ export class RecordReader {
 
   scan(space: Space, scan: Scan, mode: ReadMode, operation: Operation): Promise<ScanResult> {
     if (matchesNothing(scan.filter)) return Promise.resolve({ rows: [], answeredBy: null, position: null });
-    return this.#scans.read(JSON.stringify(scan), new PartialScan(space, scan), mode, operation);
+    const partial = new PartialScan(space, scan);
+    const batcher = partial.request.budget === undefined ? this.#scans : this.#scansWithBudget;
+    return batcher.read(JSON.stringify(scan), partial, mode, operation);
   }
 
   count(space: Space, filter: RowFilter, mode: ReadMode, operation: Operation): Promise<number> {
@@ -153,6 +175,10 @@ export class RecordReader {
       const answered = sent.slice(0, pages.length).map((one, index) => ({ one, page: Object(pages[index]) }));
       const unfinished = answered.flatMap(({ one, page }) => {
         const { item, operation, resolve, reject } = one;
+        if (page.too_expensive != null) {
+          reject(new FilterTooExpensiveError(page.too_expensive));
+          return [];
+        }
         const isComplete = item.add(page, Object(positions));
         const error = this.#countBytes(operation, Number(page.bytes ?? 0));
         if (error !== null) reject(error);
@@ -181,15 +207,18 @@ export class RecordReader {
   async #count(space: Space, filter: RowFilter, call: ReadCall): Promise<number> {
     let total = 0;
     let after: unknown = null;
+    let budget: Budget = needsBudget(space, filter) ? { budget: fullBudget } : {};
     let answeredBy: string | null = null;
     while (true) {
-      const request = { space: space.name, filter, after };
+      const request = { space: space.name, filter, after, ...budget };
       const reply = await this.#read('records.count', request, call, (node) => (answeredBy = node));
-      const { count, scanned_to: scannedTo = null } = reply;
+      const { count, scanned_to: scannedTo = null, too_expensive: refusal } = reply;
+      if (refusal != null) throw new FilterTooExpensiveError(Object(refusal));
       if (typeof count !== 'number') throw new TypeError('A reply without a count');
       total += count;
       if (scannedTo === null) return total;
       after = scannedTo;
+      budget = budgetAfter(budget, reply);
       this.#assertCanContinue(call, answeredBy);
     }
   }
@@ -230,18 +259,20 @@ class PartialScan {
   /** Undefined before the first page. */
   position: Position | null | undefined;
   /** The next request for a page. */
-  request: Omit<Scan, 'after'> & { readonly after: unknown };
+  request: Omit<Scan, 'after'> & Budget & { readonly after: unknown };
   readonly #space: Space;
   readonly #limit: number;
 
   constructor(space: Space, scan: Scan) {
     this.#space = space;
     this.#limit = scan.limit;
-    this.request = scan;
+    const hasBudget = scan.then_by !== undefined || needsBudget(space, scan.filter);
+    this.request = hasBudget ? { ...scan, budget: fullBudget } : scan;
   }
 
   /** Returns whether the scan is complete. */
-  add({ rows, scanned_to: scannedTo = null }: Fields, positions: Fields): boolean {
+  add(page: Fields, positions: Fields): boolean {
+    const { rows, scanned_to: scannedTo = null } = page;
     if (this.position === undefined) this.position = parsePosition(positions[this.#space.name]);
     const found = parseRows(this.#space, rows);
     this.rows = this.rows.length === 0 ? found : [...this.rows, ...found];
@@ -250,7 +281,12 @@ class PartialScan {
     if (JSON.stringify([scannedTo], textOfBigInt) === JSON.stringify([this.request.after], textOfBigInt)) {
       throw new TypeError('A scan that makes no progress');
     }
-    this.request = { ...this.request, after: scannedTo, limit: this.#limit - this.rows.length };
+    this.request = {
+      ...this.request,
+      ...budgetAfter(this.request, page),
+      after: scannedTo,
+      limit: this.#limit - this.rows.length,
+    };
     return false;
   }
 }

@@ -20,7 +20,7 @@ export function resolversOf(space: Space, spaces: readonly Space[]): Readonly<Re
         context.reader.find(space, parseId(space, id, 'id'), startReading(read, context, info), context),
       [many]: (_source, args: PageArgs & { read?: ReadOptions | null }, context, info) =>
         readPage(
-          parsePageRequest(space, args),
+          parsePageRequest(space, args, { spaces }),
           context.reader,
           startReading(args.read, context, info),
           context,
@@ -101,7 +101,7 @@ function relationsOf(space: Space, spaces: readonly Space[]): Resolvers {
     const source = findSpace(name, spaces);
     relations[graphqlName] = (row, args: PageArgs, context, info) =>
       readPage(
-        parsePageRequest(source, args, { field, id: Row.idPart(row, space.key[0]) }),
+        parsePageRequest(source, args, { spaces, refersTo: { field, id: Row.idPart(row, space.key[0]) } }),
         context.reader,
         rootModeOf(context, info),
         context,

@@ -99,7 +99,7 @@ type ${type}Edge {
   cursor: String!
 }
 
-${defineFilterAndOrder(space)}
+${defineFilterAndOrder(space, spaces)}
 
 extend type Query {
   ${text(`Returns the ${one} with this id, or null.`, ...weaker)}

@@ -2,6 +2,8 @@ import {
   getNamedType,
   isObjectType,
   Kind,
+  valueFromASTUntyped,
+  visit,
   type FieldNode,
   type GraphQLNamedType,
   type GraphQLObjectType,
@@ -65,7 +67,7 @@ function amountOf(
   if (root == null) return 0;
   const defaults = new Map<string, unknown>();
   for (const { variable, defaultValue } of variableDefinitions) {
-    if (defaultValue !== undefined) defaults.set(variable.name.value, literalOf(defaultValue));
+    if (defaultValue !== undefined) defaults.set(variable.name.value, valueFromASTUntyped(defaultValue));
   }
   return new Estimator({ ...parts, defaults }).estimate([selectionSet], root, new Map());
 }
@@ -81,6 +83,8 @@ class Estimator {
   readonly #costs: FieldCosts;
   readonly #fragments: Fragments;
   readonly #defaults: ReadonlyMap<string, unknown>;
+  /** A field of a fragment is estimated wherever that is spread. */
+  readonly #filterCosts = new Map<FieldNode, Amount>();
 
   constructor({ costs, fragments, defaults }: EstimatorOptions) {
     this.#costs = costs;
@@ -104,7 +108,12 @@ class Estimator {
   ): Amount {
     const [field] = merged;
     if (field === undefined) return 0;
-    const { work = 0, items, itemsOf = {} } = this.#costs.get(`${type.name}.${field.name.value}`) ?? {};
+    const {
+      work = 0,
+      filter,
+      items,
+      itemsOf = {},
+    } = this.#costs.get(`${type.name}.${field.name.value}`) ?? {};
     const size = sizes.get(field.name.value) ?? (items === undefined ? 1 : this.#sizeOf(items, field));
     const valueType = valueTypeOf(type, field.name.value);
     if (!isObjectType(valueType)) return add(work, size);
@@ -112,7 +121,17 @@ class Estimator {
       ([name, itemsInside]) => [name, this.#sizeOf(itemsInside, field)] as const,
     );
     const inside = this.estimate(selectionsInside(merged), valueType, new Map(sizesInside));
-    return add(work, multiply(size, add(1, inside)));
+    return add(add(work, filter ? this.#filterCost(filter, field) : 0), multiply(size, add(1, inside)));
+  }
+
+  #filterCost(costOf: (filter: unknown) => number, field: FieldNode): Amount {
+    const known = this.#filterCosts.get(field);
+    if (known !== undefined) return known;
+    const argument = field.arguments?.find(({ name }) => name.value === 'filter');
+    const read = argument && this.#readerOf(argument.value);
+    const amount: Amount = typeof read === 'function' ? (given) => costOf(read(given)) : costOf(read);
+    this.#filterCosts.set(field, amount);
+    return amount;
   }
 
   #sizeOf({ by = [], max, otherwise }: Items, field: FieldNode): Amount {
@@ -132,17 +151,15 @@ class Estimator {
 
   /** The value, or a function that reads it from the variables. */
   #readerOf(value: ValueNode): unknown {
-    if (value.kind !== Kind.VARIABLE) return literalOf(value);
-    const { value: name } = value.name;
-    return (given: Variables): unknown =>
+    const read = (given: Variables, name: string): unknown =>
       Object.hasOwn(given, name) ? given[name] : this.#defaults.get(name);
+    if (value.kind === Kind.VARIABLE) return (given: Variables) => read(given, value.name.value);
+    const names: string[] = [];
+    visit(value, { Variable: ({ name }) => void names.push(name.value) });
+    if (names.length === 0) return valueFromASTUntyped(value);
+    return (given: Variables) =>
+      valueFromASTUntyped(value, Object.fromEntries(names.map((name) => [name, read(given, name)])));
   }
-}
-
-/** Only integers and null are valid sizes. */
-function literalOf(value: ValueNode): unknown {
-  if (value.kind === Kind.NULL) return null;
-  return value.kind === Kind.INT ? Number(value.value) : value;
 }
 
 function valueTypeOf(type: GraphQLObjectType, name: string): GraphQLNamedType | null {

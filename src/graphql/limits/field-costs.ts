@@ -6,12 +6,15 @@ import {
   isUnionType,
   type GraphQLSchema,
 } from 'graphql';
-import type { Space } from '../../records/space.js';
+import { findSpace, type Space } from '../../records/space.js';
+import { filterCostOf } from './filter-cost.js';
 
 /** The fields of a project's own operations have it as `extensions.cost`. */
 interface FieldCost {
   /** In addition to its values: for calls to the cluster, scanned rows, a transaction. */
   readonly work?: number;
+  /** The work for a value of the argument `filter`. */
+  readonly filter?: (given: unknown) => number;
   /** Size of the field, if it is a list. */
   readonly items?: Items;
   /** Sizes of lists that are fields of its value. */
@@ -36,18 +39,30 @@ const call = 10;
 // Counting takes several calls, until all rows in the range of the filter are scanned.
 const count = 100;
 
-const list: FieldCost = { work: call, itemsOf: { nodes: page, edges: page } };
+const listOf = (name: string, spaces: readonly Space[]): FieldCost => {
+  const space = findSpace(name, spaces);
+  return {
+    work: call,
+    filter: (given) => filterCostOf(given, space, spaces),
+    itemsOf: { nodes: page, edges: page },
+  };
+};
 
 /** Of the types of a declared space. Lists of relations share calls, but each takes its own work on the node. */
-const spaceCosts = ({ names, referrers }: Space): Readonly<Record<string, FieldCost>> => ({
-  [`Query.${names.many}`]: list,
+const spaceCosts = (
+  { name, names, referrers }: Space,
+  spaces: readonly Space[],
+): Readonly<Record<string, FieldCost>> => ({
+  [`Query.${names.many}`]: listOf(name, spaces),
   [`${names.type}Connection.totalCount`]: { work: count },
   [`Mutation.add${names.type}`]: { work: call },
   [`Mutation.add${names.types}`]: { work: call },
   [`Mutation.update${names.type}`]: { work: call },
   [`Mutation.remove${names.type}`]: { work: call },
   [`Add${names.types}Payload.${names.many}`]: { items: fixed(100) },
-  ...Object.fromEntries(referrers.map(({ graphqlName }) => [`${names.type}.${graphqlName}`, list])),
+  ...Object.fromEntries(
+    referrers.map(({ graphqlName, space }) => [`${names.type}.${graphqlName}`, listOf(space, spaces)]),
+  ),
 });
 
 const table: Readonly<Record<string, FieldCost>> = {
@@ -63,7 +78,7 @@ const table: Readonly<Record<string, FieldCost>> = {
 
 /** By coordinate, such as `Query.employees`. Other fields cost only their values. */
 export function fieldCostsOf(schema: GraphQLSchema, spaces: readonly Space[]): FieldCosts {
-  const ofSpaces = spaces.flatMap((space) => Object.entries(spaceCosts(space)));
+  const ofSpaces = spaces.flatMap((space) => Object.entries(spaceCosts(space, spaces)));
   return new Map([
     ...Object.entries(table),
     ...ofSpaces,

@@ -53,7 +53,7 @@ export const defaultLimits: Limits = {
 };
 
 /** Clients receive this name in `extensions.limit`. */
-export type LimitName = keyof Limits;
+export type LimitName = keyof Limits | 'variableDepth';
 
 interface LimitViolation {
   readonly max: number;

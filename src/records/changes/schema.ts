@@ -1,6 +1,7 @@
 import { assertObjectType, extendSchema, parse, type GraphQLSchema } from 'graphql';
-import { matcherOf, parseFilter } from '../filter.js';
+import { matcherOf } from '../filter.js';
 import { avoiding } from '../names.js';
+import { parseFilter } from '../parse-filter.js';
 import type { Space } from '../space.js';
 import type { ChangeFeed } from './feed.js';
 import { decodeChangesCursor } from './position.js';
@@ -54,7 +55,7 @@ function subscribe(space: Space, { after, filter }: ChangesArgs, { changes, iden
     fields: space.fields.filter(
       ({ permission }) => permission === null || identity.permissions.has(permission),
     ),
-    matches: matcherOf(space, parseFilter(space, filter)),
+    matches: matcherOf(space, parseFilter(space, filter, null)),
   };
   const position = after == null ? null : decodeChangesCursor(space, after);
   return changes.subscribe(space, position, (entry) => changeOf(entry, visible));
@@ -93,6 +94,7 @@ extend type Subscription {
   ${names.changed}(
     "The \`changesCursor\` of a list, or the \`cursor\` of a change. The default is about now."
     after: String
+    "As for a list, but without relations."
     filter: ${names.type}Filter
   ): ${name}!
 }`;

@@ -1,6 +1,7 @@
 import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { fieldTypeOf, type TypeName, typeNames } from '../../../src/records/field-types.js';
-import { matcherOf, operatorsOf, parseFilter } from '../../../src/records/filter.js';
+import { matcherOf, operatorsOf } from '../../../src/records/filter.js';
+import { parseFilter } from '../../../src/records/parse-filter.js';
 import { Row } from '../../../src/records/row.js';
 import type { SpaceField } from '../../../src/records/space.js';
 import type { List } from '../../../tools/testkit/check-changes.js';

@@ -10,7 +10,7 @@ import {
 import { GraphQLUUID } from 'graphql-scalars';
 import { expect, test } from 'vitest';
 import { decodeCursor, encodeCursor, fingerprintOf } from '../../../src/records/cursor.js';
-import { parseFilter } from '../../../src/records/filter.js';
+import { parseFilter } from '../../../src/records/parse-filter.js';
 import { dateTime } from '../../../src/records/date-time.js';
 import { bigIntScalar, decimalScalar } from '../../../src/records/scalars.js';
 import { problemWithText } from '../../../src/records/texts.js';
