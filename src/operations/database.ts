@@ -2,9 +2,10 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { GraphQLError } from 'graphql';
 import { BadInputError } from '../errors.js';
 import type { RecordContext } from '../records/context.js';
+import { filterCostOf } from '../records/filter-cost.js';
 import { formatId, parseId, type Id } from '../records/ids.js';
 import { parseExpected, parseNewRow, valuesIn, type Input } from '../records/inputs.js';
-import { keyOf, ordersBy } from '../records/order.js';
+import { keyOf, ordersBy, type OrderBy } from '../records/order.js';
 import { parsePageRequest, readPage } from '../records/page.js';
 import { parseFilter } from '../records/parse-filter.js';
 import { parseReadMode } from '../records/read-mode.js';
@@ -15,10 +16,16 @@ import { maxRows, type OwnOperation } from './declaration.js';
 import { assertKeys, checkFilter, checkRow } from './inputs.js';
 import { fromPlainRow, toPlainRow } from './values.js';
 
+interface OrderStep {
+  readonly field: string;
+  readonly descending?: boolean;
+}
+
 interface FindOptions {
   readonly filter?: Input;
   readonly orderBy?: string;
   readonly descending?: boolean;
+  readonly thenBy?: readonly OrderStep[];
   readonly first?: number;
   readonly after?: Input;
 }
@@ -77,28 +84,37 @@ function readsOf(
   context: RecordContext,
   read: <T>(cost: number, start: () => Promise<T>) => Promise<T>,
 ) {
+  const { spaces } = context;
   return {
     get: (id: unknown) =>
       read(1, async () => {
         const row = await context.reader.find(space, idOf(space, id), leader, context);
         return row && toPlainRow(space, row);
       }),
-    find: (options: FindOptions = {}) => read(10, () => find(space, options, context)),
+    find: (options: FindOptions = {}) =>
+      read(10 + filterCostOf(options.filter, space, spaces), () => find(space, options, context)),
     count: (filter: Input = {}) =>
-      read(100, () =>
-        context.reader.count(space, parseFilter(space, checkFilter(space, filter)), leader, context),
+      read(100 + filterCostOf(filter, space, spaces), () =>
+        context.reader.count(
+          space,
+          parseFilter(space, checkFilter(space, filter, spaces), spaces),
+          leader,
+          context,
+        ),
       ),
   };
 }
 
 async function find(space: Space, options: FindOptions, context: RecordContext): Promise<Input[]> {
-  assertKeys(options, ['filter', 'orderBy', 'descending', 'first', 'after'], 'option of find');
-  const { filter = {}, orderBy = 'id', descending, first, after } = options;
-  const request = parsePageRequest(space, {
-    filter: checkFilter(space, filter),
+  assertKeys(options, ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after'], 'option of find');
+  const { filter = {}, orderBy = 'id', descending = false, thenBy = [], first, after } = options;
+  const { spaces } = context;
+  const args = {
+    filter: checkFilter(space, filter, spaces),
     first: first ?? maxRows,
-    orderBy: { field: findOrderName(space, orderBy), direction: descending ? 'DESC' : 'ASC' },
-  });
+    orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
+  };
+  const request = parsePageRequest(space, args, { spaces });
   const key = after == null ? null : keyOf(fromPlainRow(space, after), request.scope.order);
   const page = await readPage({ ...request, after: key }, context.reader, leader, context);
   // A part of the rows would look like all of them.
@@ -106,6 +122,12 @@ async function find(space: Space, options: FindOptions, context: RecordContext):
     throw limitExceeded(`More than ${maxRows} ${space.names.many} match`, 'foundRows', maxRows);
   return page.nodes.map((row) => toPlainRow(space, row));
 }
+
+const toOrderBy = (space: Space, steps: readonly OrderStep[]): OrderBy | null =>
+  steps.reduceRight<OrderBy | null>((thenBy, step) => {
+    assertKeys(step, ['field', 'descending'], 'option of thenBy');
+    return { field: findOrderName(space, step.field), direction: step.descending ? 'DESC' : 'ASC', thenBy };
+  }, null);
 
 function findOrderName(space: Space, name: string): string {
   if (name === 'id') return 'ID';

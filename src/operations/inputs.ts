@@ -1,9 +1,11 @@
 import { BadInputError } from '../errors.js';
 import { fieldTypeOf } from '../records/field-types.js';
+import { filterKeysOf, idFieldOf, type FilterKey } from '../records/filter-keys.js';
 import { operatorsOf } from '../records/filter.js';
 import type { Input } from '../records/inputs.js';
+import { filterLimits } from '../records/parse-filter.js';
 import { isAcceptedBy } from '../records/scalars.js';
-import type { Space } from '../records/space.js';
+import { findSpace, type Space, type SpaceField } from '../records/space.js';
 import { toPlain } from './values.js';
 
 /* GraphQL validates the inputs of clients, but not those of a function. An ignored typo in a filter would match every row. */
@@ -28,13 +30,39 @@ export function checkRow({ name, names, fields }: Space, row: Input): Input {
   return row;
 }
 
-export function checkFilter({ name, fields }: Space, filter: Input): Input {
-  assertKeys(filter, namesOf(fields), `field of ${name}`);
-  for (const field of fields.filter(({ graphqlName }) => graphqlName in filter)) {
-    const conditions = filter[field.graphqlName];
-    assertKeys(conditions, namesOf(operatorsOf(field)), `operator of ${field.graphqlName}`);
-    if (Object.values(Object(conditions)).some((operand) => operand == null))
-      throw new TypeError(`A condition on ${field.graphqlName} has no value`);
+/** Stops where the parser will refuse the filter for its size. */
+export function checkFilter(root: Space, given: Input, spaces: readonly Space[]): Input {
+  const queue = [{ space: root, filter: given }];
+  for (const [index, { space, filter }] of queue.entries()) {
+    if (index > filterLimits.filters) break;
+    const keys = filterKeysOf(space);
+    assertKeys(
+      filter,
+      keys.map(({ name }) => name),
+      `field of ${space.name}`,
+    );
+    for (const key of keys.filter(({ name }) => name in filter)) {
+      const value = filter[key.name];
+      if (key.kind === 'field') checkConditions(value, key.field);
+      else if (key.kind === 'id') checkConditions(value, idFieldOf(space));
+      else {
+        const inner = key.kind === 'relation' ? findSpace(key.space, spaces) : space;
+        for (const part of partsOf(value, key)) queue.push({ space: inner, filter: part });
+      }
+    }
   }
-  return filter;
+  return given;
+}
+
+function partsOf(value: unknown, { kind, name }: FilterKey): readonly Input[] {
+  const isList = kind === 'and' || kind === 'or';
+  if (typeof value !== 'object' || value === null || Array.isArray(value) !== isList)
+    throw new TypeError(`${name} must be ${isList ? 'a list of filters' : 'a filter'}`);
+  return [Object(value)].flat();
+}
+
+function checkConditions(conditions: unknown, field: SpaceField): void {
+  assertKeys(conditions, namesOf(operatorsOf(field)), `operator of ${field.graphqlName}`);
+  if (Object.values(Object(conditions)).some((operand) => operand == null))
+    throw new TypeError(`A condition on ${field.graphqlName} has no value`);
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { messageOf, OperatorError } from '../errors.js';
 import { isIdentifier } from '../records/declared-field.js';
 import { fieldTypeOf } from '../records/field-types.js';
+import { filterKeysOf, idFieldOf, type FilterKey } from '../records/filter-keys.js';
 import { operatorsOf } from '../records/filter.js';
 import { ordersBy } from '../records/order.js';
 import { permissionsOfSpaces } from '../records/permissions.js';
@@ -91,7 +92,11 @@ function partsOf(space: Space): string[] {
       fields.map((field) => newValueOf(space, field)),
       ';',
     ),
-    ...block('filter:', fields.filter((field) => operatorsOf(field).length > 0).map(conditionsOf), ';'),
+    ...block(
+      'filter:',
+      filterKeysOf(space).flatMap((key) => filterKeyOf(space, key)),
+      ';',
+    ),
     `order: ${union([...new Set(['id', ...namesOf(ordered)])])};`,
     `permission: ${union(permissionsOfSpaces([space]))};`,
   ];
@@ -102,6 +107,15 @@ const namesOf = (fields: readonly SpaceField[]): string[] => fields.map(({ graph
 
 const newValueOf = (space: Space, field: SpaceField): string =>
   `${field.graphqlName}${isRequired(space, field) ? '' : '?'}: ${typeOf(field)};`;
+
+function filterKeyOf(space: Space, key: FilterKey): string | [] {
+  if (key.kind === 'field') return operatorsOf(key.field).length > 0 ? conditionsOf(key.field) : [];
+  if (key.kind === 'id' && space.key.length > 1)
+    return 'id?: { eq?: string; in?: readonly string[]; ne?: string };';
+  if (key.kind === 'id') return conditionsOf({ ...idFieldOf(space), isSerial: false });
+  const filter = `_Spaces['${key.kind === 'relation' ? key.space : space.name}']['filter']`;
+  return `${key.name}?: ${key.kind === 'and' || key.kind === 'or' ? `readonly ${filter}[]` : filter};`;
+}
 
 function conditionsOf(field: SpaceField): string {
   const value = primitiveOf(field);

@@ -5,21 +5,22 @@ import type { Key } from '../records/order.js';
 import { rowClassOf } from '../records/row.js';
 import type { Space, SpaceField } from '../records/space.js';
 import type { Tuple } from '../tarantool/msgpack.js';
+import { assertServed, choicesOf, narrowestOf, type Ranges } from './choices.js';
 import { comparatorOf } from './order.js';
 import { scanRange } from './range-scan.js';
-import { narrownessOf, type Range, rangesOf } from './ranges.js';
+import { narrownessOf, type Range } from './ranges.js';
 import { addRole, Refusal } from './session.js';
 import type { TableReader } from './table-reader.js';
 import { createIndex, orderOf, type Table } from './table.js';
+import { canUseIndex, thenByComparatorOf } from './then-by.js';
 import { toKeyPart, toRow } from './wire.js';
 
 /** Up to this many rows of another index are read and sorted. With more, the index of the order is likely to fill a page sooner. */
 const maxSorted = 2_000;
 
-type Ranges = readonly Range[];
-
 /** Rejects like the reader. */
 export async function readList(reader: TableReader, scan: Scan): Promise<readonly Tuple[]> {
+  assertServed(reader.table, scan.filter);
   const matches = tupleMatcherOf(reader.table.space, scan.filter);
   const found: Tuple[] = [];
   for await (const tuple of candidatesOf(reader, scan)) {
@@ -31,50 +32,47 @@ export async function readList(reader: TableReader, scan: Scan): Promise<readonl
 /** Rejects like the reader. */
 export async function countRows(reader: TableReader, filter: RowFilter): Promise<number> {
   const { table } = reader;
-  if (filteredFields(table.space, filter).length === 0)
-    return reader.countWhile({ index: 0, iterator: 'ALL', key: [] }, () => true);
+  assertServed(table, filter);
+  if (isEmpty(filter)) return reader.countWhile({ index: 0, iterator: 'ALL', key: [] }, () => true);
   const matches = tupleMatcherOf(table.space, filter);
-  const [narrowest = []] = choicesOf(table, filter);
   let count = 0;
-  for await (const tuple of scanAll(reader, narrowest)) count += Number(matches(tuple));
+  for await (const tuple of scanAll(reader, narrowestOf(table, filter))) count += Number(matches(tuple));
   return count;
 }
 
 function tupleMatcherOf(space: Space, filter: RowFilter): (tuple: Tuple) => boolean {
-  if (filteredFields(space, filter).length === 0) return () => true;
+  if (isEmpty(filter)) return () => true;
   const [matches, Row] = [matcherOf(space, filter), rowClassOf(space)];
   return (tuple) => matches(new Row(toRow(space, tuple)));
 }
 
-const filteredFields = ({ fields }: Space, filter: RowFilter): readonly SpaceField[] =>
-  fields.filter(({ name }) => Object.keys(filter[name] ?? {}).length > 0);
+const isEmpty = (filter: RowFilter): boolean =>
+  Object.entries(filter).every(
+    ([key, conditions]) => !key.startsWith('$') && Object.keys(conditions).length === 0,
+  );
 
-/** The ranges of each index, the narrowest first. @throws Refusal if no filtered field is in an index */
-function choicesOf({ space, indexes }: Table, filter: RowFilter): readonly Ranges[] {
-  const fields = filteredFields(space, filter);
-  const indexed = new Set(indexes.flatMap(({ parts }) => parts.map(({ field }) => field)));
-  if (fields.length > 0 && !fields.some(({ index }) => indexed.has(index)))
-    throw new Refusal(
-      `This filter of ${space.name} needs an index: run ${createIndex(space, fields.slice(0, 1))}, or ${addRole}`,
-    );
-  return indexes
-    .map((index) => rangesOf(index, { space, filter }))
-    .toSorted((a, b) => narrownessOf(b) - narrownessOf(a));
-}
-
+/** Each row once, also if ranges overlap. */
 async function* scanAll(reader: TableReader, ranges: Ranges): AsyncGenerator<Tuple> {
-  for (const range of ranges)
-    yield* scanRange(reader, { ...range, descending: false, after: null, wanted: 100 });
+  const seen = new Set<string>();
+  const isNew = (tuple: Tuple): boolean => {
+    const key = reader.table.primary.parts.map(({ field }) => tuple[field]?.toString('latin1')).join();
+    return seen.size < seen.add(key).size;
+  };
+  for (const range of ranges) {
+    for await (const tuple of scanRange(reader, { ...range, descending: false, after: null, wanted: 100 }))
+      if (ranges.length === 1 || isNew(tuple)) yield tuple;
+  }
 }
 
 /** The rows between the cursors that can match, in the order of the scan. */
-async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tuple> {
+async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tuple, void> {
   const { table } = reader;
-  const choices = choicesOf(table, scan.filter);
-  const [narrowest = []] = choices;
+  const narrowest = narrowestOf(table, scan.filter);
   if (narrowest.length === 0) return;
   const fields = orderFieldsOf(table.space, scan);
-  const ordered = choices.find((ranges) => isOrderedBy(fields, { ranges, table }));
+  const ordered = choicesOf(table, scan.filter).find((ranges) => isOrderedBy(fields, { ranges, table }));
+  if (scan.then_by && !(ordered && canUseIndex(table, scan)))
+    return yield* await readSorted(reader, narrowest, scan);
   const [range = { index: table.primary, prefix: [] }] = ordered ?? [];
   const [after = null, before = null] = [scan.after, scan.before].map(
     (key) => key && positionOf(key, { fields, range }),
@@ -83,8 +81,7 @@ async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tu
   if (ordered === undefined && narrownessOf(narrowest) === 0) {
     // The primary index is a hash, which has an order of its own.
     if (scan.descending || before !== null) throw needsTree(table.space, scan);
-    yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
-    return;
+    return yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
   }
   const compare = comparatorOf(orderOf(table, range.index), scan);
   const isWider = ordered === undefined || narrownessOf(ordered) < narrownessOf(narrowest);
@@ -92,9 +89,26 @@ async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tu
   const rows = few?.toSorted(compare) ?? (ordered && scanInOrder(reader, ordered, { ...scan, after }));
   if (rows === undefined) throw needsTree(table.space, scan);
   for await (const tuple of rows) {
-    if (before !== null && compare(tuple, before) >= 0) return;
+    if (before !== null && compare(tuple, before) >= 0) break;
     if (after === null || few === null || compare(tuple, after) > 0) yield tuple;
   }
+}
+
+async function readSorted(reader: TableReader, ranges: Ranges, scan: Scan): Promise<readonly Tuple[]> {
+  const { table } = reader;
+  const [named, few] = [namedFieldsOf(table.space, scan), await readFew(reader, ranges)];
+  if (few === null) {
+    const index = canUseIndex(table, scan) ? `run ${createIndex(table.space, named)}, ` : '';
+    throw new Refusal(
+      `This order of ${table.space.name} sorts more than ${maxSorted} rows: narrow the filter, ${index}or ${addRole}`,
+    );
+  }
+  const compare = thenByComparatorOf(table, scan, named);
+  const place = { fields: orderFieldsOf(table.space, scan), range: { index: table.primary, prefix: [] } };
+  const [after, before] = [scan.after, scan.before].map((key) => key && positionOf(key, place));
+  return few
+    .filter((row) => (!after || compare(row, after) > 0) && (!before || compare(row, before) < 0))
+    .toSorted(compare);
 }
 
 /** Null if there are too many to sort. */
@@ -117,12 +131,19 @@ async function* scanInOrder(
   }
 }
 
-const namedFieldsOf = ({ fields }: Space, { order, then = [] }: Scan): readonly SpaceField[] =>
-  [order, ...then].flatMap((name) => fields.filter((field) => field.name === name));
+const namedFieldsOf = (
+  { fields }: Space,
+  { order, then = [], then_by: thenBy = [] }: Scan,
+): readonly SpaceField[] =>
+  [order, ...then, ...thenBy.map(({ field }) => field)].flatMap((name) =>
+    fields.filter((field) => field.name === name),
+  );
 
 /** The fields whose values a key of the scan has. */
 const orderFieldsOf = (space: Space, scan: Scan): readonly SpaceField[] =>
-  scan.order === space.key[0].name ? space.key : [...namedFieldsOf(space, scan), ...space.key];
+  scan.order === space.key[0].name && !scan.then_by
+    ? space.key
+    : [...namedFieldsOf(space, scan), ...space.key];
 
 function needsTree(space: Space, scan: Scan): Refusal {
   const fields = scan.order === space.key[0].name ? space.key : namedFieldsOf(space, scan);

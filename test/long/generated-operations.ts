@@ -15,8 +15,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { fingerprintOf } from '../../src/records/cursor.js';
-
-import type { Space } from '../../src/records/space.js';
+import { mutationNamesOf, type Space } from '../../src/records/space.js';
 
 /*
  * Valid operations on any declared spaces, in all the ways in which GraphQL can write them: values as literals, in variables, in defaults;
@@ -70,12 +69,8 @@ const places = ['operation', 'operation', 'operation', 'inline', 'fragment', 'in
 /** From a list to the rows of a relation of a relation. */
 const maxDepth = 5;
 
-const mutationsOf = ({ names: { type, types } }: Space): readonly string[] => [
-  `add${type}`,
-  `add${types}`,
-  `update${type}`,
-  `remove${type}`,
-];
+/** Filters and orders are recursive. Input objects below this level have only their required members. */
+const maxInputDepth = 5;
 
 /** A mutation of a space, with two sets of arguments for it. */
 export interface GeneratedWrite {
@@ -124,10 +119,10 @@ export class OperationGenerator {
         query,
         spaces.flatMap(({ names: { one, many } }) => [one, many, many]),
       ),
-      operationsOf('mutation', mutation, spaces.flatMap(mutationsOf)),
+      operationsOf('mutation', mutation, spaces.flatMap(mutationNamesOf)),
     );
     const writes = spaces.flatMap((space) =>
-      mutationsOf(space).map((name) => ({ space, field: fieldOf(mutation, name) })),
+      mutationNamesOf(space).map((name) => ({ space, field: fieldOf(mutation, name) })),
     );
     this.writes = fc.constantFrom(...writes).chain(({ space, field }) => {
       const given = this.#given(field.args);
@@ -140,29 +135,32 @@ export class OperationGenerator {
   }
 
   /** Values for the arguments of a field, or the members of an input object: all that are required, and few others. */
-  #given(members: readonly GraphQLInputField[]): fc.Arbitrary<Given> {
+  #given(members: readonly GraphQLInputField[], depth = 0): fc.Arbitrary<Given> {
     const required = members.filter(isRequiredInputField);
     const others = members.filter((member) => !isRequiredInputField(member));
     return fc
-      .subarray(others, { maxLength: Math.min(3, others.length) })
+      .subarray(others, { maxLength: Math.min(depth > maxInputDepth ? 0 : 3, others.length) })
       .chain((chosen) =>
         fc.record(
           Object.fromEntries(
-            [...required, ...chosen].map(({ name, type }) => [name, this.#named[name] ?? this.#value(type)]),
+            [...required, ...chosen].map(({ name, type }) => [
+              name,
+              this.#named[name] ?? this.#value(type, depth),
+            ]),
           ),
         ),
       );
   }
 
-  #value(type: GraphQLInputType): Value {
-    if (!isNonNullType(type)) return fc.option(this.#nonNull(type), { freq: 4 });
-    return this.#nonNull(type.ofType);
+  #value(type: GraphQLInputType, depth: number): Value {
+    if (!isNonNullType(type)) return fc.option(this.#nonNull(type, depth), { freq: 4 });
+    return this.#nonNull(type.ofType, depth);
   }
 
-  #nonNull(type: GraphQLInputType): Value {
-    if (isListType(type)) return fc.array(this.#value(type.ofType), { maxLength: 2 });
+  #nonNull(type: GraphQLInputType, depth: number): Value {
+    if (isListType(type)) return fc.array(this.#value(type.ofType, depth), { maxLength: 2 });
     if (isEnumType(type)) return fc.constantFrom(...type.getValues().map(({ name }) => name));
-    if (isInputObjectType(type)) return this.#given(Object.values(type.getFields()));
+    if (isInputObjectType(type)) return this.#given(Object.values(type.getFields()), depth + 1);
     return fc.constantFrom(...(valuesByType.get(String(type)) ?? []));
   }
 

@@ -1,3 +1,4 @@
+import type { Conditions, RowFilter } from '../../src/records/filter.js';
 import { formatId, type Id } from '../../src/records/ids.js';
 import { uniqueKeysOf, type Space, type SpaceField } from '../../src/records/space.js';
 import type { Reply } from '../../src/tarantool/reply.js';
@@ -11,8 +12,7 @@ import { FakeChangeLog } from './fake-change-log.js';
 export type Value = string | number | boolean | null;
 export type Row = readonly Value[];
 type Key = readonly Value[];
-type Tests = Readonly<Record<string, Value | readonly Value[]>>;
-export type Filter = Readonly<Record<string, Tests>>;
+export type Filter = RowFilter;
 
 interface Scan {
   readonly space: string;
@@ -23,6 +23,7 @@ interface Scan {
 interface PageRequest extends Scan {
   readonly order: string;
   readonly then?: readonly string[];
+  readonly then_by?: readonly { readonly field: string; readonly descending: boolean }[];
   readonly descending: boolean;
   readonly before?: Key | null;
   readonly limit: number;
@@ -70,6 +71,7 @@ const predicates: Readonly<
 
 function passes(value: Value, test: string, wanted: Value | readonly Value[], field: SpaceField): boolean {
   if (test === 'is_null') return (value === null) === wanted;
+  if (test === 'ne') return !passes(value, 'eq', wanted, field);
   if (value === null) return false;
   if (typeof wanted === 'object' && wanted !== null)
     return wanted.some((each) => passes(value, 'eq', each, field));
@@ -111,7 +113,8 @@ class FakeSpace {
   }
 
   matches(row: Row, filter: Filter): boolean {
-    return Object.entries(filter).every(([name, tests]) => {
+    return Object.entries<Conditions>(filter).every(([name, tests]) => {
+      if (name.startsWith('$')) return true;
       const field = this.fieldOf(name);
       return Object.entries(tests).every(([test, wanted]) =>
         passes(valueOf(row, field), test, wanted, field),
@@ -143,6 +146,23 @@ export class FakeRecords {
     const space = this.#spaces.get(name);
     if (space === undefined) throw new Error(`No space is named ${name}`);
     return space;
+  }
+
+  matches(name: string, row: Row, filter: Filter): boolean {
+    const { $and = [], $or = [{}], $not, $related = [] } = filter;
+    const own = this.space(name);
+    const holds = (part: Filter): boolean => Object.keys(part).length === 0 || this.matches(name, row, part);
+    const hasRelated = $related.every(({ space, by, is_list: isList, filter: inner }) => {
+      const other = this.space(space);
+      const isRelated = (each: Row): boolean =>
+        isList
+          ? valueOf(each, other.fieldOf(by)) === own.idOf(row)
+          : valueOf(row, own.fieldOf(by)) === other.idOf(each);
+      return [...other.rows.values()].some((each) => isRelated(each) && this.matches(space, each, inner));
+    });
+    return (
+      own.matches(row, filter) && $and.every(holds) && $or.some(holds) && !($not && holds($not)) && hasRelated
+    );
   }
 
   call(fn: string, argument: unknown, wallClockMs: number): Reply {
@@ -178,7 +198,7 @@ export class FakeRecords {
       const rows: Row[] = [];
       const scannedTo = this.#scan(request, (row) => {
         examined += 1;
-        if (this.space(space).matches(row, filter)) rows.push(row);
+        if (this.matches(space, row, filter)) rows.push(row);
         return rows.length >= limit;
       });
       pages.push({ rows, scanned_to: scannedTo });
@@ -195,7 +215,7 @@ export class FakeRecords {
     const scannedTo = this.#scan(
       { space, after, order: this.space(space).space.key[0].name, descending: false },
       (row) => {
-        if (this.space(space).matches(row, filter)) count += 1;
+        if (this.matches(space, row, filter)) count += 1;
         return false;
       },
     );
@@ -204,18 +224,30 @@ export class FakeRecords {
 
   /** Returns the place of the last row that was examined; null if there are no more. */
   #scan(
-    { space, order, then = [], descending, after, before = null }: Omit<PageRequest, 'filter' | 'limit'>,
+    {
+      space,
+      order,
+      then = [],
+      then_by: thenBy = [],
+      descending,
+      after,
+      before = null,
+    }: Omit<PageRequest, 'filter' | 'limit'>,
     isEnough: (row: Row) => boolean,
   ): Key | null {
     const own = this.space(space);
     const { key } = own.space;
+    const named = [order, ...then, ...thenBy.map(({ field }) => field)].map((name) => own.fieldOf(name));
     const parts: readonly SpaceField[] =
-      order === key[0].name ? key : [...[order, ...then].map((name) => own.fieldOf(name)), ...key];
-    const direction = descending ? -1 : 1;
-    const keyOf = (row: Row): Key => parts.map(({ index }) => row[index] ?? null);
+      order === key[0].name && thenBy.length === 0 ? key : [...named, ...key];
+    const signOf = (i: number): number => ((thenBy[i - 1]?.descending ?? descending) ? -1 : 1);
+    const keyOf = (row: Row): Key =>
+      parts.map((field, i) => (thenBy[i - 1] ? valueOf(row, field) : (row[field.index] ?? null)));
     const compare = (a: Key, b: Key): number =>
-      direction *
-      parts.reduce((found, { type }, i) => found || compareValues(a[i] ?? null, b[i] ?? null, type), 0);
+      parts.reduce(
+        (found, { type }, i) => found || signOf(i) * compareValues(a[i] ?? null, b[i] ?? null, type),
+        0,
+      );
     const rows = [...own.rows.values()]
       .toSorted((a, b) => compare(keyOf(a), keyOf(b)))
       .filter((row) => after === null || compare(keyOf(row), after) > 0)

@@ -7,7 +7,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { findSpace, type Space } from '../../records/space.js';
-import { filterCostOf } from './filter-cost.js';
+import { filterCostOf } from '../../records/filter-cost.js';
 
 /** The fields of a project's own operations have it as `extensions.cost`. */
 interface FieldCost {

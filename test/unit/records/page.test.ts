@@ -25,7 +25,7 @@ beforeEach(() => {
   const reader = new RecordReader(replicaSet, clock);
   read = (args, id) => {
     const reference = id === undefined || boxId === undefined ? null : { field: boxId, id };
-    const request = parsePageRequest(things, args, reference);
+    const request = parsePageRequest(things, args, { refersTo: reference });
     return readPage(request, reader, leaderMode, { deadlineAt: clock.now() + 1000 });
   };
 });

@@ -1,6 +1,6 @@
-import { filterKeysOf } from '../../records/filter-keys.js';
-import { filterLimits } from '../../records/parse-filter.js';
-import { findSpace, type Space } from '../../records/space.js';
+import { filterKeysOf } from './filter-keys.js';
+import { filterLimits } from './parse-filter.js';
+import { findSpace, type Space } from './space.js';
 
 // A relation reads a second space for the rows of the first: twice the cost of a list.
 const relation = 20;
