@@ -1,4 +1,11 @@
-import { lexicographicSortSchema, printSchema, type GraphQLSchema } from 'graphql';
+import {
+  assertObjectType,
+  Kind,
+  lexicographicSortSchema,
+  parse,
+  printSchema,
+  type GraphQLSchema,
+} from 'graphql';
 import {
   buildSchemaSync,
   getMetadataStorage,
@@ -70,5 +77,14 @@ function nameNewerTypes(taken: readonly string[]): void {
 
 /** The text of schema.graphql, independent of the order of declarations. */
 export function printGatewaySchema(schema: GraphQLSchema): string {
-  return `${printSchema(lexicographicSortSchema(schema))}\n`;
+  const text = `${printSchema(lexicographicSortSchema(schema))}\n`;
+  // `printSchema` omits the directives of fields, but code generators need this one.
+  const ends = parse(text).definitions.flatMap((type) => {
+    if (type.kind !== Kind.OBJECT_TYPE_DEFINITION) return [];
+    const fields = assertObjectType(schema.getType(type.name.value)).getFields();
+    const isMarked = (field: string) =>
+      fields[field]?.astNode?.directives?.some(({ name }) => name.value === 'semanticNonNull');
+    return (type.fields ?? []).filter(({ name }) => isMarked(name.value)).map(({ loc }) => loc?.end);
+  });
+  return [0, ...ends].map((start, index) => text.slice(start, ends[index])).join(' @semanticNonNull');
 }

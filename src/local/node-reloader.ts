@@ -36,11 +36,7 @@ export class NodeReloader {
     const { leader } = observer.view;
     if (leader === null)
       throw new OperatorError('There is no leader', ['the change is applied after the next election']);
-    const prepared = await this.#run(
-      leader,
-      'prepare',
-      cluster.spaces.filter(({ isExisting }) => !isExisting).map(formatOf),
-    );
+    const prepared = await this.#run(leader, 'prepare', cluster.spaces.map(formatOf));
     try {
       await this.#onFollowers(leader, 'wait_for_position', prepared);
       await this.#reloadAll(leader, text);
@@ -110,14 +106,16 @@ function withoutRoleSettings(scope: unknown): unknown {
   return Object.fromEntries(others.map(([key, value]) => [key, withoutRoleSettings(value)]));
 }
 
-/** As `format_of` in records/layout.lua, with the unique keys. */
+/** As `format_of` in records/layout.lua, with the unique keys and the values of enums. */
 const formatOf = (space: Space) => ({
   name: space.name,
+  is_existing: space.isExisting,
   unique: uniqueKeysOf(space).map((fields) => fields.map(({ name }) => name)),
   format: space.fields.map((field) => ({
     name: field.name,
     type: field.type,
     is_nullable: field.isNullable || field.default !== null,
     references: field.references,
+    values: field.values,
   })),
 });

@@ -20,7 +20,8 @@ const namesOf = (all: readonly { readonly graphqlName: string }[]): string[] =>
 
 export function checkRow({ name, names, fields }: Space, row: Input): Input {
   assertKeys(row, [...new Set(['id', ...namesOf(fields)])], `field of ${name}`);
-  for (const field of fields) {
+  // Functions use the stored texts of an enum, not its names. They are checked with the limits.
+  for (const field of fields.filter(({ values }) => values === null)) {
     const [value, { scalar }] = [row[field.graphqlName], fieldTypeOf(field)];
     if (value != null && !isAcceptedBy(scalar, toPlain(value)))
       throw new BadInputError(`${names.one}.${field.graphqlName}`, `must be of type ${scalar.name}`);

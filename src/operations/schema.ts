@@ -19,7 +19,10 @@ export function addOperations(schema: GraphQLSchema, operations: readonly OwnOpe
   const config = schema.toConfig();
   const extended = extendSchema(
     new GraphQLSchema({ ...config, types: [...config.types, ...scalars] }),
-    parse(typeDefsOf(operations), { noLocation: true }),
+    parse(
+      typeDefsOf(operations, (name) => schema.getType(name) !== undefined),
+      { noLocation: true },
+    ),
   );
   const extend = (type: string, field: string, parts: object) =>
     Object.assign(assertObjectType(extended.getType(type)).getFields()[field] ?? {}, parts);

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, OperatorError } from '../errors.js';
-import { isIdentifier } from '../records/declared-field.js';
+import { isIdentifier } from '../records/declared-entries.js';
 import { fieldTypeOf } from '../records/field-types.js';
 import { operatorsOf } from '../records/filter.js';
 import { ordersBy } from '../records/order.js';
@@ -65,8 +65,12 @@ const primitives: Readonly<Record<string, string>> = {
   Boolean: 'boolean',
   JSON: 'unknown',
 };
-const primitiveOf = (field: SpaceField): string =>
-  field.isSerial ? 'number' : (primitives[fieldTypeOf(field).scalar.name] ?? 'string');
+
+function primitiveOf(field: SpaceField): string {
+  if (field.values !== null) return `(${union(field.values)})`;
+  return field.isSerial ? 'number' : (primitives[fieldTypeOf(field).scalar.name] ?? 'string');
+}
+
 const typeOf = (field: SpaceField): string => primitiveOf(field) + (field.isNullable ? ' | null' : '');
 
 const rowOf = ({ names, description, fields }: Space): string[] => [

@@ -1,5 +1,5 @@
 import { fieldPermissionsOf } from '../auth/field-permissions.js';
-import { builtInNamesWith, graphqlNamesOf } from '../records/names.js';
+import { builtInNamesWith, graphqlNamesOf, namesOfScalar } from '../records/names.js';
 import type { Space } from '../records/space.js';
 import type { OwnOperation, Shape, Shapes } from './declaration.js';
 
@@ -38,11 +38,27 @@ function printOperation({ root, name, description, args, returns }: OwnOperation
   return `extend type ${root} { ${description === undefined ? '' : JSON.stringify(description)} ${field} }`;
 }
 
-/** The operations and their types in the schema language. */
-export const typeDefsOf = (operations: readonly OwnOperation[]): string =>
-  [...new Set(operations.flatMap(shapesOf).map(printDefinition)), ...operations.map(printOperation)].join(
-    '\n',
-  );
+/** The operations and their types in the schema language, without the enums that exist already. */
+export const typeDefsOf = (operations: readonly OwnOperation[], exists: (type: string) => boolean): string =>
+  [
+    ...new Set(
+      operations
+        .flatMap(shapesOf)
+        .filter((shape) => shape.kind !== 'enum' || !exists(shape.name))
+        .map(printDefinition),
+    ),
+    ...operations.map(printOperation),
+  ].join('\n');
+
+/** An operation can use the enum of a field, by declaring the same name and values. */
+const enumOwnersOf = (space: Space) =>
+  space.fields.flatMap(({ index, enumName, values }) => {
+    if (enumName === null || values === null) return [];
+    const place = `spaces.${space.name}.fields[${index}].values`;
+    return namesOfScalar({ name: enumName }).map(
+      (name) => [name, { place, meaning: name === enumName ? values.join() : '' }] as const,
+    );
+  });
 
 /** A problem for each name of an operation or a type that has two meanings. */
 export function findNameConflicts(operations: readonly OwnOperation[], spaces: readonly Space[]): string[] {
@@ -52,7 +68,10 @@ export function findNameConflicts(operations: readonly OwnOperation[], spaces: r
     ...Object.keys(fieldPermissionsOf(spaces)),
     ...spaces.flatMap(({ names }) => graphqlNamesOf(names)),
   ];
-  const owners = new Map(taken.map((name) => [name, { place: 'the gateway', meaning: '' }]));
+  const owners = new Map([
+    ...taken.map((name) => [name, { place: 'the gateway', meaning: '' }] as const),
+    ...spaces.flatMap(enumOwnersOf),
+  ]);
   const problems: string[] = [];
   const claim = (name: string, meaning: string, place: string): void => {
     const owner = owners.get(name) ?? { place, meaning };
@@ -63,7 +82,8 @@ export function findNameConflicts(operations: readonly OwnOperation[], spaces: r
     const { root, name, place } = operation;
     claim(`${root}.${name}`, String(index), place);
     for (const shape of shapesOf(operation)) {
-      if ('fields' in shape || shape.kind === 'enum') claim(shape.name, JSON.stringify(shape), place);
+      if (shape.kind === 'enum') claim(shape.name, shape.names.join(), place);
+      if ('fields' in shape) claim(shape.name, JSON.stringify(shape), place);
     }
   }
   return problems;

@@ -1,5 +1,6 @@
-import { isEntry, type Report } from './declared-field.js';
+import { isEntry, type Report } from './declared-entries.js';
 import { parseSpace } from './declared-space.js';
+import { nameEnums } from './declared-values.js';
 import { checkFirstRows } from './first-rows.js';
 import {
   avoiding,
@@ -56,11 +57,7 @@ export function parseDeclaration(given: unknown): Declaration {
     'spaces',
     count > maxFieldsInAll && `must have up to ${maxFieldsInAll} fields together, not ${count}`,
   );
-  const spaces = addReferrers(
-    parsed.map(({ space }) => space),
-    names,
-    report,
-  );
+  const spaces = addReferrers(nameEnums(parsed.map(({ space }) => space)), names, report);
   for (const { space, rows } of parsed) checkFirstRows(space, rows, report);
   const warnings = spaces.flatMap(({ name, isExisting, names: { one } }) =>
     isExisting || hasCertainSingular(snakeCase(name)) || Object(given[name]).singular !== undefined
@@ -74,7 +71,7 @@ const pathOf = (space: Space, field: SpaceField): string => `spaces.${space.name
 
 /**
  * Adds to each space the fields that refer to it, and reports conflicts of GraphQL names. A second reference to the same space
- * gets a longer name for its list. `names` has all spaces, including invalid ones.
+ * gets a longer name for its list, whether or not the first has an `inverse`. `names` has all spaces, including invalid ones.
  */
 function addReferrers(spaces: readonly Space[], names: readonly string[], report: Report): readonly Space[] {
   const referrers = new Map<string, Referrer[]>(names.map((name) => [name, []]));
@@ -97,7 +94,7 @@ function addReferrers(spaces: readonly Space[], names: readonly string[], report
   for (const space of spaces) {
     const seen = new Set<string>();
     for (const field of space.fields) {
-      const { references } = field;
+      const { references, inverse } = field;
       if (references === null) continue;
       const path = pathOf(space, field);
       const known = referrers.get(references);
@@ -111,9 +108,10 @@ function addReferrers(spaces: readonly Space[], names: readonly string[], report
         report(`${path}.name`, 'must end in _id: it refers to a space');
       } else {
         const relation = relationNameOf(field);
-        const many = space.names.many + (seen.has(references) ? `By${capitalize(relation)}` : '');
+        const derived = space.names.many + (seen.has(references) ? `By${capitalize(relation)}` : '');
+        const many = inverse === null ? derived : camelCase(inverse);
         take(`${space.name}.${relation}`, path);
-        take(`${references}.${many}`, path);
+        take(`${references}.${many}`, inverse === null ? path : `${path}.inverse`);
         known.push({ space: space.name, field, graphqlName: many });
       }
       seen.add(references);

@@ -1,3 +1,13 @@
+import {
+  checkKeys,
+  identifierRule,
+  isEntry,
+  isIdentifier,
+  type Report,
+  type Values,
+} from './declared-entries.js';
+import { problemsWithValues } from './declared-values.js';
+import { problemWithChoice } from './enum-type.js';
 import { noLimits } from './field-type.js';
 import { fieldTypes, isTypeName, storedTypeOf, typeNames } from './field-types.js';
 import { avoiding, camelCase } from './names.js';
@@ -7,21 +17,6 @@ import { isStoredValue, type Limits, type StoredValue } from './stored-value.js'
 import { toNormal } from './values.js';
 
 /* The fields of a declaration. See declaration.ts. */
-
-/** Records a problem. Ignores null and false. */
-export type Report = (path: string, problem: string | null | false) => void;
-export type Entry = Readonly<Record<string, unknown>>;
-
-/** The types of the values of keys, by their names in messages. */
-interface Kinds {
-  readonly any: unknown;
-  readonly boolean: boolean;
-  readonly list: readonly unknown[];
-  readonly number: number;
-  readonly string: string;
-}
-type Keys = Readonly<Record<string, keyof Kinds>>;
-type Values<K extends Keys> = { readonly [Key in keyof K]?: Kinds[K[Key]] };
 
 const fieldKeys = {
   collation: 'string',
@@ -76,33 +71,6 @@ export interface FieldPlace {
 
 type FieldKeys = Values<typeof fieldKeys>;
 
-export const identifierRule = 'must have letters, digits and single underscores, and begin with a letter';
-
-export const isEntry = (value: unknown): value is Entry =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && Object.keys(value).length > 0;
-
-export const isIdentifier = (name: unknown): name is string =>
-  typeof name === 'string' && name.length <= 60 && /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/i.test(name);
-
-/** Reports unknown keys and values of a wrong type, and returns the rest. */
-export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, report: Report): Values<K> {
-  const valid = Object.keys(given)
-    .toSorted()
-    .filter((key) => {
-      const [value, wanted] = [given[key], known[key]];
-      if (wanted === undefined) {
-        report(`${path}.${key}`, `is unknown; use ${Object.keys(known).join(', ')}`);
-        return false;
-      }
-      const isValid =
-        wanted === 'any' || (wanted === 'list' ? Array.isArray(value) : typeof value === wanted);
-      const rule = wanted === 'boolean' ? 'must be true or false, in lower case' : `must be a ${wanted}`;
-      report(`${path}.${key}`, !isValid && rule);
-      return isValid;
-    });
-  return Object(Object.fromEntries(valid.map((key) => [key, given[key]])));
-}
-
 export function parseField(given: unknown, place: FieldPlace, report: Report): SpaceField | null {
   const { index, path, space } = place;
   if (!isEntry(given)) {
@@ -121,9 +89,11 @@ export function parseField(given: unknown, place: FieldPlace, report: Report): S
   // Checks of limits and values would report the same mistake again.
   if (typeProblem !== null || !isTypeName(type)) return null;
   const unlimited = fieldOf({ ...keys, name: name ?? '', type }, place);
-  const field = { ...unlimited, ...parseLimits(keys, unlimited, path, report) };
+  const limits = parseLimits(keys, unlimited, path, report);
+  const field = { ...unlimited, ...limits, values: parseValues(keys, unlimited, `${path}.values`, report) };
   report(`${path}.multiline`, field.isMultiline && type !== 'string' && 'is for strings only');
   report(`${path}.collation`, keys.collation !== undefined && problemWithCollation(field));
+  report(`${path}.inverse`, keys.inverse !== undefined && problemWithInverse(field));
   report(path, (field.isKey || field.isIndexed) && problemWithIndexOn(field));
   const defaultValue = parseDefault(keys.default, field, `${path}.default`, report);
   return name === null ? null : { ...field, default: defaultValue };
@@ -135,6 +105,18 @@ export const problemWithIndexOn = ({ type }: SpaceField): string | null =>
 function problemWithCollation({ type, references, collation }: SpaceField): string | null {
   if (type !== 'string' || references !== null) return 'is for strings only, not for references';
   return collation === null ? 'must be unicode_ci' : null;
+}
+
+function problemWithInverse({ references, inverse }: SpaceField): string | null {
+  if (references === null) return 'is for a field with references only';
+  return inverse === null ? identifierRule : null;
+}
+
+function parseValues(keys: FieldKeys, field: SpaceField, path: string, report: Report): SpaceField['values'] {
+  if (keys.values === undefined) return null;
+  const problems = problemsWithValues(keys.values, field, Object.keys(keys));
+  for (const [place, problem] of problems) report(path + place, problem);
+  return problems.length === 0 ? keys.values.map(String) : null;
 }
 
 function fieldOf(
@@ -158,9 +140,10 @@ function fieldOf(
     isMultiline: keys.multiline === true,
     ...noLimits,
     references,
-    inverse: keys.inverse ?? null,
+    inverse: isIdentifier(keys.inverse) ? keys.inverse : null,
     collation: keys.collation === 'unicode_ci' ? keys.collation : null,
-    values: keys.values?.map(String) ?? null,
+    values: null,
+    enumName: null,
     permission,
     description,
     default: null,
@@ -215,6 +198,7 @@ export function problemWith(value: unknown, field: SpaceField): string | null {
   if (!isStoredValue(value) || !acceptsDeclared(value)) {
     return `must be of type ${field.type}${example === undefined ? '' : `, such as "${example}"`}`;
   }
+  if (field.values !== null) return problemWithChoice(value, field.values);
   const problem = check?.(value, field) ?? null;
   return problem !== null && limits?.of === 'value' ? 'is outside its limits' : problem;
 }

@@ -3,13 +3,10 @@ import {
   identifierRule,
   isEntry,
   isIdentifier,
-  parseField,
-  problemWith,
-  problemWithIndexOn,
   type Entry,
-  type Outline,
   type Report,
-} from './declared-field.js';
+} from './declared-entries.js';
+import { parseField, problemWith, problemWithIndexOn, type Outline } from './declared-field.js';
 import type { FirstRows } from './first-rows.js';
 import { hasCertainSingular, namesOf, pluralOf, singularOf, snakeCase, type SpaceNames } from './names.js';
 import type { Fields, Space, SpaceField } from './space.js';

@@ -1,3 +1,4 @@
+import { nameOfValue } from './enum-type.js';
 import type { FieldType } from './field-type.js';
 import { fieldTypeOf } from './field-types.js';
 import { filterFieldsOf } from './filter.js';
@@ -106,7 +107,7 @@ export function describeSpaces(
       isNullable,
       isMultiline,
       collation: field.collation,
-      values: field.values,
+      values: field.values?.map(nameOfValue) ?? null,
       isReadable: isReadable(space, field),
       order: canOrder ? order : null,
       min,

@@ -102,8 +102,8 @@ export class BytesExceededError extends GraphQLError {
 
 /** Another program has stored a value that does not fit the declaration. */
 export class InvalidStoredValueError extends GraphQLError {
-  constructor({ graphqlName, type }: SpaceField) {
-    super(`The stored value of ${graphqlName} does not fit its declaration as ${type}`, {
+  constructor({ graphqlName, type }: SpaceField, problem = `does not fit its declaration as ${type}`) {
+    super(`The stored value of ${graphqlName} ${problem}`, {
       extensions: { code: 'INVALID_STORED_VALUE' },
     });
   }

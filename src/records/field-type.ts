@@ -1,4 +1,4 @@
-import type { GraphQLScalarType } from 'graphql';
+import type { GraphQLLeafType } from 'graphql';
 import type { OperatorGroup } from './operators.js';
 import type { Comparison, Limits, StoredValue } from './stored-value.js';
 
@@ -9,7 +9,7 @@ export type Value = NonNullable<StoredValue>;
 export type Check = (value: Value, limits: Limits) => string | null;
 
 export interface FieldType extends Comparison {
-  readonly scalar: GraphQLScalarType;
+  readonly scalar: GraphQLLeafType;
   /** The filter operators. Types with the same scalar share one filter input, so they must have the same. */
   readonly operators: readonly OperatorGroup[];
   /** The input of the console: web/console/state/inputs.ts. */

@@ -2,12 +2,13 @@ import { GraphQLBoolean } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
 import { parseJson } from '../json.js';
 import { compareTimes, dateTime } from './date-time.js';
+import { enumTypeOf, type EnumField } from './enum-type.js';
 import { compareUnordered, type FieldType, type Value } from './field-type.js';
 import { jsonScalar } from './json.js';
 import { decimal, fitsInt, float, integer, number, serialId, unsigned } from './number-types.js';
 import { base64Scalar, isAcceptedBy, isBase64 } from './scalars.js';
 import type { Limits } from './stored-value.js';
-import { textType, textTypeOf, verbatimText, type TextField } from './text-type.js';
+import { textType, textTypeOf, verbatimText } from './text-type.js';
 
 /* The field types. A new one is an entry in `fieldTypes`, and one in records/types.lua for the nodes. */
 
@@ -124,7 +125,7 @@ export const fieldScalars = new Set(
 );
 
 /** What decides on the type of a `SpaceField`. */
-interface TypedField extends Limits, TextField {
+interface TypedField extends Limits, EnumField {
   readonly type: TypeName;
   readonly graphqlName: string;
   readonly isSerial: boolean;
@@ -138,9 +139,9 @@ export const idTypeOf = ({ type, isSerial }: TypedField): FieldType =>
 export const storedTypeOf = (field: TypedField): FieldType =>
   field.type === 'string' ? textTypeOf(field) : fieldTypes[field.type];
 
-/** The type of a field in GraphQL: that of its declaration, unless it is an id or a wide integer. */
+/** The type of a field in GraphQL: that of its declaration, unless it is an id, an enum or a wide integer. */
 export function fieldTypeOf(field: TypedField): FieldType {
-  const type = storedTypeOf(field);
+  const type = enumTypeOf(field) ?? storedTypeOf(field);
   // JSON has no filter, which a key needs.
   const isJsonKey = field.isKey && type.scalar === jsonScalar;
   if (field.graphqlName === 'id' || field.references !== null || isJsonKey) return idTypeOf(field);

@@ -1,4 +1,4 @@
-import type { Report } from './declared-field.js';
+import type { Report } from './declared-entries.js';
 import { uniqueKeysOf, type Space } from './space.js';
 import type { StoredValue } from './stored-value.js';
 import { keyOfValues } from './values.js';

@@ -120,7 +120,7 @@ export function graphqlNamesOf({ one, many, type, types }: SpaceNames): readonly
   ];
 }
 
-const namesOfScalar = ({ name }: { readonly name: string }) => [
+export const namesOfScalar = ({ name }: { readonly name: string }) => [
   name,
   `${name}Filter`,
   `Nullable${name}Filter`,

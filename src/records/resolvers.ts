@@ -1,11 +1,19 @@
 import type { GraphQLFieldMap, GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from './context.js';
+import { InvalidStoredValueError } from './errors.js';
 import { parseId, type Id } from './ids.js';
 import { parseChanges, parseExpected, parseNewRow, parseNewRows, type Input } from './inputs.js';
 import { parsePageRequest, readPage, type PageArgs } from './page.js';
 import { parseReadMode, type ReadMode, type ReadOptions } from './read-mode.js';
 import { isSentAsStored, outputOf, Row } from './row.js';
-import { findSpace, mutationNamesOf, relationNameOf, type Space } from './space.js';
+import {
+  alwaysHasTarget,
+  findSpace,
+  mutationNamesOf,
+  relationNameOf,
+  type Space,
+  type SpaceField,
+} from './space.js';
 import type { WriteCall, Written } from './writer.js';
 
 type Resolver = NonNullable<GraphQLFieldMap<Row, RecordContext>[string]['resolve']>;
@@ -91,11 +99,7 @@ function relationsOf(space: Space, spaces: readonly Space[]): Resolvers {
   const relations: Record<string, Resolver> = {};
   for (const field of space.fields) {
     if (field.references === null) continue;
-    const target = findSpace(field.references, spaces);
-    relations[relationNameOf(field)] = (row, _args, context, info) => {
-      const id = Row.read(row, field) === null ? null : Row.idPart(row, field);
-      return id !== null ? context.reader.find(target, id, rootModeOf(context, info), context) : null;
-    };
+    relations[relationNameOf(field)] = referenceTo(findSpace(field.references, spaces), field);
   }
   for (const { space: name, field, graphqlName } of space.referrers) {
     const source = findSpace(name, spaces);
@@ -108,6 +112,21 @@ function relationsOf(space: Space, spaces: readonly Space[]): Resolvers {
       );
   }
   return relations;
+}
+
+function referenceTo(target: Space, field: SpaceField): Resolver {
+  const isPromised = alwaysHasTarget(field, target);
+  // The row can be older than its reference, or both rows were removed after it was read.
+  const required = (found: Row | null): Row => {
+    if (found === null) throw new InvalidStoredValueError(field, `refers to no row of ${target.name}`);
+    return found;
+  };
+  return (row, _args, context, info) => {
+    const id = Row.idPart(row, field);
+    if (id === null) return null;
+    const found = context.reader.find(target, id, rootModeOf(context, info), context);
+    return isPromised ? found.then(required) : found;
+  };
 }
 
 /** Parses the read mode of a root field, and stores it for the relations below that field. */

@@ -63,14 +63,17 @@ export const fits = (value: unknown, { type }: SpaceField): boolean =>
 /** True if `outputOf` has nothing to check or convert. */
 export function isSentAsStored(field: SpaceField): boolean {
   const { scalar } = fieldTypeOf(field);
-  return !field.isExisting && scalar !== jsonScalar && (scalar !== GraphQLID || field.isSerial);
+  if (field.isExisting || field.values !== null) return false;
+  return scalar !== jsonScalar && (scalar !== GraphQLID || field.isSerial);
 }
 
 /** The value of a field for its scalar. @throws InvalidStoredValueError */
 export function outputOf(row: Row, field: SpaceField): unknown {
   const value = Row.readOrDefault(row, field);
   if (isSentAsStored(field) || (value === null && (field.isNullable || field.type === 'any'))) return value;
-  const { scalar } = fieldTypeOf(field);
+  const { scalar, accepts } = fieldTypeOf(field);
+  if (field.values !== null && !accepts(value))
+    throw new InvalidStoredValueError(field, `is not among the values of ${scalar.name}`);
   if (!fits(value, field) || (scalar === GraphQLInt && !isAcceptedBy(scalar, value)))
     throw new InvalidStoredValueError(field);
   if (scalar === jsonScalar) return parseStoredJson(String(value));

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { GraphQLError, GraphQLScalarType, Kind, print, type ValueNode } from 'graphql';
+import { GraphQLError, GraphQLScalarType, Kind, print, type GraphQLLeafType, type ValueNode } from 'graphql';
 import { isExactNumber, plainNumber } from './exact-number.js';
 
 interface TextScalar {
@@ -69,7 +69,7 @@ export const base64Scalar = new GraphQLScalarType({
   parseValue: parseBase64,
 });
 
-export function isAcceptedBy(scalar: GraphQLScalarType, value: unknown): boolean {
+export function isAcceptedBy(scalar: GraphQLLeafType, value: unknown): boolean {
   try {
     scalar.parseValue(value);
     return true;

@@ -28,6 +28,8 @@ export interface SpaceField extends Required<Limits> {
   readonly collation: 'unicode_ci' | null;
   /** The only texts that the field can have, as they are stored. */
   readonly values: readonly string[] | null;
+  /** The GraphQL type of a field with `values`. */
+  readonly enumName: string | null;
   readonly permission: string | null;
   readonly description: string | null;
   /** Null if the field has no default. */
@@ -113,3 +115,10 @@ export const orderNameOf = (field: SpaceField): string =>
 
 /** The name of the relation that a reference makes: `department` for `department_id`. */
 export const relationNameOf = ({ graphqlName }: SpaceField): string => graphqlName.slice(0, -'Id'.length);
+
+/**
+ * True if the schema promises a row for this reference: the relation is then null only with an error. Whatever lets a
+ * reference dangle, or hides its row from some clients, must make this false.
+ */
+export const alwaysHasTarget = (field: SpaceField, target: Space): boolean =>
+  !field.isNullable && field.permission === null && !field.isExisting && !target.isExisting;

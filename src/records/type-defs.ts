@@ -1,7 +1,15 @@
 import { defineFieldFilters, defineFilterAndOrder } from './filter-type-defs.js';
 import { defineMutations } from './mutation-type-defs.js';
 import { lines, text, typed } from './sdl.js';
-import { findSpace, hasSerialIds, isId, relationNameOf, type Space, type SpaceField } from './space.js';
+import {
+  alwaysHasTarget,
+  findSpace,
+  hasSerialIds,
+  isId,
+  relationNameOf,
+  type Space,
+  type SpaceField,
+} from './space.js';
 
 /* The GraphQL types of the declared spaces, in the schema definition language. */
 
@@ -53,10 +61,19 @@ const sharedTypes = /* GraphQL */ `
   }
 `;
 
+const semanticNonNull = /* GraphQL */ `
+  "The field is null only if the response has an error for it. Unlike with \`!\`, its parent then stays."
+  directive @semanticNonNull(levels: [Int!]! = [0]) on FIELD_DEFINITION
+`;
+
 /** All types, and the fields of `Query` and `Mutation`. The types of rows exist already, without fields: see row.ts. */
 export function typeDefsOf(spaces: readonly Space[]): string {
+  const needsDirective = spaces.some(
+    ({ fields, referrers }) => referrers.length > 0 || fields.some(({ values }) => values !== null),
+  );
   return [
     sharedTypes,
+    needsDirective ? semanticNonNull : '',
     ...defineFieldFilters(spaces),
     ...spaces.map((space) => defineSpace(space, spaces) + defineMutations(space)),
   ].join('\n');
@@ -67,16 +84,15 @@ function defineSpace(space: Space, spaces: readonly Space[]): string {
   const fields = space.fields.filter((field) => !isId(field));
   const weaker = weaknessesOf(space);
   const references = fields.filter((field) => field.references !== null);
-  const typeOf = (name: string | null): string => findSpace(name ?? '', spaces).names.type;
   return `
 extend type ${type} {
   ${text(space.fields.find(isId)?.description ?? describeId(space))}
   id: ID!
   ${lines(fields, outputField)}
-  ${lines(references, (field) => `${relationNameOf(field)}: ${typeOf(field.references)}`)}
+  ${lines(references, (field) => relationField(field, findSpace(field.references ?? '', spaces)))}
   ${lines(space.referrers, (referrer) => {
-    const other = typeOf(referrer.space);
-    return `"The rows that refer to this ${one}. Uses the read options of the root field." ${referrer.graphqlName}(${pageArguments(other)}): ${other}Connection`;
+    const other = findSpace(referrer.space, spaces).names.type;
+    return `"The rows that refer to this ${one}. Uses the read options of the root field." ${referrer.graphqlName}(${pageArguments(other)}): ${other}Connection @semanticNonNull`;
   })}
 }
 
@@ -127,9 +143,14 @@ function outputField(field: SpaceField): string {
   const { permission, description } = field;
   // A value that does not fit must fail only its field.
   const isNullable = field.isNullable || (field.isExisting && !field.isKey);
-  if (permission === null) return `${text(description)} ${typed(field)}${isNullable ? '' : '!'}`;
+  // So must one that an enum has dropped, or that only a newer gateway knows.
+  const nonNull = field.values === null ? '!' : ' @semanticNonNull';
+  if (permission === null) return `${text(description)} ${typed(field)}${isNullable ? '' : nonNull}`;
   return `${text(description, `Requires the permission ${permission}. Without it, the field is null and the response has an error.`)} ${typed(field)}`;
 }
+
+const relationField = (field: SpaceField, target: Space): string =>
+  `${relationNameOf(field)}: ${target.names.type}${alwaysHasTarget(field, target) ? ' @semanticNonNull' : ''}`;
 
 function describeId(space: Space): string {
   if (hasSerialIds(space)) return 'An integer from 1 to 9007199254740991, as a string.';

@@ -106,6 +106,29 @@ test('a new space can be changed until it has values, and these are never lost',
   expect(await place.query('{ shelf(id: 1) { note } }')).toEqual({ shelf: { note: 'C' } });
 });
 
+const declareOrders = (keys: object) =>
+  editConfig(place, (config) => {
+    const fields = [
+      { name: 'id', type: 'unsigned' },
+      { name: 'state', type: 'string', ...keys },
+    ];
+    config.setIn([...spacesPath, 'orders'], { fields, rows: [[1, 'NEW']] });
+  });
+
+test('values are added at once, and dropped only when no row has them', async () => {
+  const setState = (state: string) =>
+    place.query(`mutation { updateOrder(input: { id: 1, state: ${state} }) { order { state } } }`);
+  const refusal = 'spaces.orders.fields[1]: state of row 1 is not among its values';
+  await accept(() => declareOrders({}));
+  await setState('"PAID"');
+  expect(await outputAfter(launched, () => declareOrders({ values: ['NEW'] }))).toContain(refusal);
+  await accept(() => declareOrders({ values: ['NEW', 'PAID'] }));
+  expect(await outputAfter(launched, () => declareOrders({ values: ['NEW', 'SENT'] }))).toContain(refusal);
+  await accept(() => declareOrders({ values: ['NEW', 'PAID', 'SENT'] }));
+  expect(await setState('SENT')).toEqual({ updateOrder: { order: { state: 'SENT' } } });
+  await accept(() => declareOrders({ values: ['NEW', 'SENT'] }));
+});
+
 const declareLoans = (constraints: object) =>
   editConfig(place, (config) => {
     const fields = [

@@ -91,7 +91,7 @@ test('the gateway and the nodes agree on 1,000 random filters', async () => {
       const list = some(
         listed.flatMap((row) => row[field.name] ?? []),
         3,
-      ).map(fieldTypeOf(field).scalar.parseValue);
+      ).map((value) => fieldTypeOf(field).scalar.parseValue(value));
       return [graphqlName, { list, value: list[0], flag: random.next() < 0.5 }[operand]];
     });
   const select = async (filter: object, after: unknown = null): Promise<Row[]> => {

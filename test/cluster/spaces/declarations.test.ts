@@ -119,11 +119,67 @@ const declarations: readonly Story[] = [
       'spaces.desks.indexes[0]: must be a list of 2 or more different fields of the space',
       'spaces.desks.unique[0]: a field of type array cannot be in a key or an index',
       'spaces.logs.rows: is not for an existing space',
-      'spaces.logs.fields[0].permission: is unknown; use description, index, max, min, name, references, type, unique',
+      'spaces.logs.fields[0].permission: is unknown; use description, index, inverse, max, min, name, references, type, unique, values',
       'spaces.maps.fields[0]: a field of type map cannot be in a key or an index',
       'spaces.maps.fields[1].type: must be string, as the primary key that it refers to',
       'spaces.uses.fields[1].references: the key of pairs must be a single field',
       'spaces.pairs.rows[1][0]: rows[0] has these values already',
+    ],
+  ],
+  [
+    'values and collations',
+    `
+    tasks:
+      fields:
+        - {name: id, type: string, values: [A]}
+        - {name: a, type: string, values: [null, yes, 1, 'no', 'true', 2xl, C++, été, '', to-do, to do, 2xl]}
+        - {name: b, type: unsigned, values: [1], collation: unicode_ci}
+        - {name: c, type: string, values: [], collation: unicode}
+        - {name: d, type: string, values: A B}
+        - {name: e, type: string, values: [A], max: 5}
+    users: {fields: [${id}, {name: role, type: string, values: [A, B], default: a}], rows: [[1, B], [2, 'B ']]}
+    `,
+    [
+      'spaces.tasks.fields[0].values: is for strings only, not for references or a key named id',
+      ...[0, 1, 2].map(
+        (index) =>
+          `spaces.tasks.fields[1].values[${index}]: must be a text: put quotes around yes, no, true, false, null and numbers`,
+      ),
+      ...[6, 7, 8].map(
+        (index) =>
+          `spaces.tasks.fields[1].values[${index}]: must have 1 to 60 ASCII letters and digits, with spaces or _-./: only between them: it becomes a name in GraphQL`,
+      ),
+      'spaces.tasks.fields[1].values[10]: is to_do in GraphQL, and so is values[9]',
+      'spaces.tasks.fields[1].values[11]: is _2xl in GraphQL, and so is values[5]',
+      'spaces.tasks.fields[2].values: is for strings only, not for references or a key named id',
+      'spaces.tasks.fields[2].collation: is for strings only, not for references',
+      'spaces.tasks.fields[3].values: must be a list of 1 to 500 texts',
+      'spaces.tasks.fields[3].collation: must be unicode_ci',
+      'spaces.tasks.fields[4].values: must be a list',
+      'spaces.tasks.fields[5].values: cannot be combined with max',
+      'spaces.users.fields[1].default: must be one of A, B',
+      'spaces.users.rows[1][1]: must be one of A, B',
+    ],
+  ],
+  [
+    'inverse names',
+    `
+    users:
+      fields:
+        - ${id}
+        - {name: title, type: string, inverse: titles}
+        - {name: a_id, type: unsigned, references: users, inverse: direct-reports}
+        - {name: b_id, type: unsigned, references: users, inverse: b}
+        - {name: c_id, type: unsigned, references: users, inverse: direct_reports}
+        - {name: d_id, type: unsigned, references: users, inverse: directReports}
+        - {name: e_id, type: unsigned, references: users, inverse: id}
+    `,
+    [
+      'spaces.users.fields[1].inverse: is for a field with references only',
+      `spaces.users.fields[2].inverse: ${nameRule}`,
+      'spaces.users.fields[3].inverse: the name users.b in GraphQL is taken by spaces.users.fields[3]; use another name',
+      'spaces.users.fields[5].inverse: the name users.directReports in GraphQL is taken by spaces.users.fields[4].inverse; use another name',
+      'spaces.users.fields[6].inverse: the name users.id in GraphQL is taken by the gateway; use another name',
     ],
   ],
   [
@@ -144,7 +200,7 @@ const declarations: readonly Story[] = [
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use default, description, index, is_nullable, max, min, multiline, name, permission, references, type, unique',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, description, index, inverse, is_nullable, max, min, multiline, name, permission, references, type, unique, values',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
     ],
   ],

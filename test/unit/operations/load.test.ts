@@ -2,9 +2,10 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { buildGatewaySchema, printGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { loadOperations } from '../../../src/operations/load.js';
 import { writeSpaceTypes } from '../../../src/operations/space-types.js';
-import { spaces } from '../../support/spaces.js';
+import { declare, spaces } from '../../support/spaces.js';
 
 let folder: string;
 beforeEach(() => {
@@ -50,6 +51,19 @@ test('a saved file is loaded again, also if it is only imported', async () => {
   expect(await load({})).toEqual({});
   await load({ 'a.ts': `${queryOf('a', 'x')} import x from '../x';`, '../x.js': 'export default 1;' });
   expect(await load({ '../x.js': 'export default 2;' })).toEqual({ a: 2 });
+});
+
+test('an operation shares the enum of a field, if it has the same values', async () => {
+  await load({ 'a.ts': queryOf('a', "'A'", "returns: t.enum('TaskStatus', ['A', 'B'])") });
+  const printWith = async (values: readonly string[]) => {
+    const declared = declare({ tasks: { fields: [{ name: 'status', type: 'string', values }] } });
+    const operations = await loadOperations({ ...project(), spaces: declared });
+    return printGatewaySchema(buildGatewaySchema(declared, [], operations));
+  };
+  expect(await printWith(['A', 'B'])).toContain('a: TaskStatus!');
+  await expect(printWith(['A'])).rejects.toThrow(
+    'TaskStatus is already defined by spaces.tasks.fields[0].values',
+  );
 });
 
 test('only writeSpaceTypes writes into the project', async () => {

@@ -1,4 +1,4 @@
--- Finds rows that violate a constraint that was declared later: dangling references, and duplicates in a unique field.
+-- Finds rows that violate a constraint that was declared later: dangling references, duplicates, and values that an enum lacks.
 -- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
 local binary = require('records.binary')
 local fiber = require('fiber')
@@ -26,20 +26,16 @@ local function name_rows(space, rows, count)
     return problems.rows(ids, count)
 end
 
--- Returns a message if rows refer to a missing row, or nil.
-function contradictions.in_reference(space, field)
-    local index, target = indexes.beginning_with(box.space[space.name], {field}), box.space[field.references]
-    if target == nil then
-        return ('%s refers to %s, which does not exist yet'):format(field.name, field.references)
-    end
-    local dangling, count, examined = {}, 0, 0
+-- Returns the first rows for which is_wrong(value, key) holds, and the number of all. `index` begins with the field.
+local function find_by_index(index, field, is_wrong)
+    local wrong, count, examined = {}, 0, 0
     local row = index:min()
     while row ~= nil do
         local value = row[field.number]
         local key = binary.pack({value == nil and box.NULL or values.for_index(field, value)})
-        if value ~= nil and target:get(key) == nil then
-            for _, found in ipairs(index:select(key, {limit = problems.MAX_IDS - #dangling})) do
-                table.insert(dangling, found)
+        if value ~= nil and is_wrong(value, key) then
+            for _, found in ipairs(index:select(key, {limit = problems.MAX_IDS - #wrong})) do
+                table.insert(wrong, found)
             end
             count = count + index:count(key)
         end
@@ -50,8 +46,49 @@ function contradictions.in_reference(space, field)
         -- Skips all other rows with the same value.
         row = index:select(key, {iterator = 'GT', limit = 1})[1]
     end
+    return wrong, count
+end
+
+-- The same without an index.
+local function find_by_scan(primary, field, is_wrong)
+    local wrong, count, examined = {}, 0, 0
+    for _, row in primary:pairs() do
+        local value = row[field.number]
+        if value ~= nil and is_wrong(value) then
+            count = count + 1
+            wrong[math.min(count, problems.MAX_IDS + 1)] = row
+        end
+        examined = examined + 1
+        if examined % CHUNK == 0 then
+            collect_and_yield()
+        end
+    end
+    return wrong, count
+end
+
+-- Returns a message if rows refer to a missing row, or nil.
+function contradictions.in_reference(space, field)
+    local index, target = indexes.beginning_with(box.space[space.name], {field}), box.space[field.references]
+    if target == nil then
+        return ('%s refers to %s, which does not exist yet'):format(field.name, field.references)
+    end
+    local dangling, count = find_by_index(index, field, function(_, key) return target:get(key) == nil end)
     return count > 0
         and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
+end
+
+-- Returns a message if rows have a value for which is_wrong(value) holds, or nil. Never scans vinyl, which is on disk.
+function contradictions.in_values(space, field, is_wrong)
+    local existing = box.space[space.name]
+    local index = indexes.beginning_with(existing, {field})
+    local wrong, count = {}, 0
+    if index ~= nil and index.type == 'TREE' and index.parts[1].collation == nil then
+        wrong, count = find_by_index(index, field, is_wrong)
+    elseif existing.engine ~= 'vinyl' then
+        wrong, count = find_by_scan(existing.index[0], field, is_wrong)
+    end
+    return count > 0
+        and ('%s of %s is not among its values; list the value, or change the rows'):format(field.name, name_rows(space, wrong, count)) or nil
 end
 
 -- Returns a message that names the first groups of rows with equal values, or nil. `index` has the fields and the key.

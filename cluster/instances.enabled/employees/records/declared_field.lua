@@ -1,9 +1,11 @@
 -- One field of a declaration (records/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
 -- is_indexed, is_unique, is_multiline, min, max, collation, values, references, inverse, default}. `type` is an entry of
--- records/types.lua. A serial field has the ids of records/ids.lua.
+-- records/types.lua. A serial field has the ids of records/ids.lua. `has_value` is the set of `values`.
 -- `is_indexed` and `is_unique` ask for more than the primary index.
+local declared_values = require('records.declared_values')
 local entries = require('records.entries')
 local types = require('records.types')
+local validation = require('records.validation')
 local values = require('records.values')
 
 local declared_field = {}
@@ -68,6 +70,10 @@ local function problem_with_collation(field)
     return field.collation ~= 'unicode_ci' and 'must be unicode_ci'
 end
 
+local function problem_with_inverse(field)
+    return field.references == nil and 'is for a field with references only' or field.inverse == nil and entries.NAME_RULE
+end
+
 local function field_of(given, place)
     local space, field_type = place.space, types[given.type]
     local is_key, is_first_of_key = space.is_key[place.number] == true, space.key[1] == place.number
@@ -84,9 +90,8 @@ local function field_of(given, place)
         is_multiline = given.multiline == true,
         is_indexed = not is_first_of_key and (given.index == true or is_unique or given.references ~= nil),
         references = given.references,
-        inverse = given.inverse,
+        inverse = entries.is_name(given.inverse) and given.inverse or nil,
         collation = given.collation,
-        values = given.values,
     }
 end
 
@@ -119,8 +124,11 @@ function declared_field.parse(given, place, report)
     end
     local field = field_of(given, place)
     field.min, field.max = parse_limits(given, field, place, report)
+    field.values = given.values and declared_values.parse(given, field.is_key and #space.key == 1, path .. '.values', report)
+    field.has_value = field.values and validation.set(field.values)
     report(path .. '.multiline', given.multiline and given.type ~= 'string' and 'is for strings only')
     report(path .. '.collation', field.collation and problem_with_collation(field))
+    report(path .. '.inverse', given.inverse and problem_with_inverse(field))
     report(path, (field.is_key or field.is_indexed) and declared_field.problem_with_index_on(field))
     field.default = parse_default(given.default, field, path .. '.default', report)
     return entries.is_name(given.name) and field or nil

@@ -197,7 +197,8 @@ function names.check(spaces, declared, report)
                 report(path .. '.name', relation == nil and 'must end in _id: it refers to a space')
                 if relation ~= nil then
                     take(space.name .. '.' .. camel(relation), path)
-                    take(target .. '.' .. camel(space.plural) .. (seen[target] and 'By' .. pascal(relation) or ''), path)
+                    local derived = camel(space.plural) .. (seen[target] and 'By' .. pascal(relation) or '')
+                    take(target .. '.' .. (field.inverse and camel(field.inverse) or derived), path .. (field.inverse and '.inverse' or ''))
                 end
                 seen[target] = true
             end

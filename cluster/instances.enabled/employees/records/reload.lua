@@ -1,5 +1,6 @@
 -- The steps by which `start` applies a saved config.yaml (src/local/node-reloader.ts). They are called on the console
 -- of a node, and only in development. A position is {id, lsn} in the log of the leader.
+local enums = require('records.enums')
 local fiber = require('fiber')
 local json = require('json')
 local leadership = require('replicaset.leadership')
@@ -32,7 +33,7 @@ local function refuse_if_any(found)
     end
 end
 
--- Rows that contradict `unique` or `references` are a problem too, but their space is served completely.
+-- Rows that contradict `unique`, `references` or `values` are a problem too, but their space is served completely.
 local function problems_of_incomplete_spaces()
     local found = {}
     for _, problem in ipairs(schema.problems()) do
@@ -47,11 +48,12 @@ end
 
 local steps = {}
 
--- On the leader: makes room for `all`, a list of {name, format, unique}. Changes nothing if rows are in the way.
+-- On the leader: makes room for `all`, a list of {name, is_existing, format, unique}. Changes nothing if rows are in the way.
 function steps.prepare(all)
     local wanted, found = {}, {}
     for _, space in ipairs(all) do
-        wanted[#wanted + 1] = ownership.is_claimed(space.name) and space or nil
+        wanted[#wanted + 1] = not space.is_existing and ownership.is_claimed(space.name) and space or nil
+        enums.check_change(space, found)
     end
     for _, space in ipairs(wanted) do
         found[#found + 1] = unused_fields.find_obstacle(space)

@@ -1,5 +1,6 @@
 -- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
 -- start at once, a leader can fail between two steps, and a later version can add an index.
+local enums = require('records.enums')
 local fiber = require('fiber')
 local globals = require('records.globals')
 local leadership = require('replicaset.leadership')
@@ -183,6 +184,7 @@ function schema.ensure(function_names, renamed)
     -- After the initial rows: otherwise a waiting client could write first, and take their ids.
     ensure_functions(function_names, renamed)
     for_each_space(declared, space_schema.check_rows, found)
+    enums.check_rows(declared, found)
     report(found)
     migrate()
     ensured = declared

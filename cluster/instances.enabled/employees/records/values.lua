@@ -14,6 +14,8 @@ function values.check(field, value)
     local parsed = field.type.parse(value)
     if parsed == nil then
         return type_problem(field), nil
+    elseif field.values ~= nil and not field.has_value[value] then
+        return 'must be one of ' .. table.concat(field.values, ', '), nil
     elseif field.type.check ~= nil then
         return field.type.check(field, parsed)
     end
