@@ -1,5 +1,6 @@
 /* Derives a declaration from the spaces of a cluster. The parser of declarations decides what is valid. */
 import type { StoredIndex } from '../plain/catalog.js';
+import { isUnicodeCi } from '../plain/order.js';
 import { grantRead } from '../plain/table.js';
 import { parseDeclaration } from '../records/declaration.js';
 import { isTypeName } from '../records/field-types.js';
@@ -10,6 +11,7 @@ interface FieldEntry {
   readonly name: string;
   readonly type: string;
   readonly is_nullable?: true;
+  readonly collation?: 'unicode_ci';
   readonly index?: true;
   readonly unique?: true;
 }
@@ -139,9 +141,12 @@ function fieldOf(space: SurveyedSpace, position: number): Omit<FieldEntry, 'name
     .map((rule) => rule.type)
     .toSorted((a, b) => wideTypes.indexOf(a) - wideTypes.indexOf(b));
   const own = ownIndexesOf(space, position).filter(({ id }) => id > 0);
+  const isKey = space.indexes[0]?.parts.some(({ field }) => field === position) === true;
+  const isCollated = type === 'string' && !isKey && parts.length > 0 && parts.every(isUnicodeCi);
   return {
     type: isTypeName(type) ? type : 'any',
     ...(rules.every(({ isNullable }) => isNullable) && { is_nullable: true }),
+    ...(isCollated && { collation: 'unicode_ci' }),
     ...(own.some(({ isUnique }) => isUnique) ? { unique: true } : own.length > 0 && { index: true }),
   };
 }

@@ -23,6 +23,7 @@ const collators: Intl.Collator[] = [];
 
 export const isComparable = ({ collation }: Part): boolean => collation < collations.length;
 export const isBinary = ({ collation }: Part): boolean => collations[collation] === null;
+export const isUnicodeCi = ({ collation }: Part): boolean => collations[collation] === 'base';
 
 function compareTexts(a: string | Buffer, b: string | Buffer, collation: number): number {
   const sensitivity = collations[collation];

@@ -1,3 +1,4 @@
+import { endOfPrefix } from '../records/collation.js';
 import type { RowFilter } from '../records/filter.js';
 import { maxListLength } from '../records/operators.js';
 import type { Space, SpaceField } from '../records/space.js';
@@ -58,12 +59,19 @@ function valuesOf({ part, field, given }: Conditions): readonly Buffer[] | null 
     .filter((value, at, all) => at === 0 || compareFields(value, all[at - 1], part) !== 0);
 }
 
+/** No UTF-8 text has the byte that replaces the last one. */
+function endOfBytes(prefix: string): Buffer {
+  const end = encodeValue(`${prefix}?`);
+  end[end.length - 1] = 0xfe;
+  return end;
+}
+
 function boundsOf({ part, field, given }: Conditions): Pick<Range, 'low' | 'high'> {
+  // Without a declared collation, filters compare bytes, whatever the order of the index is.
+  if (field.collation === null && !isBinary(part)) return {};
   const start = given['starts_with'];
-  if (typeof start === 'string' && isBinary(part)) {
-    // No UTF-8 text has the byte that replaces the last one.
-    const end = encodeValue(`${start}?`);
-    end[end.length - 1] = 0xfe;
+  if (typeof start === 'string') {
+    const end = isBinary(part) ? endOfBytes(start) : encodeValue(endOfPrefix(start));
     return {
       low: { value: encodeValue(start), isExclusive: false },
       high: { value: end, isExclusive: true },
@@ -74,7 +82,9 @@ function boundsOf({ part, field, given }: Conditions): Pick<Range, 'low' | 'high
     return value && { value, isExclusive: !name.endsWith('e') };
   };
   const notNull =
-    part.isNullable && Object.keys(given).length > 0 ? { value: nil, isExclusive: true } : undefined;
+    part.isNullable && Object.keys(given).some((name) => name !== 'ne')
+      ? { value: nil, isExclusive: true }
+      : undefined;
   return { low: bound('gt') ?? bound('gte') ?? notNull, high: bound('lt') ?? bound('lte') };
 }
 

@@ -1,6 +1,6 @@
 import type { Space, SpaceField } from '../records/space.js';
 import { readStoredSpace, type StoredIndex, type StoredSpace } from './catalog.js';
-import type { Part } from './order.js';
+import { isUnicodeCi, type Part } from './order.js';
 import { PrivilegeMissing, type Session } from './session.js';
 
 /** A declared space, and the space that a node has. */
@@ -8,7 +8,7 @@ export interface Table {
   readonly space: Space;
   readonly stored: StoredSpace;
   readonly primary: StoredIndex;
-  /** Those that accept the values of the declared fields. */
+  /** Those that accept the values of the declared fields, and have their collations. */
   readonly indexes: readonly StoredIndex[];
 }
 
@@ -44,12 +44,14 @@ export async function openTable(
 /** From narrow to wide. */
 const numbers = ['unsigned', 'integer', 'number'];
 
-const accepts = ({ type }: Part, field: SpaceField | undefined): boolean =>
-  field !== undefined &&
-  (type === field.type ||
-    type === 'scalar' ||
-    (type === 'number' && (field.type === 'double' || field.type === 'decimal')) ||
-    numbers.slice(0, numbers.indexOf(type) + 1).includes(field.type));
+const accepts = (part: Part, field: SpaceField | undefined): boolean =>
+  field !== undefined && includesType(part, field) && (field.collation === null || isUnicodeCi(part));
+
+const includesType = ({ type }: Part, field: SpaceField): boolean =>
+  type === field.type ||
+  type === 'scalar' ||
+  (type === 'number' && (field.type === 'double' || field.type === 'decimal')) ||
+  numbers.slice(0, numbers.indexOf(type) + 1).includes(field.type);
 
 /** Tarantool orders the tuples with equal parts by their primary key. */
 export const orderOf = ({ primary }: Table, { parts }: StoredIndex): readonly Part[] => [
@@ -59,10 +61,11 @@ export const orderOf = ({ primary }: Table, { parts }: StoredIndex): readonly Pa
 
 /** The statement that creates an index. */
 export function createIndex({ name }: Space, fields: readonly SpaceField[]): string {
-  const parts = fields.map(
-    ({ index, type, isNullable }) => `{${index + 1}, '${type}'${isNullable ? ', is_nullable = true' : ''}}`,
-  );
-  const indexName = `by_${fields.map((field) => field.name).join('_')}`;
+  const parts = fields.map(({ index, type, isNullable, collation }) => {
+    const options = [isNullable && 'is_nullable = true', collation && `collation = '${collation}'`];
+    return `{${[index + 1, `'${type}'`, ...options.filter(Boolean)].join(', ')}}`;
+  });
+  const indexName = `by_${fields.map((field) => field.name + (field.collation ? '_ci' : '')).join('_')}`;
   return `box.space['${name}']:create_index('${indexName}', {unique = false, parts = {${parts.join(', ')}}})`;
 }
 

@@ -50,15 +50,19 @@ export function matchesNothing(filter: RowFilter): boolean {
 /** Makes a function that tells whether a row matches, as records/filter.lua does. */
 export function matcherOf({ fields }: Space, filter: RowFilter): (row: Row) => boolean {
   const conditions = fields.flatMap((field) =>
-    operators.flatMap(({ name, group, test }) => {
+    operators.flatMap(({ name, group, test, isNegation = false }) => {
       const operand = filter[field.name]?.[name];
-      return operand === undefined ? [] : { field, group, holds: test(operand, fieldTypeOf(field)) };
+      return operand === undefined
+        ? []
+        : { field, group, isNegation, holds: test(operand, fieldTypeOf(field)) };
     }),
   );
   return (row) =>
-    conditions.every(({ field, group, holds }) => {
+    conditions.every(({ field, group, isNegation, holds }) => {
       const value = Row.readOrDefault(row, field);
-      return (group === 'null' || (field.isExisting ? fits(value, field) : value !== null)) && holds(value);
+      return group === 'null' || (field.isExisting ? fits(value, field) : value !== null)
+        ? holds(value)
+        : isNegation;
     });
 }
 

@@ -1,7 +1,7 @@
 import type { Report } from './declared-field.js';
 import { uniqueKeysOf, type Space } from './space.js';
 import type { StoredValue } from './stored-value.js';
-import { keyOfValues } from './values.js';
+import { keyMakerOf } from './values.js';
 
 /* Checks the first rows of a space for duplicates. The nodes do the same in records/first_rows.lua. */
 
@@ -10,13 +10,17 @@ export type FirstRows = readonly (readonly StoredValue[] | null)[];
 
 /** Reports equal ids and unique values, which would keep the nodes from storing any of the rows. */
 export function checkFirstRows(space: Space, rows: FirstRows, report: Report): void {
-  const keys = uniqueKeysOf(space).map((fields) => ({ fields, seen: new Map<string, number>() }));
+  const keys = uniqueKeysOf(space).map((fields) => ({
+    fields,
+    keyOf: keyMakerOf(fields),
+    seen: new Map<string, number>(),
+  }));
   let generated = 0;
   for (const [index, given] of rows.entries()) {
     if (given === null) continue;
     const row = given[space.key[0].index] === null ? given.with(0, (generated += 1)) : given;
-    for (const { fields, seen } of keys) {
-      const key = keyOfValues(row, fields);
+    for (const { fields, keyOf, seen } of keys) {
+      const key = keyOf(row);
       if (key === null) continue;
       const first = seen.get(key);
       const value =

@@ -10,7 +10,7 @@ import {
   type SpaceField,
 } from './space.js';
 import type { StoredValue } from './stored-value.js';
-import { keyOfValues, parseOperand, parseValue, toStoredIn } from './values.js';
+import { keyMakerOf, parseOperand, parseValue, toStoredIn } from './values.js';
 import type { FieldValues, NewRow } from './writer.js';
 
 /** An input object: its fields are those of the declaration. */
@@ -50,9 +50,10 @@ function assertDifferent(rows: readonly NewRow[], fields: Fields): void {
     .slice(1)
     .map(({ graphqlName }) => `, or ${graphqlName} must`)
     .join('');
+  const keyOf = keyMakerOf(fields);
   const paths = new Map<string, string>();
   for (const { values, path } of rows) {
-    const key = keyOfValues(values, fields);
+    const key = keyOf(values);
     if (key === null) continue;
     const own = `${path}.${fields[0].graphqlName}`;
     const other = paths.get(key);

@@ -1,7 +1,8 @@
-import type { Comparison } from './stored-value.js';
+import { exactSearch } from './collation.js';
+import type { Comparison, TextSearch } from './stored-value.js';
 import { formsOfPart } from './texts.js';
 
-/* The filter operators. A new one is an entry here, and one in records/filter.lua for the nodes. */
+/* The filter operators. A new one is an entry here, and one in records/conditions.lua for the nodes. */
 
 /** A field type names the groups that it supports. Nullable fields also have `null`. */
 export type OperatorGroup = 'equality' | 'list' | 'null' | 'range' | 'text';
@@ -13,6 +14,8 @@ export interface Operator {
   /** One value of the field, a list of them, or a boolean. */
   readonly operand: 'flag' | 'list' | 'value';
   readonly description: string;
+  /** True if it matches rows without a value, and those with a value of another type. */
+  readonly isNegation?: true;
   /** Makes the test of a value, which is null only for the group `null`. Lists are filtered by the nodes, changes by this. */
   readonly test: (operand: unknown, type: Comparison) => (value: unknown) => boolean;
 }
@@ -29,10 +32,10 @@ const byOrder =
     holds(compare(value, operand));
 
 const byPart =
-  (has: (text: string, part: string) => boolean): Operator['test'] =>
-  (operand) => {
-    const parts = formsOfPart(String(operand));
-    return (value) => parts.some((part) => has(String(value), part));
+  (kind: keyof TextSearch): Operator['test'] =>
+  (operand, { forms, search = exactSearch }) => {
+    const tests = (forms ? formsOfPart(String(operand)) : [String(operand)]).map(search[kind]);
+    return (value) => tests.some((holds) => holds(String(value)));
   };
 
 /** Each value can cost a node one index lookup. */
@@ -81,14 +84,14 @@ export const operators: readonly Operator[] = [
     group: 'text',
     operand: 'value',
     description: 'Starts with this text.',
-    test: byPart((text, part) => text.startsWith(part)),
+    test: byPart('startsWith'),
   },
   {
     name: 'contains',
     group: 'text',
     operand: 'value',
     description: 'Contains this text. Uses no index.',
-    test: byPart((text, part) => text.includes(part)),
+    test: byPart('contains'),
   },
   {
     name: 'is_null',
@@ -96,5 +99,16 @@ export const operators: readonly Operator[] = [
     operand: 'flag',
     description: 'True: has no value. False: has a value.',
     test: (isNull) => (value) => (value === null) === isNull,
+  },
+  {
+    name: 'ne',
+    group: 'equality',
+    operand: 'value',
+    description: 'Not equal to this value, or without a value.',
+    isNegation: true,
+    test: (operand, type) => {
+      const isEqual = isOneOf(operand, type);
+      return (value) => !isEqual(value);
+    },
   },
 ];

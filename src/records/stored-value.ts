@@ -12,10 +12,17 @@ export interface Limits {
   readonly isMultiline?: boolean;
 }
 
+/** Makes the tests of a text for a part of it. */
+export type TextSearch = Readonly<
+  Record<'contains' | 'startsWith', (part: string) => (text: string) => boolean>
+>;
+
 /** How the nodes compare the values of a type. No value is null. */
 export interface Comparison {
   /** Negative if `a` is smaller, 0 if they are equal, NaN if they differ and have no order. */
   readonly compare: (a: unknown, b: unknown) => number;
   /** The stored values that count as equal to a value of a filter. */
   readonly forms?: (value: unknown) => readonly unknown[];
+  /** For texts. The default is the exact one. */
+  readonly search?: TextSearch;
 }

@@ -1,5 +1,6 @@
 import { GraphQLString } from 'graphql';
-import { checkNatural, compareUnordered, type FieldType } from './field-type.js';
+import { collatedSearch, compareBytes, compareCollated } from './collation.js';
+import { checkNatural, type FieldType } from './field-type.js';
 import {
   formsOfText,
   loneSurrogate,
@@ -11,8 +12,8 @@ import {
 
 export const textType: FieldType = {
   scalar: GraphQLString,
-  operators: ['equality', 'list', 'text'],
-  compare: compareUnordered,
+  operators: ['equality', 'list', 'range', 'text'],
+  compare: (a, b) => compareBytes(String(a), String(b)),
   forms: (value) => formsOfText(String(value)),
   input: 'text',
   alias: 'text',
@@ -34,12 +35,19 @@ export const textType: FieldType = {
 export const verbatimText: FieldType = {
   scalar: GraphQLString,
   operators: textType.operators,
-  compare: compareUnordered,
+  compare: textType.compare,
   input: 'text',
   example: 'a text in quotes',
   accepts: textType.accepts,
   check: (value, limits) => problemWithVerbatimText(String(value), limits),
 };
+
+const collated = (type: FieldType): FieldType => ({
+  ...type,
+  compare: (a, b) => compareCollated(String(a), String(b)),
+  search: collatedSearch,
+});
+const [collatedText, collatedVerbatimText] = [collated(textType), collated(verbatimText)];
 
 /** What decides on the type of a text field. */
 export interface TextField {
@@ -49,5 +57,7 @@ export interface TextField {
   readonly collation: 'unicode_ci' | null;
 }
 
-export const textTypeOf = ({ isKey, isExisting, references }: TextField): FieldType =>
-  isKey || isExisting || references !== null ? verbatimText : textType;
+export function textTypeOf({ isKey, isExisting, references, collation }: TextField): FieldType {
+  if (collation !== null) return isExisting ? collatedVerbatimText : collatedText;
+  return isKey || isExisting || references !== null ? verbatimText : textType;
+}

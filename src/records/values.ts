@@ -1,4 +1,5 @@
 import { BadInputError } from '../errors.js';
+import { firstSpellings } from './collation.js';
 import { fieldTypeOf, fieldTypes, storedTypeOf, type TypeName } from './field-types.js';
 import { jsonScalar } from './json.js';
 import type { SpaceField } from './space.js';
@@ -63,11 +64,19 @@ export function keyOfValue(value: StoredValue, field: SpaceField): string {
   return fieldTypes[field.type].key?.(text) ?? text;
 }
 
-/** The same text for rows with equal values in these fields. Null if one has no value: such rows never conflict. */
-export function keyOfValues(row: readonly StoredValue[], fields: readonly SpaceField[]): string | null {
-  const keys = fields.map((field) => {
-    const value = row[field.index] ?? field.default;
-    return value === null ? null : keyOfValue(value, field);
-  });
-  return keys.includes(null) ? null : JSON.stringify(keys);
+/**
+ * Makes a function that returns the same text for rows with equal values in these fields. It returns null if one has no value:
+ * such rows never conflict.
+ */
+export function keyMakerOf(fields: readonly SpaceField[]): (row: readonly StoredValue[]) => string | null {
+  const firstSpellingOf = firstSpellings();
+  return (row) => {
+    const keys = fields.map((field) => {
+      const value = row[field.index] ?? field.default;
+      if (value === null) return null;
+      const key = keyOfValue(value, field);
+      return field.collation === null ? key : firstSpellingOf(key);
+    });
+    return keys.includes(null) ? null : JSON.stringify(keys);
+  };
 }

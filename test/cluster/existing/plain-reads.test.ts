@@ -114,7 +114,8 @@ test.each<[string, (id: number) => boolean]>([
 
 test('pages follow a collation, a hash index, a composite key, and rows that suddenly grow', async () => {
   expect(await walk('authors(first: 1 orderBy: {field: FULL_NAME}')).toEqual(['1', '0', '2', '3']);
-  expect(await walk('authors(first: 1 filter: {fullName: {eq: "BO"}}')).toEqual(['2']);
+  for (const condition of ['eq: "BÖ"', 'startsWith: "b"', 'contains: "ó"', 'gt: "al", lt: "c"'])
+    expect(await walk(`authors(first: 1 filter: {fullName: {${condition}}}`)).toEqual(['0', '2']);
   expect((await walk('kvs(first: 1')).toSorted()).toEqual(['a', 'b', 'c']);
   expect(await walk('fines(last: 1 orderBy: {field: RATE}')).toEqual(
     (await walk('fines(first: 1')).toReversed(),

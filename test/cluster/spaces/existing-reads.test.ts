@@ -118,6 +118,7 @@ test('an index with a collation decides the order, but filters stay exact', asyn
   expect(await idsOf({ space: 'words', order: 'word', filter: { word: { starts_with: 'B' } } })).toEqual([
     5, 3,
   ]);
+  expect(await idsOf({ space: 'words', order: 'word', filter: { word: { gt: 'Bc' } } })).toEqual([4, 1]);
 });
 
 test('a hash index lists forwards; the refusal of the rest has the line that makes it work', async () => {

@@ -1,4 +1,5 @@
 -- The conditions of a filter (records/filter.lua) on one field: {operator = operand}. All of them must match.
+local collation = require('records.collation')
 local texts = require('records.texts')
 local validation = require('records.validation')
 
@@ -10,7 +11,7 @@ local MAX_VALUES = 100
 -- A number that the field cannot have, such as -1 for an unsigned one, is kept: it can still be compared.
 local function parse_value(field, value)
     local parsed = field.type.parse(value)
-    if parsed == nil and type(value) ~= 'number' then
+    if parsed == nil and (type(value) ~= 'number' or field.type_name == 'string') then
         validation.refuse('a value of another type in a filter of %s', field.name)
     end
     return parsed == nil and value or parsed
@@ -21,7 +22,7 @@ local function key_in_set(value, field_type)
     return field_type.forms and value or field_type.key(value)
 end
 
--- Returns {key -> value}.
+-- Returns {key -> value}; with a collation, a sorted list.
 local function parse_set(field, list)
     if #list > MAX_VALUES then
         validation.refuse('a list of %d values in a filter: %d are the most', #list, MAX_VALUES)
@@ -30,44 +31,72 @@ local function parse_set(field, list)
     for _, value in ipairs(list) do
         local parsed = parse_value(field, value)
         for _, form in ipairs(field.type.forms and field.type.forms(parsed) or {parsed}) do
-            set[key_in_set(form, field.type)] = form
+            if field.collation ~= nil then
+                collation.add(set, form)
+            else
+                set[key_in_set(form, field.type)] = form
+            end
         end
     end
     return set
 end
 
-local function is_in_set(value, set, field_type)
-    return set[key_in_set(value, field_type)] ~= nil
+local function parse_single(field, value)
+    return parse_set(field, {value})
 end
 
--- Returns the Unicode forms of a part of a text.
-local function parse_part(field, part)
-    local text = parse_value(field, part)
-    return field.type.forms and texts.forms(text, true) or {text}
-end
-
-local function has_any_form(has_part)
-    return function(text, forms)
-        for _, part in ipairs(forms) do
-            if has_part(text, part) then
-                return true
-            end
-        end
-        return false
+local function is_in_set(value, set, field)
+    if field.collation ~= nil then
+        return collation.find(set, value) ~= nil
     end
+    return set[key_in_set(value, field.type)] ~= nil
+end
+
+-- The counterpart of records/collation.lua for other texts.
+local EXACT = {
+    starts_with = function(prefix) return function(text) return text:sub(1, #prefix) == prefix end end,
+    contains = function(part) return function(text) return text:find(part, 1, true) ~= nil end end,
+    -- No UTF-8 text has this byte. With '\255', LuaJIT of Tarantool 2.6 crashes when it compiles the concatenation.
+    end_of_prefix = function(prefix) return prefix .. '\254' end,
+    add = table.insert,
+}
+
+local function search_of(field)
+    return field.collation and collation or EXACT
+end
+
+-- Returns {forms, tests}: the different Unicode forms of a part of a text, and the test of this `kind` for each.
+local function parse_part(field, given, kind)
+    local text, search, part = parse_value(field, given), search_of(field), {forms = {}, tests = {}}
+    for _, form in ipairs(field.type.forms and texts.forms(text, true) or {text}) do
+        search.add(part.forms, form)
+    end
+    for i, form in ipairs(part.forms) do
+        part.tests[i] = search[kind](form)
+    end
+    return part
+end
+
+local function has_part(text, part)
+    for _, test in ipairs(part.tests) do
+        if test(text) then
+            return true
+        end
+    end
+    return false
 end
 
 -- The filter operators. A new one is an entry here, and one in src/records/operators.ts for the gateway.
 --
 --   group                          the types with this group have the operator (records/types.lua); without one, all types do
---   parse(field, operand)          converts the operand; the default is one value of the field
---   matches(value, operand, type)  for a value that is not null
+--   parse(field, operand, name)    converts the operand; the default is one value of the field
+--   matches(value, operand, field) for a value that is not null
 --   matches_null(operand)          the default is false
 --   narrow(bounds, operand)        lets an index serve the condition: sets `values`, `prefixes`, `low` or `high`; optional
 local OPERATORS = {
     eq = {
         group = 'equality',
-        parse = function(field, value) return parse_set(field, {value}) end,
+        parse = parse_single,
         matches = is_in_set,
         narrow = function(bounds, set) bounds.values = set end,
     },
@@ -79,40 +108,40 @@ local OPERATORS = {
     },
     ne = {
         group = 'equality',
-        parse = function(field, value) return parse_set(field, {value}) end,
-        matches = function(value, set, type) return not is_in_set(value, set, type) end,
+        parse = parse_single,
+        matches = function(value, set, field) return not is_in_set(value, set, field) end,
         matches_null = function() return true end,
     },
     gt = {
         group = 'range',
-        matches = function(value, low, type) return type.less(low, value) end,
+        matches = function(value, low, field) return field.type.less(low, value) end,
         narrow = function(bounds, low) bounds.low = {value = low, is_exclusive = true} end,
     },
     gte = {
         group = 'range',
-        matches = function(value, low, type) return not type.less(value, low) end,
+        matches = function(value, low, field) return not field.type.less(value, low) end,
         narrow = function(bounds, low) bounds.low = bounds.low or {value = low} end,
     },
     lt = {
         group = 'range',
-        matches = function(value, high, type) return type.less(value, high) end,
+        matches = function(value, high, field) return field.type.less(value, high) end,
         narrow = function(bounds, high) bounds.high = {value = high, is_exclusive = true} end,
     },
     lte = {
         group = 'range',
-        matches = function(value, high, type) return not type.less(high, value) end,
+        matches = function(value, high, field) return not field.type.less(high, value) end,
         narrow = function(bounds, high) bounds.high = bounds.high or {value = high} end,
     },
     starts_with = {
         group = 'text',
         parse = parse_part,
-        matches = has_any_form(function(text, prefix) return text:sub(1, #prefix) == prefix end),
-        narrow = function(bounds, prefixes) bounds.prefixes = prefixes end,
+        matches = has_part,
+        narrow = function(bounds, part) bounds.prefixes = part.forms end,
     },
     contains = {
         group = 'text',
         parse = parse_part,
-        matches = has_any_form(function(text, part) return text:find(part, 1, true) ~= nil end),
+        matches = has_part,
     },
     is_null = {
         parse = function(_, is_null) return is_null end,
@@ -131,7 +160,7 @@ function conditions.compile(space, field, given)
         if operator == nil or (operator.group ~= nil and not field.type.operators[operator.group]) then
             validation.refuse('%s in a filter of %s', tostring(name), field.name)
         elseif operand ~= nil then
-            local parsed = (operator.parse or parse_value)(field, operand)
+            local parsed = (operator.parse or parse_value)(field, operand, name)
             table.insert(compiled.conditions, {matches = operator.matches, operand = parsed})
             compiled.matches_null = compiled.matches_null and operator.matches_null ~= nil and operator.matches_null(parsed)
             compiled.matches_any = compiled.matches_any and (name == 'ne' or (name == 'is_null' and not parsed))
@@ -155,7 +184,7 @@ function conditions.matches(compiled, value)
         return compiled.matches_any
     end
     for _, condition in ipairs(compiled.conditions) do
-        if not condition.matches(value, condition.operand, field.type) then
+        if not condition.matches(value, condition.operand, field) then
             return false
         end
     end
@@ -194,10 +223,12 @@ function conditions.ranges(compiled, index, column)
                 table.insert(ranges, {low = {value = value}, high = {value = value}})
             end
         end
-    elseif bounds.prefixes ~= nil and column.collation == nil then
+    elseif column.collation ~= column.field.collation then
+        -- The filter compares bytes, and the index does not.
+        return nil
+    elseif bounds.prefixes ~= nil then
         for i, prefix in ipairs(bounds.prefixes) do
-            -- No UTF-8 text has this byte. With '\255', LuaJIT of Tarantool 2.6 crashes when it compiles the concatenation.
-            ranges[i] = {low = {value = prefix}, high = {value = prefix .. '\254'}}
+            ranges[i] = {low = {value = prefix}, high = {value = search_of(column.field).end_of_prefix(prefix)}}
         end
     else
         local low, high, lowest = bounds.low, bounds.high, column.field.type.lowest

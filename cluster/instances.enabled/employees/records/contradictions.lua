@@ -57,7 +57,7 @@ end
 -- Returns a message that names the first groups of rows with equal values, or nil. `index` has the fields and the key.
 function contradictions.in_unique(space, fields, index)
     local definition, named, groups = indexes.definition_of(index), {}, 0
-    local key, group, count = nil, {}, 0
+    local of_fields, key, previous, group, count = indexes.definition_of(index, #fields), nil, nil, {}, 0
     local function end_group()
         if count > 1 then
             groups = groups + 1
@@ -69,10 +69,11 @@ function contradictions.in_unique(space, fields, index)
     while #rows > 0 do
         for _, row in ipairs(rows) do
             local own = values.key_of(fields, row)
-            if not own or own ~= key then
+            -- With a collation, values with different keys can be equal.
+            if not own or not key or (own ~= key and of_fields:compare(row, previous) ~= 0) then
                 end_group()
             end
-            key, count = own, count + 1
+            key, previous, count = own, row, count + 1
             group[math.min(count, problems.MAX_IDS + 1)] = row
         end
         collect_and_yield()

@@ -1,14 +1,26 @@
 -- Checks the initial `rows` of each space for duplicates, as src/records/first-rows.ts does. A row is a list of stored values,
 -- or false if it is invalid. References are checked later, in the database: they can point to rows that clients have added.
+local collation = require('records.collation')
 local values = require('records.values')
 
 local first_rows = {}
 
+-- Replaces each text that has a collation with the first equal one. `spellings` collects them.
+local function with_first_spellings(fields, row, spellings)
+    row = table.copy(row)
+    for _, field in ipairs(fields) do
+        if field.collation ~= nil and type(row[field.number]) == 'string' then
+            row[field.number] = collation.add(spellings, row[field.number])
+        end
+    end
+    return row
+end
+
 -- Reports rows with the same id, or with equal values in a unique key.
 local function check_duplicates(space, report)
-    local seen, generated = {}, 0
+    local seen, spellings, generated = {}, {}, 0
     local function check(i, row, fields)
-        local key = values.key_of(fields, row)
+        local key = values.key_of(fields, with_first_spellings(fields, row, spellings))
         if key == nil then
             return
         end

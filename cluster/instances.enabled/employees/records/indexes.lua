@@ -7,7 +7,10 @@ local binary = require('records.binary')
 local fiber = require('fiber')
 local key_def = require('key_def')
 
-local indexes = {}
+local indexes = {
+    -- Follows the name of a field with a collation, in the name of an index of this project.
+    COLLATED = ':ci',
+}
 
 -- {type -> the next type that has all of its values}; `scalar` for the others.
 local WIDER = {unsigned = 'integer', integer = 'number', double = 'number', decimal = 'number', scalar = 'any', map = 'any', array = 'any'}
@@ -29,7 +32,7 @@ end
 -- The result of the function is negative if `a` comes before `b`, and 0 if they are equal. Nulls come first.
 local function comparison(field, part)
     local less = field.type.less
-    if less == nil or part.collation ~= nil or part.type ~= field.type_name or (part.type == 'number' and field.is_key) then
+    if less == nil or part.collation ~= field.collation or part.type ~= field.type_name or (part.type == 'number' and field.is_key) then
         local definition = key_def.new({{fieldno = 1, type = 'scalar', collation = part.collation, is_nullable = true}})
         return function(a, b)
             return definition:compare(binary.pack({a == nil and box.NULL or a}), binary.pack({b == nil and box.NULL or b}))
@@ -43,9 +46,15 @@ local function comparison(field, part)
     end
 end
 
-local function column_of(space, part)
+-- A field with a collation needs it in the index. Another field takes any index, but not one made for its former collation.
+local function serves(handle, part, field)
+    local is_foreign = field.collation == nil and not handle.name:find(indexes.COLLATED, 1, true)
+    return (part.collation == field.collation or is_foreign) and indexes.type_includes(part.type, field.type_name)
+end
+
+local function column_of(space, handle, part)
     local field = space.fields[part.fieldno]
-    if field == nil or part.sort_order == 'desc' or not indexes.type_includes(part.type, field.type_name) then
+    if field == nil or part.sort_order == 'desc' or not serves(handle, part, field) then
         return nil
     elseif field.default ~= nil and part.is_nullable and not space.is_filled[field] then
         -- Its nulls are shown as the default, but not sorted as such.
@@ -60,7 +69,7 @@ local function describe(space, handle, primary)
     for _, parts in ipairs({handle.parts, primary.parts}) do
         for _, part in ipairs(parts) do
             if index.by_number[part.fieldno] == nil then
-                local column = column_of(space, part)
+                local column = column_of(space, handle, part)
                 if column == nil then
                     return index
                 end
@@ -108,7 +117,7 @@ function indexes.beginning_with(existing, fields)
         local fits = is_plain(handle, #fields) and (handle.type == 'TREE' or #handle.parts == #fields)
         for i, field in ipairs(fields) do
             local part = handle.parts[i]
-            fits = fits and part ~= nil and part.fieldno == field.number and indexes.type_includes(part.type, field.type_name)
+            fits = fits and part ~= nil and part.fieldno == field.number and serves(handle, part, field)
         end
         if fits then
             return handle
@@ -117,9 +126,9 @@ function indexes.beginning_with(existing, fields)
     return nil
 end
 
--- The key_def of an index of Tarantool. Version 2.6 has none for varbinary.
-function indexes.definition_of(handle)
-    local parts = table.deepcopy(handle.parts)
+-- The key_def of an index of Tarantool, or of its first `count` parts. Version 2.6 has none for varbinary.
+function indexes.definition_of(handle, count)
+    local parts = table.deepcopy({unpack(handle.parts, 1, count)})
     for _, part in ipairs(parts) do
         part.type = part.type == 'varbinary' and 'scalar' or part.type
     end

@@ -10,9 +10,20 @@ function layout.format_of(space)
     local format = {}
     for number, field in ipairs(space.fields) do
         local is_nullable = field.is_nullable or field.default ~= nil or nil
-        format[number] = {name = field.name, type = field.type_name, is_nullable = is_nullable, references = field.references}
+        format[number] = {
+            name = field.name, type = field.type_name, is_nullable = is_nullable, references = field.references, compared_by = field.collation,
+        }
     end
     return format
+end
+
+-- An index with a collation has another name, so that it can be built while the one without it serves.
+local function name_of(fields)
+    local names = {}
+    for i, field in ipairs(fields) do
+        names[i] = field.name .. (field.collation and indexes.COLLATED or '')
+    end
+    return table.concat(names, '__')
 end
 
 -- Ends in the primary key, so that a page can continue after any row.
@@ -26,7 +37,7 @@ function layout.sort_index(space, fields)
             end
         end
     end
-    return {name = indexes.names_of(fields, '__'), numbers = numbers, is_primary = is_primary}
+    return {name = name_of(fields), numbers = numbers, is_primary = is_primary}
 end
 
 function layout.unique_index(fields)
@@ -34,7 +45,16 @@ function layout.unique_index(fields)
     for i, field in ipairs(fields) do
         numbers[i] = field.number
     end
-    return {name = indexes.names_of(fields, '__') .. '_unique', numbers = numbers, is_unique = true}
+    return {name = name_of(fields) .. '_unique', numbers = numbers, is_unique = true}
+end
+
+-- The inverse of unique_index(): the {name, number, collation} of its fields, or nil for any other index of Tarantool.
+function layout.unique_fields_of(handle, format)
+    local fields = {}
+    for i, part in ipairs(handle.parts) do
+        fields[i] = {name = (format[part.fieldno] or {}).name or '', number = part.fieldno, collation = part.collation}
+    end
+    return handle.name == layout.unique_index(fields).name and fields or nil
 end
 
 -- The primary index may have any name.

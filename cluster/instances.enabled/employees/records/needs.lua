@@ -12,7 +12,8 @@ function needs.index(space, fields, kind)
     local format, name = existing:format(), indexes.names_of(fields, '_')
     for i, field in ipairs(fields) do
         local is_nullable = (format[field.number] or field).is_nullable
-        parts[i] = ("{%d, '%s'%s}"):format(field.number, field.type_name, is_nullable and ', is_nullable = true' or '')
+        local collation = field.collation and (", collation = '%s'"):format(field.collation) or ''
+        parts[i] = ("{%d, '%s'%s%s}"):format(field.number, field.type_name, is_nullable and ', is_nullable = true' or '', collation)
     end
     while existing.index[name] ~= nil do
         name = name .. '_'

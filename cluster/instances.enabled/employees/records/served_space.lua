@@ -7,6 +7,7 @@
 --   text_types          {field number -> type} of the values that travel as text
 --   is_filled           the set of the fields whose default the leader has written into older rows
 --   write_obstacle, add_obstacle   messages, if such writes are refused
+local collated_fields = require('records.collated_fields')
 local indexes = require('records.indexes')
 local layout = require('records.layout')
 local needs = require('records.needs')
@@ -39,21 +40,22 @@ end
 
 -- A declared key is checked with any index of its fields: duplicates can prevent the unique one (records/contradictions.lua).
 local function unique_keys_of(space, existing)
-    local keys, is_covered = {}, {}
+    local keys, is_declared, format = {}, {}, existing:format()
     for _, fields in ipairs(space.unique) do
         local handle = indexes.beginning_with(existing, fields)
         keys[#keys + 1] = handle and unique_key(handle, fields)
-        is_covered[layout.unique_index(fields).name] = not space.is_existing
+        is_declared[indexes.names_of(fields, ' ')] = not space.is_existing
     end
     for _, handle in ipairs(indexes.handles(existing)) do
-        keys[#keys + 1] = handle.id > 0 and handle.unique and not is_covered[handle.name] and undeclared_key(space, handle) or nil
+        local is_covered = is_declared[indexes.names_of(layout.unique_fields_of(handle, format) or {}, ' ')]
+        keys[#keys + 1] = handle.id > 0 and handle.unique and not is_covered and undeclared_key(space, handle) or nil
     end
     return keys
 end
 
-local function new(declared, existing, count)
-    local space = table.copy(declared)
-    space.fields, space.by_name = {unpack(declared.fields, 1, count)}, {}
+-- Completes a copy of records/collated_fields.lua.
+local function new(space, existing, count)
+    space.fields, space.by_name = {unpack(space.fields, 1, count)}, {}
     for _, field in ipairs(space.fields) do
         space.by_name[field.name] = field
     end
@@ -70,7 +72,7 @@ local function with_indexes(space, existing)
 end
 
 function served_space.of_other_program(declared, existing)
-    local space = new(declared, existing, #declared.fields)
+    local space = new(collated_fields.as_declared(declared), existing, #declared.fields)
     space.is_existing = true
     space.write_obstacle = space.write_obstacle or needs.for_writes(space, existing)
     space.add_obstacle = needs.for_adding(space, existing)
@@ -85,7 +87,7 @@ function served_space.of_this_project(declared, existing)
             return nil
         end
     end
-    local space = new(declared, existing, math.min(#format, #declared.fields))
+    local space = new(collated_fields.as_stored(declared), existing, math.min(#format, #declared.fields))
     for number, part in ipairs(format) do
         space.text_types[number] = types[part.type] and types[part.type].text and types[part.type]
     end

@@ -2,6 +2,7 @@
 -- because a leader can fail between two steps. A failed step is reported, and the other steps still run.
 local attempts = require('records.attempts')
 local binary = require('records.binary')
+local collated_fields = require('records.collated_fields')
 local contradictions = require('records.contradictions')
 local fiber = require('fiber')
 local ids = require('records.ids')
@@ -57,7 +58,7 @@ local function ensure_index(space, wanted)
     end
     local parts = {}
     for i, number in ipairs(wanted.numbers) do
-        parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable}
+        parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable, collation = format[number].compared_by}
     end
     write_pause.alter(space.name, function() existing:create_index(wanted.name, {parts = parts}) end)
 end
@@ -185,8 +186,51 @@ local function ensure_unique(space, fields)
     return message
 end
 
+-- A unique index would go on rejecting texts that differ only in case. Other indexes stay: older versions and running reads use them.
+local function drop_outdated_constraints(existing, format)
+    for _, handle in ipairs(indexes.handles(existing)) do
+        for _, field in ipairs(layout.unique_fields_of(handle, format) or {}) do
+            if field.collation ~= nil and format[field.number].compared_by == nil then
+                write_pause.alter(existing.name, function() handle:drop() end)
+                break
+            end
+        end
+    end
+end
+
+-- Makes all nodes compare by the collations of `space` (records/collated_fields.lua), if it has all of its indexes.
+local function switch_collations(space)
+    local existing = box.space[space.name]
+    for _, fields in ipairs(space.sorted_by) do
+        if layout.find_index(existing, layout.sort_index(space, fields)) == nil then
+            return
+        end
+    end
+    local format, is_changed = existing:format(), false
+    for number, stored in ipairs(format) do
+        local field = space.fields[number]
+        if field ~= nil and stored.compared_by ~= field.collation then
+            stored.compared_by, is_changed = field.collation, true
+        end
+    end
+    if is_changed then
+        drop_outdated_constraints(existing, format)
+        write_pause.alter(space.name, function() existing:format(format) end)
+    end
+end
+
+local function report_other_collations(declared, space, found)
+    for number, field in ipairs(declared.fields) do
+        if field.collation ~= space.fields[number].collation then
+            table.insert(found, problems.new(space, number, 'another leader has changed its collation; restart this node with the current config.yaml'))
+        end
+    end
+end
+
 -- Creates the space with its fields, indexes and initial rows. Adds problems to `found`.
-function space_schema.ensure(space, found)
+function space_schema.ensure(declared, found)
+    local space = collated_fields.as_wanted(declared)
+    report_other_collations(declared, space, found)
     local is_created = try(found, space, nil, 'space', function()
         local is_new = box.space[space.name] == nil
         ownership.claim(space.name)
@@ -200,12 +244,14 @@ function space_schema.ensure(space, found)
         for i, fields in ipairs(space.sorted_by) do
             try(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
         end
+        try(found, space, nil, 'collation', function() switch_collations(space) end)
         try(found, space, nil, 'rows', function() ensure_first_rows(space) end)
     end
 end
 
 -- Checks existing rows against references and unique fields, and creates the unique indexes. Adds problems to `found`.
-function space_schema.check_rows(space, found)
+function space_schema.check_rows(declared, found)
+    local space = collated_fields.as_stored(declared)
     for number, field in ipairs(space.fields) do
         try(found, space, number, 'references', function() return check_references(space, field) end)
     end

@@ -122,7 +122,7 @@ local function sort_marks(chars)
 end
 
 -- Returns the text in NFD, as a list of characters.
-local function decompose(text)
+function texts.decompose(text)
     local before
     repeat
         before, text = text, text:gsub(NOT_ASCII, decomposed)
@@ -172,7 +172,7 @@ local function to_nfc(text)
     if #text:gsub(NOT_ASCII, unstable) == #text then
         return text
     end
-    return compose(decompose((text:gsub(NOT_ASCII, BREAKS))))
+    return compose(texts.decompose((text:gsub(NOT_ASCII, BREAKS))))
 end
 
 -- The character that ends at the byte position `last`.
@@ -225,7 +225,7 @@ function texts.forms(text, is_part)
     local forms, normal = {text}, text
     if not is_plain(text) then
         normal = is_part and to_nfc(text) or texts.normal(text)
-        for _, form in ipairs({normal, table.concat(decompose(normal))}) do
+        for _, form in ipairs({normal, table.concat(texts.decompose(normal))}) do
             if form ~= forms[1] and form ~= forms[2] then
                 table.insert(forms, form)
             end

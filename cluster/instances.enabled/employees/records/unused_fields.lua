@@ -81,12 +81,12 @@ local function drop_indexes(space, existing, kept)
         is_declared[table.concat(names, ' ')] = true
     end
     for _, row in ipairs(box.space._index:select({existing.id})) do
-        local index, fields, is_dropped = existing.index[row.iid], {}, false
-        for i, part in ipairs(index.parts) do
-            fields[i] = format[part.fieldno] or {name = ''}
+        local index, is_dropped = existing.index[row.iid], false
+        for _, part in ipairs(index.parts) do
             is_dropped = is_dropped or (part.fieldno > #kept and part.fieldno <= #format)
         end
-        local was_unique = index.name == layout.unique_index(fields).name and not is_declared[indexes.names_of(fields, ' ')]
+        local fields = layout.unique_fields_of(index, format)
+        local was_unique = fields ~= nil and not is_declared[indexes.names_of(fields, ' ')]
         if row.iid > 0 and (is_dropped or was_unique) then
             write_pause.alter(space.name, function() index:drop() end)
         end

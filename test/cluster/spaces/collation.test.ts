@@ -1,0 +1,126 @@
+import { assert, beforeAll, describe, expect, test } from 'vitest';
+import { parseDeclaration } from '../../../src/records/declaration.js';
+import { fieldTypeOf } from '../../../src/records/field-types.js';
+import { matcherOf } from '../../../src/records/filter.js';
+import { operators } from '../../../src/records/operators.js';
+import { Row } from '../../../src/records/row.js';
+import { SeededRandom } from '../../../tools/testkit/random.js';
+import { existing, fieldsOf, useExistingSpaces } from '../../support/existing-spaces.js';
+
+const collation = 'unicode_ci';
+const fields = fieldsOf('id:unsigned text:string', { text: { collation, index: true } });
+const names = ['Anna', 'Braun', 'Café Noir', 'Çelik', 'Dahl', 'große Straße', 'Łukasz', 'Ørn', 'Ёлкин'];
+const users = {
+  fields: fieldsOf('id:unsigned login:string? team:unsigned? nick:string?', {
+    login: { collation, unique: true },
+    nick: { collation },
+  }),
+  unique: [['team', 'nick']],
+};
+const spaces = {
+  names: { fields, rows: names.toReversed().map((name) => [null, name]) },
+  users,
+  own_words: { fields },
+  exact_words: { fields: fieldsOf('id:unsigned text:string', { text: { index: true } }) },
+  vinyl_words: existing(fields),
+  tags: existing(fields),
+};
+const { add, page, problems, run, write } = useExistingSpaces(
+  spaces,
+  `local words = box.schema.space.create('vinyl_words', {engine = 'vinyl'})
+   words:create_index('a')
+   words:create_index('b', {unique = false, parts = {{2, 'string', collation = 'unicode_ci'}}})
+   local tags = box.schema.space.create('tags')
+   tags:create_index('a')
+   tags:create_index('b', {parts = {{2, 'string'}}})
+   for id, text in ipairs({'B', 'a', 'b'}) do tags:insert({id, text}) end`,
+);
+
+type Word = readonly [id: number, text: string];
+
+async function list(scan: object, after?: unknown): Promise<readonly Word[]> {
+  const reply = await page({ order: 'text', limit: 40, ...scan, after });
+  expect(reply).toMatchObject({ status: 'ok' });
+  const [{ rows, scanned_to: next }] = reply.pages;
+  return next === undefined ? rows : [...rows, ...(await list(scan, next))];
+}
+const textsOf = async (scan: object) => (await list(scan)).map(([, text]) => text);
+
+test.each([
+  [{}, names],
+  [{ eq: ' anna' }, ['Anna']],
+  [{ in: ['ORN', 'orn', 'lukasz', 'елкин'] }, ['Łukasz', 'Ørn', 'Ёлкин']],
+  [{ starts_with: 'cafe' }, ['Café Noir']],
+  [{ contains: 'STRASS' }, ['große Straße']],
+  [{ contains: 'ÁH' }, ['Dahl']],
+  [{ gt: 'braun', lte: 'dahl', ne: 'celik' }, ['Café Noir', 'Dahl']],
+])('%j ignores case and accents', async (text, found) => {
+  expect(await textsOf({ space: 'names', filter: { text } })).toEqual(found);
+});
+
+test('the index serves a prefix', async () => {
+  const { pages } = await page({ space: 'names', order: 'text', filter: { text: { starts_with: 'c' } } });
+  expect(pages).toMatchObject([{ rows: { length: 2 }, examined: 3 }]);
+});
+
+describe.each(['own_words', 'vinyl_words', 'exact_words'])('%s', (name) => {
+  const random = new SeededRandom(28);
+  const letters = [
+    ...Array.from('aAeEsSoOlLiI1 -ßæÆøłİıéйЙиёеσςΣάα中文日かカ한하เกＡﬁ😀👍\u200d\u0301'),
+    ...['é', 'й', '한', '👍🏽'].map((letter) => letter.normalize('NFD')),
+  ];
+  const textOf = (max: number): string =>
+    Array.from({ length: random.between(1, max) }, () => letters[random.between(0, letters.length - 1)]).join(
+      '',
+    );
+  const words = Array.from({ length: 300 }, (_, i): Word => [i + 1, textOf(i % 10 === 0 ? 60 : 3)]);
+  beforeAll(async () => {
+    await run(
+      `box.begin() for _, row in ipairs(...) do box.space.${name}:insert(row) end box.commit()`,
+      words,
+    );
+  });
+
+  test('the gateway and the nodes agree on the order, and on random filters', async () => {
+    const space = parseDeclaration(spaces).spaces.find((each) => each.name === name);
+    assert(space?.fields[1] !== undefined);
+    const { compare } = fieldTypeOf(space.fields[1]);
+    const sorted = words.toSorted(([, a], [, b]) => compare(a, b));
+    expect(await list({ space: name })).toEqual(sorted);
+    for (const operator of operators.filter(({ operand }) => operand !== 'flag')) {
+      for (let count = 0; count < (operator.group === 'text' ? 100 : 10); count += 1) {
+        const operand = operator.operand === 'list' ? [textOf(1), textOf(1), textOf(2)] : textOf(2);
+        const filter = { text: { [operator.name]: operand } };
+        const [matches, descending] = [matcherOf(space, filter), count % 2 === 0];
+        const wanted = (descending ? sorted.toReversed() : sorted).filter((row) => matches(new Row(row)));
+        expect(await list({ space: name, filter, descending }), JSON.stringify(filter)).toEqual(wanted);
+      }
+    }
+  });
+});
+
+test('unique keys ignore case and accents, but a row can change its spelling, and expected is exact', async () => {
+  expect(await add('users', [1, 'rené', 1, 'Ré'], [2, null, 2, 're'])).toMatchObject({ status: 'ok' });
+  expect(await add('users', [3, 'RENE'])).toMatchObject({ code: 'USER_EXISTS', field: 'login' });
+  expect(await add('users', [3, null, 1, 'RE'])).toMatchObject({ code: 'USER_EXISTS', id: 1 });
+  expect(await add('users', [3, 'bo'], [4, 'Bø'])).toMatchObject({ code: 'USER_EXISTS' });
+  const rename = () =>
+    write('update', 'users', { id: 1, changes: { login: 'René' }, expected: { login: 'rené' } });
+  expect(await rename()).toMatchObject({ status: 'ok' });
+  expect(await rename()).toMatchObject({ code: 'USER_CHANGED' });
+});
+
+test('the gateway and the nodes find such duplicates in rows', async () => {
+  const given = { users: { ...users, rows: ['b', 'é', 'a', 'E'].map((login) => [null, login]) } };
+  const found = ['spaces.users.rows[3][1]: rows[1] has this value already'];
+  expect(parseDeclaration(given).problems).toEqual(found);
+  const parse = `return require('records.problems').texts((select(2, require('records.declaration').parse(...))))`;
+  expect(await run(parse, given)).toEqual(found);
+});
+
+test('an existing space without such an index is searched, and says how to get the order', async () => {
+  expect(await textsOf({ space: 'tags', order: 'id', filter: { text: { eq: 'b' } } })).toEqual(['B', 'b']);
+  expect(await page({ space: 'tags', order: 'text' })).toMatchObject({ code: 'NOT_AVAILABLE' });
+  await run((await problems()).join().replace(/.*needs an index: /, ''));
+  expect(await textsOf({ space: 'tags' })).toEqual(['a', 'B', 'b']);
+});
