@@ -1,5 +1,14 @@
--- Filters, as the gateway sends them: {field = {operator = operand}}. All conditions must match.
+-- Filters, as the gateway sends them. All keys must match:
+--
+--   <field>    {operator = operand}, see records/conditions.lua
+--   $and, $or  a list of filters
+--   $not       a filter
+--   $related   a list of relations (records/relations.lua); the `filter` of each must match a related row
+--
+-- A compiled filter is {space, fields, by_number, clauses}. `fields` has the conditions of each field. A clause is
+-- {kind, filters}, of the kind 'or', 'not' or 'related'; the last is also the relation. `clauses` is nil if there are none.
 local conditions = require('records.conditions')
+local relations = require('records.relations')
 local validation = require('records.validation')
 
 local filter = {}
@@ -15,24 +24,98 @@ function filter.ranges(compiled, index, position)
     return compiled.ranges[column]
 end
 
--- True if the row matches all conditions.
-function filter.matches(compiled, row)
+local MATCHES = {
+    ['or'] = function(clause, row, meter)
+        for _, branch in ipairs(clause.filters) do
+            if filter.matches(branch, row, meter) then
+                return true
+            end
+        end
+        return false
+    end,
+    ['not'] = function(clause, row, meter) return not filter.matches(clause.filters[1], row, meter) end,
+    related = function(clause, row, meter) return relations.has_match(clause, row, meter, filter.examine) end,
+}
+
+-- True if the row matches. Only relations need the meter (records/meters.lua).
+function filter.matches(compiled, row, meter)
     for _, one in ipairs(compiled.fields) do
         if not conditions.matches(one, row[one.field.number]) then
+            return false
+        end
+    end
+    for i = 1, compiled.clauses and #compiled.clauses or 0 do
+        local clause = compiled.clauses[i]
+        if not MATCHES[clause.kind](clause, row, meter) then
             return false
         end
     end
     return true
 end
 
--- Returns a filter for the functions above. `fields` is empty if it has no conditions.
+-- Like matches(), and charges the budget for a row that does not match.
+function filter.examine(compiled, row, meter)
+    local is_match = filter.matches(compiled, row, meter)
+    if not is_match then
+        meter:charge('filter')
+    end
+    return is_match
+end
+
+local function add_clause(compiled, clause, branches)
+    clause.filters = {}
+    for i, branch in ipairs(branches) do
+        clause.filters[i] = filter.compile(clause.space or compiled.space, branch)
+    end
+    compiled.clauses = compiled.clauses or {}
+    table.insert(compiled.clauses, clause)
+end
+
+-- Joins the operators of a field that occurs twice, so that two bounds are one range.
+local function add_field(compiled, field, operands)
+    local earlier = compiled.by_number[field.number]
+    if earlier ~= nil then
+        operands = table.copy(operands)
+        for name, operand in pairs(earlier.operands) do
+            if operands[name] ~= nil then
+                add_clause(compiled, {kind = 'or'}, {{[field.name] = {[name] = operands[name]}}})
+            end
+            operands[name] = operand
+        end
+    end
+    local one = conditions.compile(compiled.space, field, operands)
+    one.operands, one.place = operands, earlier and earlier.place or #compiled.fields + 1
+    compiled.fields[one.place], compiled.by_number[field.number] = one, one
+end
+
+-- The branches of $and become part of the filter itself, where the choice of an index sees them.
+local function add(compiled, given)
+    local space = compiled.space
+    for key, value in pairs(given) do
+        if space.by_name[key] ~= nil then
+            add_field(compiled, space.by_name[key], value)
+        elseif key == '$and' or (key == '$or' and #value == 1) then
+            for _, branch in ipairs(value) do
+                add(compiled, branch)
+            end
+        elseif key == '$or' then
+            add_clause(compiled, {kind = 'or'}, value)
+        elseif key == '$not' then
+            add_clause(compiled, {kind = 'not'}, {value})
+        elseif key == '$related' then
+            for _, relation in ipairs(value) do
+                add_clause(compiled, relations.parse(space, relation), {relation.filter or {}})
+            end
+        else
+            validation.refuse('%s in a filter', tostring(key))
+        end
+    end
+end
+
 function filter.compile(space, given)
-    validation.check_keys(given, space.by_name, 'a filter')
-    local compiled = {fields = {}, by_number = {}, ranges = {}}
-    for name, operands in pairs(given ~= nil and given or {}) do
-        local one = conditions.compile(space, space.by_name[name], operands)
-        table.insert(compiled.fields, one)
-        compiled.by_number[one.field.number] = one
+    local compiled = {space = space, fields = {}, by_number = {}, ranges = {}}
+    if given ~= nil then
+        add(compiled, given)
     end
     return compiled
 end

@@ -43,6 +43,8 @@ local function comparison(field, part)
     end
 end
 
+indexes.comparison = comparison
+
 local function column_of(space, part)
     local field = space.fields[part.fieldno]
     if field == nil or part.sort_order == 'desc' or not indexes.type_includes(part.type, field.type_name) then

@@ -92,6 +92,16 @@ local function extend(prefixes, ranges)
     return extended
 end
 
+-- The narrowest plan of an index, in no particular order. Its prefixes have `length` values, at most `max_length`.
+function plans.narrowest(compiled, index, max_length)
+    local prefixes, length, ranges = NO_PREFIX, 0, filter.ranges(compiled, index, 1)
+    while length < max_length and ranges ~= nil and ranges.are_values and #prefixes * #ranges <= MAX_PREFIXES do
+        prefixes, length = extend(prefixes, ranges), length + 1
+        ranges = filter.ranges(compiled, index, length + 1)
+    end
+    return {index = index, prefixes = prefixes, length = length, ranges = ranges or WHOLE_RANGE}
+end
+
 local function better(best, plan)
     local is_better = best == nil or plan.score > best.score or (plan.score == best.score and plan.lookups < best.lookups)
     return is_better and plan or best
@@ -129,10 +139,11 @@ local function in_hash_order(scan)
     elseif scan.after ~= nil and index.handle:get(binary.pack(scan.after)) == nil then
         validation.lack('continuing a list after a removed row ' .. needs.index(space, space.key))
     end
-    return {index = index, prefixes = NO_PREFIX, ranges = WHOLE_RANGE, is_final = true}
+    return {index = index, prefixes = NO_PREFIX, ranges = WHOLE_RANGE, is_final = true, is_hash_order = true}
 end
 
-local function without_index(scan)
+-- Refuses the request, unless a hash index serves it.
+function plans.without_index(scan)
     local space, fields = scan.space, scan.order.fields
     if #fields == 0 and not space.indexes[1].is_tree then
         return in_hash_order(scan)
@@ -144,8 +155,8 @@ local function without_index(scan)
     validation.refuse('the order %s', indexes.names_of(fields, ', '))
 end
 
--- Returns the plan of a scan, or refuses the request.
-function plans.choose(scan)
+-- Returns the plan of a scan, or nil if no index has its order.
+function plans.find(scan)
     local is_filtered, best = #scan.filter.fields > 0, nil
     if not is_filtered and scan.order.plan ~= nil then
         return scan.order.plan
@@ -159,7 +170,12 @@ function plans.choose(scan)
     if not is_filtered then
         scan.order.plan = best
     end
-    return best or without_index(scan)
+    return best
+end
+
+-- Returns the plan of a scan, or refuses the request.
+function plans.choose(scan)
+    return plans.find(scan) or plans.without_index(scan)
 end
 
 -- Returns an iterator over the rows that can match, in the order of the scan. Sorts the rows of another index if they are few,

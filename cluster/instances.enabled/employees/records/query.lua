@@ -1,6 +1,6 @@
 -- records.get, records.pages and records.count. A call examines a limited number of rows for a limited time, so it never
 -- blocks Tarantool's thread for long. It returns the key where it stopped, and the gateway continues from there. A scan does
--- not yield, so it sees a consistent snapshot; records/indexes.lua has the exceptions.
+-- not yield, so it sees a consistent snapshot; records/indexes.lua and records/search.lua have the exceptions.
 -- A linearizable read must fit in one call. docs/decisions/0017 has the costs.
 local clock = require('clock')
 local consistency = require('records.consistency')
@@ -10,6 +10,8 @@ local garbage = require('records.garbage')
 local plans = require('records.plans')
 local recorder = require('changes.recorder')
 local rows = require('records.rows')
+local searches = require('records.search')
+local sorting = require('records.sorting')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
 local wire = require('records.wire')
@@ -27,8 +29,10 @@ local MIN_REPORTED_BYTES = 2 ^ 14
 
 local GET = validation.set({'space', 'ids'})
 -- Older gateways send `is_continued`, which is ignored.
-local PAGE = validation.set({'space', 'order', 'then', 'descending', 'filter', 'after', 'before', 'limit', 'is_continued'})
-local COUNT = validation.set({'space', 'filter', 'after', 'is_continued'})
+local PAGE = validation.set({
+    'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget', 'is_continued',
+})
+local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued'})
 
 local function parse_space(request, known)
     validation.check_keys(request, known, 'a read')
@@ -45,7 +49,7 @@ local function parse_ids(request)
     return {space = space, ids = request.ids}
 end
 
--- Returns a scan (records/rows.lua) that also has {filter, before, limit}.
+-- Returns a scan (records/rows.lua) that also has {filter, before, limit}, or a search.
 local function new_scan(space, order, compiled, request)
     local scan = {
         space = space,
@@ -56,13 +60,17 @@ local function new_scan(space, order, compiled, request)
         filter = compiled,
         limit = request.limit,
     }
+    if compiled.clauses ~= nil or request.then_by ~= nil or request.budget ~= nil then
+        return searches.new(scan, request)
+    end
     scan.plan = plans.choose(scan)
     return scan
 end
 
 local function parse_page(request)
     local space = parse_space(request, PAGE)
-    return new_scan(space, plans.order_by(space, request.order, request['then']), filter.compile(space, request.filter), request)
+    local following = request.then_by ~= nil and sorting.parse_names(request) or request['then']
+    return new_scan(space, plans.order_by(space, request.order, following), filter.compile(space, request.filter), request)
 end
 
 local function parse_pages(requests)
@@ -142,8 +150,14 @@ local function get(request)
     return {rows = wire.rows(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
 end
 
+local function read_page(scan, max_bytes, limits, deadline)
+    local is_plain = rows.can_select(scan) and scan.limit > 0 and scan.limit <= limits.rows
+    local found, bytes, scanned_to = (is_plain and select_page or scan_page)(scan, max_bytes, limits.rows, deadline)
+    return {rows = wire.rows(scan.space, found), scanned_to = scanned_to, examined = scan.examined, bytes = bytes}, scan.examined
+end
+
 -- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.
-local function read_pages(scans, limits)
+local function read_pages(scans, limits, is_linearizable)
     local deadline = clock.thread() + limits.seconds
     local pages, positions, examined, bytes, exceeded = {}, {}, 0, 0, nil
     for i, scan in ipairs(scans) do
@@ -151,17 +165,19 @@ local function read_pages(scans, limits)
             return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
         positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
-        local is_plain = rows.can_select(scan) and scan.limit > 0 and scan.limit <= limits.rows
-        local found, page_bytes, scanned_to = (is_plain and select_page or scan_page)(scan, limits.bytes - bytes, limits.rows, deadline)
-        bytes = bytes + page_bytes
-        pages[i] = {
-            rows = wire.rows(scan.space, found),
-            scanned_to = scanned_to,
-            examined = scan.examined,
-            bytes = page_bytes >= MIN_REPORTED_BYTES and page_bytes or nil,
-        }
-        examined = examined + scan.examined
-        if scanned_to ~= nil and #found < scan.limit then
+        local page, of_page
+        if scan.is_search then
+            page, of_page = searches.page(scan, limits.bytes - bytes, is_linearizable and limits or nil)
+        else
+            page, of_page = read_page(scan, limits.bytes - bytes, limits, deadline)
+        end
+        if page.status ~= nil or page.exceeded ~= nil then
+            return page, examined + of_page, page.exceeded
+        end
+        local page_bytes = page.bytes or 0
+        page.bytes = page_bytes >= MIN_REPORTED_BYTES and page_bytes or nil
+        pages[i], examined, bytes = page, examined + of_page, bytes + page_bytes
+        if page.scanned_to ~= nil and #page.rows < scan.limit then
             exceeded = bytes >= limits.bytes and 'bytes' or 'rows'
         end
     end
@@ -169,9 +185,12 @@ local function read_pages(scans, limits)
 end
 
 -- Counts matching rows until a limit is reached. Without a filter, no scan is needed, but vinyl only estimates its length.
-local function count(scan, limits)
-    if #scan.filter.fields == 0 and not scan.space.is_vinyl then
+local function count(scan, limits, is_linearizable)
+    if #scan.filter.fields == 0 and scan.filter.clauses == nil and not scan.space.is_vinyl then
         return {count = box.space[scan.space.name]:len(), examined = 0}, 0, nil
+    elseif scan.is_search then
+        local reply, examined = searches.count(scan, is_linearizable and limits or nil)
+        return reply, examined, reply.exceeded
     end
     local number = 0
     local scanned_to = run_scan(scan, limits.rows, clock.thread() + limits.seconds, function()
@@ -215,7 +234,7 @@ local function stored_function(parse, read)
         local function read_within(limits)
             return consistency.read(function()
                 local reply, examined
-                reply, examined, exceeded = read(parsed, limits)
+                reply, examined, exceeded = read(parsed, limits, is_linearizable)
                 garbage.collect_after(examined)
                 if exceeded ~= nil and is_linearizable then
                     return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded]}

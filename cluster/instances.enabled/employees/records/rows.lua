@@ -103,7 +103,7 @@ local function open_range(scan, plan, prefix, range)
 end
 
 -- Iterates over the ranges of one prefix.
-local function in_ranges(scan, plan, prefix)
+function rows.in_ranges(scan, plan, prefix)
     local ranges, column = plan.ranges, plan.index.columns[#prefix + 1]
     local direction = scan.descending and DESCENDING or ASCENDING
     local opened, last, next_row, is_exact = 0, nil, nil, false
@@ -128,11 +128,11 @@ local function in_ranges(scan, plan, prefix)
     end
 end
 
--- Iterates over the plan of a scan. The rows of each prefix are sorted already, and only need to be merged.
-function rows.merged(scan)
+-- Iterates over all prefixes of a plan. open(scan, plan, prefix) returns rows that are sorted by is_before(scan, a, b) already.
+function rows.merge(scan, open, is_before)
     local plan, heads = scan.plan, {}
     if #plan.prefixes == 1 then
-        return in_ranges(scan, plan, plan.prefixes[1])
+        return open(scan, plan, plan.prefixes[1])
     end
     -- Keeps `heads` sorted, with the next row last.
     local function advance(head)
@@ -142,14 +142,14 @@ function rows.merged(scan)
             local low, high = 1, #heads + 1
             while low < high do
                 local middle = math.floor((low + high) / 2)
-                local is_earlier = rows.is_before(scan, head.key, heads[middle].key)
+                local is_earlier = is_before(scan, head.key, heads[middle].key)
                 low, high = is_earlier and middle + 1 or low, is_earlier and high or middle
             end
             table.insert(heads, low, head)
         end
     end
     for _, prefix in ipairs(plan.prefixes) do
-        advance({next_row = in_ranges(scan, plan, prefix)})
+        advance({next_row = open(scan, plan, prefix)})
     end
     return function()
         local head = table.remove(heads)
@@ -159,6 +159,24 @@ function rows.merged(scan)
         end
         return row
     end
+end
+
+-- Iterates over the plan of a scan.
+function rows.merged(scan)
+    return rows.merge(scan, rows.in_ranges, rows.is_before)
+end
+
+-- The parts of ranges from the bound `start` on, in a direction.
+function rows.clip(ranges, column, start, descending)
+    local direction, clipped = descending and DESCENDING or ASCENDING, {}
+    for _, range in ipairs(ranges) do
+        if is_beyond(column, range[direction.first], start.value, -direction.sign) then
+            table.insert(clipped, range)
+        elseif not is_beyond(column, range[direction.last], start.value, direction.sign) then
+            table.insert(clipped, {[direction.first] = start, [direction.last] = range[direction.last]})
+        end
+    end
+    return clipped
 end
 
 -- True if rows.first() can serve the scan.
@@ -176,19 +194,21 @@ function rows.first(scan)
     return found
 end
 
--- True if sorting the rows in ranges of the first column is cheaper than a scan: they are few, and at most a tenth of the
--- space. Probes with `offset`, because Tarantool skips rows much faster than Lua reads them.
+-- True if a range has more than `count` rows. Probes with `offset`: Tarantool skips rows much faster than Lua reads them.
+function rows.exceed(index, prefix, range, count)
+    local column, key, iterator = index.columns[#prefix + 1], start_of(index, prefix, range.low, ASCENDING)
+    local row = index.handle:select(binary.pack(key), {iterator = iterator, offset = count, limit = 1})[1]
+    return row ~= nil and has_prefix(index, prefix, row) and not is_beyond(column, range.high, row[column.number], 1)
+end
+
+-- True if sorting the rows in ranges of the first column is cheaper than a scan: they are few, and at most a tenth of the space.
 function rows.are_few(index, ranges)
-    local handle, column = index.handle, index.columns[1]
-    local left = math.floor(math.min(MAX_SORTED_ROWS, handle:len() / 10))
+    local left = math.floor(math.min(MAX_SORTED_ROWS, index.handle:len() / 10))
     for _, range in ipairs(ranges) do
-        local key, iterator = start_of(index, {}, range.low, ASCENDING)
-        key = binary.pack(key)
-        local row = handle:select(key, {iterator = iterator, offset = math.max(0, left), limit = 1})[1]
-        if row ~= nil and not is_beyond(column, range.high, row[column.number], 1) then
+        if rows.exceed(index, {}, range, math.max(0, left)) then
             return false
         end
-        left = ranges.are_values and left - handle:count(key) or left
+        left = ranges.are_values and left - index.handle:count(binary.pack({range.low.value})) or left
     end
     return true
 end
@@ -196,7 +216,7 @@ end
 -- Reads all rows in those ranges, and iterates over them in the order of the scan.
 function rows.sorted(scan, index, ranges)
     local entries = {}
-    for row in in_ranges(scan, {index = index, ranges = ranges}, {}) do
+    for row in rows.in_ranges(scan, {index = index, ranges = ranges}, {}) do
         local key = rows.key_of(scan.order, row)
         if scan.after == nil or rows.is_before(scan, scan.after, key) then
             table.insert(entries, {key = key, row = row})

@@ -1,0 +1,76 @@
+-- A meter limits the work of one search (records/search.lua) in one call. `steps` counts the rows read and the index lookups,
+-- `charged` the rows that an index could have saved. At a limit it raises {too_expensive}, {exceeded}, or a reply.
+local clock = require('clock')
+local fiber = require('fiber')
+local garbage = require('records.garbage')
+local spaces = require('records.spaces')
+
+local meters = {}
+
+-- Seconds between two yields.
+local SLICE = 1e-3
+local STEPS_PER_CLOCK_CHECK = 16
+-- Ends a search that finds no key to continue from: one row can have any number of related rows, or of equal ones.
+local MAX_STEPS = 1e6
+
+local Meter = {}
+Meter.__index = Meter
+
+-- With `limits`, {rows, seconds}, the search never yields, and so sees one snapshot.
+function meters.new(search, limits)
+    return setmetatable({
+        search = search, limits = limits, steps = 0, collected = 0, charged = 0, caches = {},
+        deadline = limits and clock.thread() + limits.seconds,
+        yield_at = clock.monotonic() + SLICE,
+    }, Meter)
+end
+
+-- A table for results about `subject` that are valid during this call.
+function Meter:cache(subject)
+    self.caches[subject] = self.caches[subject] or {}
+    return self.caches[subject]
+end
+
+-- The iterator of a dropped index ends without an error, and a former leader can have read rows that are not confirmed.
+local function yield(meter)
+    local space, was_read_only = meter.search.space, box.info.ro
+    garbage.collect_after(meter.steps - meter.collected)
+    fiber.sleep(0)
+    if box.info.ro ~= was_read_only or spaces.find(space.name) ~= space then
+        error({status = 'not_applied', code = 'TRY_AGAIN', message = 'The leader or the schema has changed during the read'}, 0)
+    end
+    meter.collected, meter.yield_at = meter.steps, clock.monotonic() + SLICE
+end
+
+-- Lets other requests run if they have waited long enough.
+function Meter:check()
+    if self.limits ~= nil then
+        if self.steps > self.limits.rows or clock.thread() >= self.deadline then
+            error({exceeded = 'rows'}, 0)
+        end
+    elseif self.steps > MAX_STEPS then
+        error({too_expensive = {space = self.search.space.name, fields = {}, can_index = false}}, 0)
+    elseif clock.monotonic() >= self.yield_at then
+        yield(self)
+    end
+end
+
+function Meter:step()
+    self.steps = self.steps + 1
+    if self.steps % STEPS_PER_CLOCK_CHECK == 0 then
+        self:check()
+    end
+end
+
+-- Charges one row to the budget, unless the `cause`, 'filter' or 'order', has all of its indexes.
+function Meter:charge(cause)
+    local advice = self.search.advice[cause]
+    if advice ~= nil then
+        self.charged = self.charged + 1
+        if self.charged > self.search.budget then
+            error({too_expensive = advice}, 0)
+        end
+    end
+end
+
+return meters
