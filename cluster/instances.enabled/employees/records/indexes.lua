@@ -46,6 +46,8 @@ local function comparison(field, part)
     end
 end
 
+indexes.comparison = comparison
+
 -- A field with a collation needs it in the index. Another field takes any index, but not one made for its former collation.
 local function serves(handle, part, field)
     local is_foreign = field.collation == nil and not handle.name:find(indexes.COLLATED, 1, true)
