@@ -101,7 +101,7 @@ interface Declaration<Args extends Types, Result> {
   readonly returns: Type<Result>;
   /** All are required. The default is to read every space and field, and to write the spaces in `writes`. */
   readonly permission?: Permission | readonly Permission[];
-  /** The limit for the reads of one call: `get` costs 1, `find` 10, `count` 100, a relation in a filter 21. The default is 200. */
+  /** The limit for the reads of one call: `get` costs 1, `find` 10, `count` 100; nested filters add to it. The default is 200. */
   readonly cost?: number;
 }
 

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import {
+  assertObjectType,
   getNamedType,
   isEnumType,
   isInputObjectType,
@@ -81,6 +82,8 @@ export interface GeneratedWrite {
 
 export class OperationGenerator {
   readonly operations: fc.Arbitrary<GeneratedOperation>;
+  /** Lists whose filter leads through combinations and relations to one condition, so that little else is forbidden. */
+  readonly searches: fc.Arbitrary<GeneratedOperation>;
   readonly writes: fc.Arbitrary<GeneratedWrite>;
   /** Arguments and members of input objects that have values of their own. */
   readonly #named: Readonly<Record<string, Value>>;
@@ -121,6 +124,7 @@ export class OperationGenerator {
       ),
       operationsOf('mutation', mutation, spaces.flatMap(mutationNamesOf)),
     );
+    this.searches = fc.oneof(...spaces.map(({ names }) => this.#search(query, fieldOf(query, names.many))));
     const writes = spaces.flatMap((space) =>
       mutationNamesOf(space).map((name) => ({ space, field: fieldOf(mutation, name) })),
     );
@@ -131,6 +135,32 @@ export class OperationGenerator {
         field: fc.constant(field),
         given: fc.tuple(given, given),
       });
+    });
+  }
+
+  #search(type: GraphQLObjectType, field: Selected['field']): fc.Arbitrary<GeneratedOperation> {
+    const connection = assertObjectType(getNamedType(field.type));
+    const count = this.#field(connection, fieldOf(connection, 'totalCount'), 0);
+    const given = this.#oneOf(
+      field.args.filter(({ name }) => name === 'filter'),
+      0,
+    );
+    return fc.tuple(this.#field(type, field, 1), given, count).map(
+      ([list, args, inner]) =>
+        (cursors) =>
+          new OperationWriter(cursors).write('query', [{ ...list, given: args, inside: [inner] }]),
+    );
+  }
+
+  /** One member at each level. */
+  #oneOf(members: readonly GraphQLInputField[], depth: number): fc.Arbitrary<Given> {
+    if (depth > maxInputDepth) return fc.constant({});
+    return fc.constantFrom(...members).chain(({ name, type }) => {
+      const inner = getNamedType(type);
+      const value = isInputObjectType(inner)
+        ? this.#oneOf(Object.values(inner.getFields()), depth + 1)
+        : this.#nonNull(inner, depth);
+      return value.map((one) => ({ [name]: isListType(type) ? [one] : one }));
     });
   }
 

@@ -222,7 +222,12 @@ test.each(declarations.map((spaces) => ({ spaces })))(
       client: fc
         .oneof({ weight: 3, arbitrary: fc.constant(basic) }, fc.subarray([...permissions]))
         .map((given) => identityWith(...given)),
-      operations: fc.array(generator.operations, { minLength: 1, maxLength: 5 }),
+      operations: fc
+        .tuple(
+          fc.array(generator.searches, { minLength: 5, maxLength: 5 }),
+          fc.array(generator.operations, { minLength: 1, maxLength: 5 }),
+        )
+        .map((lists) => lists.flat()),
       examinedPerCall: fc.integer({ min: 1, max: 9 }),
     });
     const responses = { rejected: 0, executed: 0 };

@@ -102,6 +102,8 @@ test.each<[string, (id: number) => boolean]>([
   ['shelf: { isNull: true }', (id) => id % 4 === 0],
   ['shelf: { startsWith: "s1" }', (id) => shelfOf(id).startsWith('s1')],
   ['state: { eq: "in" }, year: { gt: -2, lte: 1 }', (id) => id % 2 === 0 && id % 7 > 1 && id % 7 <= 4],
+  ['shelf: { ne: "s1" }, not: { id: { gt: 40 } }', (id) => id <= 40 && shelfOf(id) !== 's1'],
+  ['or: [{ shelf: { eq: "s2" } }, { id: { lt: 20 } }]', (id) => shelfOf(id) === 's2' || id < 20],
 ])('pages with the filter {%s} have each row once, in each order and direction', async (filter, matches) => {
   for (const [field, valueOf] of Object.entries(orders)) {
     const sorted = bookIds.filter(matches).toSorted((a, b) => valueOf(a).localeCompare(valueOf(b)));
@@ -110,6 +112,24 @@ test.each<[string, (id: number) => boolean]>([
         sorted.map(String),
       );
   }
+});
+
+test.each<[string, (a: number, b: number) => number]>([
+  ['STATE thenBy: {field: YEAR}', (a, b) => (a % 2) - (b % 2) || (a % 7) - (b % 7)],
+  [
+    'AUTHOR_ID thenBy: {field: SHELF direction: DESC}',
+    (a, b) => (a % 3) - (b % 3) || shelfOf(b).localeCompare(shelfOf(a)),
+  ],
+])('pages are ordered by %s', async (order, compare) => {
+  for (const size of ['first: 40', 'last: 40'])
+    expect(await walk(`books(${size} orderBy: {field: ${order}}`)).toEqual(
+      bookIds.toSorted(compare).map(String),
+    );
+});
+
+test('or reads only the ranges of its parts, and counts each row once', async () => {
+  const query = '{ events(filter: {or: [{id: {gt: 11997}}, {id: {in: [5, 11999]}}]}) { totalCount } }';
+  expect(await ask(gateway, query)).toEqual({ data: { events: { totalCount: 4 } } });
 });
 
 test('pages follow a collation, a hash index, a composite key, and rows that suddenly grow', async () => {
@@ -125,6 +145,8 @@ test('pages follow a collation, a hash index, a composite key, and rows that sud
 
 test.each([
   ['{ books(filter: {note: {eq: "n"}}) { nodes { id } } }', "create_index('by_note'"],
+  ['{ books(filter: {not: {author: {}}}) { nodes { id } } }', 'read authors first'],
+  ['{ events(orderBy: {field: KIND thenBy: {field: ID direction: DESC}}) { nodes { id } } }', '2000 rows'],
   ['{ kvs(last: 1) { nodes { id } } }', 'needs a tree index'],
   ['{ events(filter: {kind: {contains: "x"}}) { nodes { id } } }', 'more than 10000 rows'],
   ['{ book(id: 1, read: {consistency: LINEARIZABLE}) { id } }', 'roles.records'],

@@ -8,7 +8,7 @@ import {
 } from '../../../src/graphql/operation-authorization.js';
 import { validateFieldPermissions } from '../../../src/graphql/permission-table.js';
 import { identityWith } from '../../support/identities.js';
-import { spaces } from '../../support/spaces.js';
+import { declare, spaces } from '../../support/spaces.js';
 
 const schema = buildGatewaySchema(spaces, []);
 const validated = validateFieldPermissions(fieldPermissionsOf(spaces), schema);
@@ -28,7 +28,11 @@ describe('the most permissions that an operation can need', () => {
     ['{ employee(id: 1) { salary } }', ['employees:read']],
     ['{ employees(first: 1) { totalCount } }', ['employees:read']],
     ['query ($n: Int) { employees(first: $n) { totalCount } }', ['employees:read']],
-    ['{ employees(filter: { name: { eq: "a" } }) { totalCount } }', ['employees:read', 'salaries:read']],
+    ['{ employees(filter: { name: { eq: "a" } }) { totalCount } }', ['employees:read']],
+    [
+      'query ($f: EmployeeFilter!) { employees(filter: { or: [$f] }) { totalCount } }',
+      ['employees:read', 'salaries:read'],
+    ],
     [
       'query ($o: EmployeeOrder) { employees(orderBy: $o) { totalCount } }',
       ['employees:read', 'salaries:read'],
@@ -36,7 +40,10 @@ describe('the most permissions that an operation can need', () => {
     ['{ topology @skip(if: true) { term } }', ['cluster:read']],
     ['{ ...A } fragment A on Query { ... { topology { term } } ...A }', ['cluster:read']],
     ['mutation { removeEmployee(input: { id: 1 }) { bookmark } }', ['employees:write']],
-    ['mutation { updateEmployee(input: { id: 1 }) { bookmark } }', ['employees:write', 'salaries:read']],
+    [
+      'mutation { updateEmployee(input: { id: 1, expected: { salary: 1 } }) { bookmark } }',
+      ['employees:write', 'salaries:read'],
+    ],
     ['subscription { topologyChanged { term } }', ['cluster:read']],
   ])('%s', (text, expected) => {
     const { document, operation } = operationIn(text);
@@ -65,5 +72,41 @@ test('an identity without all permissions can send values that need none of them
   expect(authorize({ ...ordered, variables: { o: { field: 'NAME' } } }, reader)).toBeNull();
   expect(authorize({ ...ordered, variables: { o: { field: 'SALARY' } } }, reader)).toMatchObject({
     extensions: { code: 'FORBIDDEN', coordinate: 'EmployeeOrderField.SALARY', permission: 'salaries:read' },
+  });
+});
+
+describe('a permission is needed through every path', () => {
+  const id = { name: 'id', type: 'unsigned' };
+  const related = declare({
+    teams: { fields: [id, { name: 'fund', type: 'unsigned', index: true, permission: 'funds:read' }] },
+    users: {
+      fields: [id, { name: 'team_id', type: 'unsigned', references: 'teams', permission: 'links:read' }],
+    },
+  });
+  const all = ['teams:read', 'users:read', 'funds:read', 'links:read'];
+  const check = createOperationAuthorizer(
+    buildGatewaySchema(related, []),
+    new Map(Object.entries(fieldPermissionsOf(related))),
+  );
+
+  test.each([
+    ['teams:read', '{ users(filter: {team: {}}) { totalCount } }'],
+    ['links:read', '{ users(filter: {not: {team: {}}}) { totalCount } }'],
+    ['users:read', '{ teams(filter: {or: {users: {}}}) { totalCount } }'],
+    ['links:read', '{ teams(filter: {users: {}}) { totalCount } }'],
+    ['funds:read', 'query ($f: TeamFilter) { users(filter: {and: [{}, {team: $f}]}) { totalCount } }'],
+    ['funds:read', 'query ($d: UserFilter = {team: {fund: {ne: 1}}}) { users(filter: $d) { totalCount } }'],
+    [
+      'funds:read',
+      'query ($f: TeamFilter) { a: teams(filter: $f) @skip(if: true) { totalCount } teams(filter: $f) { totalCount } }',
+    ],
+    ['funds:read', '{ teams(orderBy: {field: ID, thenBy: {field: FUND}}) { totalCount } }'],
+    ['funds:read', 'subscription ($f: TeamFilter) { teamChanged(filter: $f) { id } }'],
+  ])('%s for %s', (permission, text) => {
+    const asked = { ...operationIn(text), variables: { f: { or: [{ not: { fund: { gt: 1 } } }] } } };
+    expect(check(asked, identityWith(...all))).toBeNull();
+    expect(check(asked, identityWith(...all.filter((one) => one !== permission)))).toMatchObject({
+      extensions: { permission },
+    });
   });
 });

@@ -241,3 +241,22 @@ test.each<[string, Reply]>([
   respondWith(reply);
   await expect(scan()).rejects.toThrow(/^[^\d]+$/);
 });
+
+test.each([
+  ['list', (filter: RowFilter) => scan({ filter })],
+  ['count', (filter: RowFilter) => reader.count(things, filter, leaderMode, operation)],
+])('a %s passes on the rest of its budget, until the node refuses it', async (_name, read) => {
+  const parts = [
+    { rows: [], count: 0, scanned_to: [5], examined: 500 },
+    { too_expensive: { space: 'things', fields: ['colour'], can_index: false } },
+  ];
+  const budgets: number[] = [];
+  replicaSet.records.call = (_fn, argument) => {
+    const part = parts[budgets.push(Object([argument].flat()[0]).budget) - 1];
+    return { status: 'ok', pages: [part], ...part };
+  };
+  await expect(read({ colour: { ne: 'red', contains: 'e' } })).rejects.toThrow(
+    'no index can serve it on colour',
+  );
+  expect(budgets).toEqual([20_000, 19_500]);
+});

@@ -115,3 +115,16 @@ test('every list in the schema has a size', () => {
   }
   expect([...sized].toSorted()).toEqual(lists.toSorted());
 });
+
+test('nested filters cost the same in literals, variables and defaults, and count for each list', () => {
+  const list = (filter: string) => `{ employees(filter: ${filter}) { totalCount } }`;
+  const plain = costOf(list('{ name: { eq: "a" } }'));
+  const costs = [
+    costOf(list('{ or: { department: {} } }')),
+    costOf(`query ($f: EmployeeFilter) ${list('$f')}`, { f: { not: { department: {} } } }),
+    costOf(`query ($f: EmployeeFilter = { department: {} }) ${list('{ and: [$f] }')}`),
+  ];
+  expect(costs).toEqual([plain + 22, plain + 22, plain + 22]);
+  const inTen = (filter: string) => costOf(`{ departments(first: 10) { nodes ${list(filter)} } }`);
+  expect(inTen('{ department: {} }') - inTen('{}')).toBe(210);
+});
