@@ -9,6 +9,7 @@ export type BenchArguments =
   | ({ readonly kind: 'compare'; readonly changes: ChangesPlan | null } & ComparePlan)
   | ({ readonly kind: 'changes' } & ChangesPlan)
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
+  | { readonly kind: 'filters'; readonly rounds: number }
   | { readonly kind: 'soak'; readonly minutes: number }
   | { readonly kind: 'help' };
 
@@ -19,6 +20,7 @@ const quick = { rounds: 3, seconds: 0.25, warmUpFactor: 2 };
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
        npm run bench -- --changes [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
+       npm run bench -- --filters [--rounds N]
        npm run bench -- --soak [--minutes N]
 
 Compares this gateway with other servers on one cluster of three private nodes with 10,000
@@ -31,6 +33,7 @@ Then measures the change feed: its cost for writes, its latency, and many subscr
   --changes       measures only the change feed
   --fan-out       measures how fast subscribers receive a change of leader instead
   --subscribers N up to 20,000 (default 10,000)
+  --filters       times filters and orders on 100,000 rows, with and without indexes, instead
   --soak          runs a long load instead; fails if the heap of the gateway grows
   --minutes N     its duration, up to 600 (default 10); under 3, the warm-up counts as growth
   --help          prints this text
@@ -43,6 +46,7 @@ const optionsByMode = {
   compare: ['rounds', 'seconds'],
   changes: ['subscribers', 'rounds', 'seconds'],
   'fan-out': ['subscribers', 'rounds'],
+  filters: ['rounds'],
   soak: ['minutes'],
 };
 
@@ -50,7 +54,8 @@ const optionsByMode = {
 export function parseArguments(args: readonly string[]): BenchArguments {
   const problems: string[] = [];
   const mode =
-    (['fan-out', 'soak', 'changes'] as const).find((name) => args.includes(`--${name}`)) ?? 'compare';
+    (['fan-out', 'soak', 'changes', 'filters'] as const).find((name) => args.includes(`--${name}`)) ??
+    'compare';
   const isQuick = mode === 'compare' && args.includes('--quick');
   const flags = [`--${mode}`, ...(isQuick ? ['--quick'] : [])];
   const rest = args.filter((arg) => !flags.includes(arg));
@@ -66,6 +71,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const minutes = readPositiveNumber(given, 'minutes', { usual: 10, upTo: 600 }, problems);
   if (problems.length > 0) throw new ConfigError('Invalid arguments (see --help)', problems);
   if (mode === 'soak') return { kind: mode, minutes };
+  if (mode === 'filters') return { kind: mode, rounds };
   if (mode === 'fan-out') return { kind: mode, subscribers, rounds };
   const measureMs = seconds * 1_000;
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };

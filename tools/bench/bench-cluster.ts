@@ -47,7 +47,8 @@ export class BenchCluster {
       directory: join(directory, 'cluster'),
       adjust: (config) => {
         config['replication'] = { ...Object(config['replication']), timeout: replicationTimeout };
-        Object.assign(Object(config['roles_cfg'])['roles.records'], settings);
+        const role = Object(config['roles_cfg'])['roles.records'];
+        Object.assign(role, settings, { spaces: { ...role.spaces, ...Object(settings).spaces } });
       },
     });
     try {
@@ -91,6 +92,16 @@ export class BenchCluster {
   async addChanges(count: number): Promise<void> {
     for (let added = 0; added < count; added += changesPerCall)
       await this.#cluster.evaluate(this.#leader, addAndRemove, changesPerCall / 2);
+  }
+
+  /** `row` is a Lua expression of `id`. */
+  async addRows(space: string, count: number, row: string): Promise<void> {
+    const run = (chunk: string, ...args: readonly unknown[]) =>
+      this.#cluster.evaluate(this.#leader, chunk, ...args);
+    await waitFor('the schema is complete', () => run(`return require('records.schema').is_ensured()`));
+    const insert = `box.atomic(function(first, last) for id = first, last do box.space.${space}:insert(${row}) end end, ...)`;
+    for (let added = 0; added < count; added += changesPerCall)
+      await run(insert, added + 1, Math.min(count, added + changesPerCall));
   }
 
   /** The cursors of the newest changes, newest first. */

@@ -15,9 +15,11 @@ import { clients } from './clients.js';
 import { type ComparePlan, type Output, compare } from './compare.js';
 import { describeEnvironment } from './environment.js';
 import { measureFanOut } from './fan-out.js';
+import { filterSpaces, measureFilters } from './filters.js';
 import {
   renderDelivery,
   renderFanOut,
+  renderFilters,
   renderResults,
   renderSoak,
   renderSummary,
@@ -49,7 +51,8 @@ await runCommand(async ({ signal }) => {
   const releases = new DisposeStack();
   releases.push(() => rm(directory, { recursive: true, force: true }));
   try {
-    const starting = BenchCluster.start(tarantool, directory);
+    const settings = wanted.kind === 'filters' ? { spaces: filterSpaces } : {};
+    const starting = BenchCluster.start(tarantool, directory, settings);
     const cluster = await terminal.during(`Starting three nodes of Tarantool ${tarantool.version}`, starting);
     releases.push(() => cluster.stop());
     signal.throwIfAborted();
@@ -78,6 +81,7 @@ async function measure(
 ): Promise<string> {
   if (plan.kind === 'changes') return measureChanges(plan, options, output);
   if (plan.kind === 'fan-out') return renderFanOut(await measureFanOut(options, plan, output));
+  if (plan.kind === 'filters') return renderFilters(await measureFilters(options, plan.rounds, output));
   if (plan.kind === 'soak') {
     const results = await soak(options, plan.minutes * 60_000, output);
     const report = renderSoak(results);

@@ -5,6 +5,7 @@ import { type DeliveryResults, cursorCount } from './changes/delivery.js';
 import { probeFilters } from './changes/probes.js';
 import type { WriteCost } from './changes/write-cost.js';
 import type { FanOutResults } from './fan-out.js';
+import { type FilterResult, taskCount } from './filters.js';
 import type { Results, Spread } from './results.js';
 import { type SoakResults, growthOf } from './soak.js';
 
@@ -84,6 +85,24 @@ export function renderDelivery({ latenciesMs, audiences }: DeliveryResults): str
       ]),
     ]),
   ].join('\n');
+}
+
+export function renderFilters(results: readonly FilterResult[]): string {
+  const table = alignColumns([
+    [
+      `page of 20 of ${format(taskCount)} rows, median`,
+      'indexes',
+      'and totalCount',
+      'no indexes',
+      'and totalCount',
+    ],
+    ...results.map(({ name, timings }) =>
+      [name].concat(
+        timings.map(({ medianMs, isRefused }) => `${isRefused ? 'refused, ' : ''}${medianMs.toFixed(1)} ms`),
+      ),
+    ),
+  ]);
+  return ['', ...table].join('\n');
 }
 
 export function renderSoak(results: SoakResults): string {

@@ -33,10 +33,10 @@ end
 
 -- The iterator of a dropped index ends without an error, and a former leader can have read rows that are not confirmed.
 local function yield(meter)
-    local space, was_read_only = meter.search.space, box.info.ro
+    local version, was_read_only = spaces.schema_version(), box.info.ro
     garbage.collect_after(meter.steps - meter.collected)
     fiber.sleep(0)
-    if box.info.ro ~= was_read_only or spaces.find(space.name) ~= space then
+    if box.info.ro ~= was_read_only or spaces.schema_version() ~= version then
         error({status = 'not_applied', code = 'TRY_AGAIN', message = 'The leader or the schema has changed during the read'}, 0)
     end
     meter.collected, meter.yield_at = meter.steps, clock.monotonic() + SLICE

@@ -197,7 +197,8 @@ end
 -- True if a range has more than `count` rows. Probes with `offset`: Tarantool skips rows much faster than Lua reads them.
 function rows.exceed(index, prefix, range, count)
     local column, key, iterator = index.columns[#prefix + 1], start_of(index, prefix, range.low, ASCENDING)
-    local row = index.handle:select(binary.pack(key), {iterator = iterator, offset = count, limit = 1})[1]
+    -- Without `fullscan`, Tarantool 3 logs a warning about a large offset.
+    local row = index.handle:select(binary.pack(key), {iterator = iterator, offset = count, limit = 1, fullscan = true})[1]
     return row ~= nil and has_prefix(index, prefix, row) and not is_beyond(column, range.high, row[column.number], 1)
 end
 

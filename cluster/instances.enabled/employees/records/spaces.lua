@@ -69,9 +69,13 @@ local function refresh()
     end
 end
 
+-- Tarantool 2.6 has no box.info.schema_version.
+function spaces.schema_version()
+    return box.info.schema_version or box.internal.schema_version()
+end
+
 local function refresh_if_changed()
-    -- Tarantool 2.6 has no box.info.schema_version.
-    local version = box.info.schema_version or box.internal.schema_version()
+    local version = spaces.schema_version()
     if version ~= schema_version then
         refresh()
         schema_version = version

@@ -1,0 +1,119 @@
+import { LoadError, type TargetOptions, startGateway } from './bench-targets.js';
+import type { Output } from './compare.js';
+import { median } from './results.js';
+
+export interface FilterResult {
+  readonly name: string;
+  /** With indexes: a page, and a page with its count. Then both without indexes. */
+  readonly timings: readonly Timing[];
+}
+
+interface Timing {
+  readonly medianMs: number;
+  readonly isRefused: boolean;
+}
+
+export const taskCount = 100_000;
+const projectCount = 1_000;
+const warmUpRounds = 3;
+const timeoutMs = 30_000;
+const variants = ['indexed', 'plain'];
+
+/** `status` has an index in both variants, because an order needs one for its first field. */
+function spacesOf(variant: string) {
+  const index = variant === 'indexed';
+  const id = { name: 'id', type: 'unsigned' };
+  const text = (name: string) => ({ name, type: 'string', collation: 'unicode_ci', index });
+  const fields = [
+    id,
+    text('title'),
+    text('owner'),
+    { name: 'status', type: 'string', index: true },
+    { name: 'points', type: 'unsigned', index },
+    { name: 'project_id', type: 'unsigned', references: `${variant}_projects` },
+  ];
+  return {
+    [`${variant}_projects`]: { fields: [id, text('title')] },
+    [`${variant}_tasks`]: { fields, indexes: index ? [['status', 'points']] : [] },
+  };
+}
+
+export const filterSpaces: object = Object.assign({}, ...variants.map(spacesOf));
+
+/** Multiplying by a prime spreads equal values over the ids. */
+const taskRow = `{id, ('Task %05d'):format(id * 7919 % 1e5), ('Owner %04d'):format(id * 31 % 5000),
+  ({'OPEN', 'ACTIVE', 'DONE'})[id % 3 + 1], id * 37 % 10000, id % ${projectCount} + 1}`;
+
+const search = (text: string) =>
+  `filter: {or: [{title: {startsWith: "${text}"}}, {owner: {startsWith: "${text}"}}]}`;
+const cases = [
+  { name: 'eq', matches: 10, args: 'filter: {points: {eq: 7}}' },
+  {
+    name: 'or of two fields',
+    matches: 30,
+    args: 'filter: {or: [{points: {eq: 7}}, {owner: {eq: "owner 0042"}}]}',
+  },
+  { name: 'search in two fields', matches: 10, args: search('task 1234') },
+  { name: 'search in two fields', matches: 10_000, args: search('task 1') },
+  { name: 'contains in two fields', matches: 0, args: search('xyz').replaceAll('startsWith', 'contains') },
+  { name: 'relation', matches: 100, args: 'filter: {project: {title: {eq: "project 42"}}}' },
+  {
+    name: 'thenBy',
+    matches: taskCount,
+    args: 'orderBy: {field: STATUS, thenBy: {field: POINTS, direction: DESC}}',
+  },
+];
+
+/** Times single requests for lists, through a gateway. The cluster must have `filterSpaces`. */
+export async function measureFilters(
+  options: TargetOptions,
+  rounds: number,
+  { terminal, signal }: Output,
+): Promise<readonly FilterResult[]> {
+  for (const variant of variants) {
+    await options.cluster.addRows(`${variant}_projects`, projectCount, `{id, 'Project ' .. id}`);
+    await terminal.during(
+      `Adding ${variant} tasks`,
+      options.cluster.addRows(`${variant}_tasks`, taskCount, taskRow),
+    );
+  }
+  const { url } = await startGateway(options);
+  const results: FilterResult[] = [];
+  for (const { name, matches, args } of cases) {
+    const timings: Timing[] = [];
+    for (const variant of variants) {
+      signal.throwIfAborted();
+      const query = (more: string) => `{ list: ${variant}Tasks(${args}) { nodes { id title } ${more} } }`;
+      timings.push(await time(rounds, () => isRefused(url, query(''), matches)));
+      timings.push(await time(rounds, () => isRefused(url, query('totalCount'), matches)));
+    }
+    results.push({ name: `${name}, ${matches.toLocaleString('en-US')} rows`, timings });
+  }
+  return results;
+}
+
+async function time(rounds: number, request: () => Promise<boolean>): Promise<Timing> {
+  const times: number[] = [];
+  let wasRefused = false;
+  for (let round = 0; round < warmUpRounds + rounds; round++) {
+    const startedAt = performance.now();
+    wasRefused = await request();
+    times.push(performance.now() - startedAt);
+  }
+  return { medianMs: median(times.slice(warmUpRounds)), isRefused: wasRefused };
+}
+
+/** Rejects with LoadError if the response is neither a refusal nor has the expected number of rows. */
+async function isRefused(url: string, query: string, matches: number): Promise<boolean> {
+  const response = await fetch(`${url}/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ query }),
+    signal: AbortSignal.timeout(timeoutMs),
+  });
+  const { data, errors } = Object(await response.json());
+  if (errors?.[0].extensions?.code === 'FILTER_TOO_EXPENSIVE') return true;
+  const { nodes, totalCount = matches } = data?.list ?? {};
+  if (nodes?.length === Math.min(matches, 20) && totalCount === matches) return false;
+  throw new LoadError(`incorrect response to ${query}: ${JSON.stringify(errors ?? data)}`);
+}
