@@ -1,9 +1,15 @@
-import { fieldTypeOf } from './field-types.js';
-import { filterFieldsOf, operatorsOf } from './filter.js';
+import { defineFieldFilters, defineFilterAndOrder } from './filter-type-defs.js';
 import { defineMutations } from './mutation-type-defs.js';
-import { conditionOf, ordersOf, type Order } from './order.js';
 import { lines, text, typed } from './sdl.js';
-import { findSpace, hasSerialIds, isId, relationNameOf, type Space, type SpaceField } from './space.js';
+import {
+  alwaysHasTarget,
+  findSpace,
+  hasSerialIds,
+  isId,
+  relationNameOf,
+  type Space,
+  type SpaceField,
+} from './space.js';
 
 /* The GraphQL types of the declared spaces, in the schema definition language. */
 
@@ -55,28 +61,22 @@ const sharedTypes = /* GraphQL */ `
   }
 `;
 
+const semanticNonNull = /* GraphQL */ `
+  "The field is null only if the response has an error for it. Unlike with \`!\`, its parent then stays."
+  directive @semanticNonNull(levels: [Int!]! = [0]) on FIELD_DEFINITION
+`;
+
 /** All types, and the fields of `Query` and `Mutation`. The types of rows exist already, without fields: see row.ts. */
 export function typeDefsOf(spaces: readonly Space[]): string {
-  const fields = spaces.flatMap(filterFieldsOf);
-  const filters = new Map(fields.map((field) => [filterTypeOf(field), defineFilter(field)]));
+  const needsDirective = spaces.some(
+    ({ fields, referrers }) => referrers.length > 0 || fields.some(({ values }) => values !== null),
+  );
   return [
     sharedTypes,
-    ...filters.values(),
+    needsDirective ? semanticNonNull : '',
+    ...defineFieldFilters(spaces),
     ...spaces.map((space) => defineSpace(space, spaces) + defineMutations(space)),
   ].join('\n');
-}
-
-const filterTypeOf = (field: SpaceField): string =>
-  `${field.isNullable ? 'Nullable' : ''}${fieldTypeOf(field).scalar.name}Filter`;
-
-function defineFilter(field: SpaceField): string {
-  const { scalar, operators } = fieldTypeOf(field);
-  const types = { value: scalar.name, list: `[${scalar.name}!]`, flag: 'Boolean' };
-  return `
-"All conditions must match. Null is ignored.${operators.includes('text') ? ' Case-sensitive.' : ''}"
-input ${filterTypeOf(field)} {
-  ${lines(operatorsOf(field), ({ description, graphqlName, operand }) => `${text(description)} ${graphqlName}: ${types[operand]}`)}
-}`;
 }
 
 function defineSpace(space: Space, spaces: readonly Space[]): string {
@@ -84,16 +84,15 @@ function defineSpace(space: Space, spaces: readonly Space[]): string {
   const fields = space.fields.filter((field) => !isId(field));
   const weaker = weaknessesOf(space);
   const references = fields.filter((field) => field.references !== null);
-  const typeOf = (name: string | null): string => findSpace(name ?? '', spaces).names.type;
   return `
 extend type ${type} {
   ${text(space.fields.find(isId)?.description ?? describeId(space))}
   id: ID!
   ${lines(fields, outputField)}
-  ${lines(references, (field) => `${relationNameOf(field)}: ${typeOf(field.references)}`)}
+  ${lines(references, (field) => relationField(field, findSpace(field.references ?? '', spaces)))}
   ${lines(space.referrers, (referrer) => {
-    const other = typeOf(referrer.space);
-    return `"The rows that refer to this ${one}. Uses the read options of the root field." ${referrer.graphqlName}(${pageArguments(other)}): ${other}Connection`;
+    const other = findSpace(referrer.space, spaces).names.type;
+    return `"The rows that refer to this ${one}. Uses the read options of the root field." ${referrer.graphqlName}(${pageArguments(other)}): ${other}Connection @semanticNonNull`;
   })}
 }
 
@@ -116,20 +115,7 @@ type ${type}Edge {
   cursor: String!
 }
 
-"All conditions must match. Null is ignored."
-input ${type}Filter {
-  ${lines(filterFieldsOf(space), (field) => `${field.graphqlName}: ${filterTypeOf(field)}`)}
-}
-
-input ${type}Order {
-  field: ${type}OrderField!
-  direction: OrderDirection! = ASC
-}
-
-"The field to order by. Strings are compared by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
-enum ${type}OrderField {
-  ${lines([...ordersOf(space)], ([name, orders]) => `${describeOrder(orders)} ${name}`)}
-}
+${defineFilterAndOrder(space, spaces)}
 
 extend type Query {
   ${text(`Returns the ${one} with this id, or null.`, ...weaker)}
@@ -157,24 +143,20 @@ function outputField(field: SpaceField): string {
   const { permission, description } = field;
   // A value that does not fit must fail only its field.
   const isNullable = field.isNullable || (field.isExisting && !field.isKey);
-  if (permission === null) return `${text(description)} ${typed(field)}${isNullable ? '' : '!'}`;
+  // So must one that an enum has dropped, or that only a newer gateway knows.
+  const nonNull = field.values === null ? '!' : ' @semanticNonNull';
+  if (permission === null) return `${text(description)} ${typed(field)}${isNullable ? '' : nonNull}`;
   return `${text(description, `Requires the permission ${permission}. Without it, the field is null and the response has an error.`)} ${typed(field)}`;
 }
+
+const relationField = (field: SpaceField, target: Space): string =>
+  `${relationNameOf(field)}: ${target.names.type}${alwaysHasTarget(field, target) ? ' @semanticNonNull' : ''}`;
 
 function describeId(space: Space): string {
   if (hasSerialIds(space)) return 'An integer from 1 to 9007199254740991, as a string.';
   const form = space.key.map(({ graphqlName }) => graphqlName).join(':');
   const escapes = space.key.length > 1 ? ' In each part, "%" is written as %25 and ":" as %3A.' : '';
   return `The primary key \`${form}\`, as a string.${escapes}`;
-}
-
-function describeOrder(orders: readonly Order[]): string {
-  const condition = conditionOf(orders);
-  const hasFollowing = orders.some(({ following }) => following !== null && following.length > 0);
-  return text(
-    condition && `Needs a filter with ${condition}.`,
-    hasFollowing ? 'Equal values are first ordered by the next fields of the index.' : null,
-  );
 }
 
 const weaknessesOf = ({ isExisting, isSync }: Space): readonly (string | null)[] => [

@@ -1,0 +1,63 @@
+import { GraphQLString } from 'graphql';
+import { collatedSearch, compareBytes, compareCollated } from './collation.js';
+import { checkNatural, type FieldType } from './field-type.js';
+import {
+  formsOfText,
+  loneSurrogate,
+  normalText,
+  problemWithSearchText,
+  problemWithText,
+  problemWithVerbatimText,
+} from './texts.js';
+
+export const textType: FieldType = {
+  scalar: GraphQLString,
+  operators: ['equality', 'list', 'range', 'text'],
+  compare: (a, b) => compareBytes(String(a), String(b)),
+  forms: (value) => formsOfText(String(value)),
+  input: 'text',
+  alias: 'text',
+  example: 'a text in quotes',
+  accepts: (value) => typeof value === 'string' && !loneSurrogate.test(value),
+  limits: {
+    of: 'length',
+    defaults: { min: 1, max: 200 },
+    check: checkNatural,
+    describe: ({ min, max, isMultiline = false }) =>
+      `${min} to ${max} characters${min === 0 ? '' : ', not blank'}, no control characters${isMultiline ? ' except line breaks and tabs' : ''}.`,
+  },
+  check: (value, limits) => problemWithText(String(value), limits),
+  checkOperand: (value, limits) => problemWithSearchText(String(value), limits),
+  normalize: (value) => normalText(String(value)),
+};
+
+/** The texts of keys and of existing spaces, which are stored and compared as they are given. */
+export const verbatimText: FieldType = {
+  scalar: GraphQLString,
+  operators: textType.operators,
+  compare: textType.compare,
+  input: 'text',
+  example: 'a text in quotes',
+  accepts: textType.accepts,
+  check: (value, limits) => problemWithVerbatimText(String(value), limits),
+};
+
+const collated = (type: FieldType): FieldType => ({
+  ...type,
+  compare: (a, b) => compareCollated(String(a), String(b)),
+  search: collatedSearch,
+});
+const [collatedText, collatedVerbatimText] = [collated(textType), collated(verbatimText)];
+
+/** What decides on the type of a text field. */
+export interface TextField {
+  readonly references: string | null;
+  readonly isKey: boolean;
+  readonly isExisting: boolean;
+  readonly collation: 'unicode_ci' | null;
+}
+
+export function textTypeOf({ isKey, isExisting, references, collation }: TextField): FieldType {
+  if (collation !== null) return isExisting ? collatedVerbatimText : collatedText;
+  return isKey || isExisting || references !== null ? verbatimText : textType;
+}
