@@ -33,8 +33,11 @@ const declare = (last: string) => (config: Record<string, unknown>) => {
 };
 const operations = `
   import { mutation, t } from 'employee-gateway';
-  export const begin = mutation({ args: { id: t.id, status: t.string }, returns: t.row('tasks') }, ({ id, status }, db) =>
-    db.tasks.update(id, { status }));`;
+  export const begin = mutation(
+    { args: { id: t.id, status: t.string }, returns: t.row('tasks'), writes: ['tasks'] },
+    ({ id, status }, db) => void db.tasks.update(id, { status }),
+    (written) => written.tasks[0],
+  );`;
 const createJobs = `
   box.schema.space.create('jobs'):create_index('id', {type = 'hash'})
   for id, status in ipairs({'OPEN', 7}) do box.space.jobs:insert({id, status}) end`;
@@ -112,7 +115,9 @@ test('filters take the names of GraphQL, also on an inverse list', async () => {
   });
 });
 
-test('the problems end when the rows are corrected', async () => {
+test('the rows can be found and corrected, which ends the problems', async () => {
+  const others = '{ tasks(filter: { not: { status: { in: [OPEN, in_progress, DONE] } } }) { nodes { id } } }';
+  expect(await gateway.ask(others)).toEqual({ tasks: { nodes: [{ id: '3' }] } });
   await gateway.ask(`mutation {
     a: updateTask(input: { id: 3, status: DONE }) { bookmark }
     b: updateTask(input: { id: 2, former: null, expected: { status: in_progress } }) { bookmark }
