@@ -19,10 +19,13 @@ interface _Spaces {
       salary: number;
     };
     filter: {
-      id?: { eq?: number; in?: readonly number[] };
-      name?: { eq?: string; in?: readonly string[]; startsWith?: string; contains?: string };
-      position?: { eq?: string; in?: readonly string[]; startsWith?: string; contains?: string };
-      salary?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number };
+      id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      name?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      position?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      salary?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      and?: readonly _Spaces['employees']['filter'][];
+      or?: readonly _Spaces['employees']['filter'][];
+      not?: _Spaces['employees']['filter'];
     };
     order: 'id' | 'name' | 'position' | 'salary';
     permission: 'employees:read' | 'employees:write' | 'salaries:read';

@@ -73,6 +73,12 @@ const maxDepth = 5;
 /** Filters and orders are recursive. Input objects below this level have only their required members. */
 const maxInputDepth = 5;
 
+const mutationsOf = (space: Space): readonly string[] => [
+  ...mutationNamesOf(space),
+  space.names.updateMany,
+  space.names.removeMany,
+];
+
 /** A mutation of a space, with two sets of arguments for it. */
 export interface GeneratedWrite {
   readonly space: Space;
@@ -122,11 +128,11 @@ export class OperationGenerator {
         query,
         spaces.flatMap(({ names: { one, many } }) => [one, many, many]),
       ),
-      operationsOf('mutation', mutation, spaces.flatMap(mutationNamesOf)),
+      operationsOf('mutation', mutation, spaces.flatMap(mutationsOf)),
     );
     this.searches = fc.oneof(...spaces.map(({ names }) => this.#search(query, fieldOf(query, names.many))));
     const writes = spaces.flatMap((space) =>
-      mutationNamesOf(space).map((name) => ({ space, field: fieldOf(mutation, name) })),
+      mutationsOf(space).map((name) => ({ space, field: fieldOf(mutation, name) })),
     );
     this.writes = fc.constantFrom(...writes).chain(({ space, field }) => {
       const given = this.#given(field.args);

@@ -31,12 +31,13 @@ interface PageRequest extends Scan {
 
 interface Write {
   readonly space: string;
-  readonly operation: 'add' | 'update' | 'remove' | 'batch';
+  readonly operation: 'add' | 'update' | 'remove' | 'update_many' | 'remove_many' | 'batch';
   readonly arguments: {
     readonly rows?: readonly (readonly Value[])[];
     readonly id?: Id;
     readonly changes?: Readonly<Record<string, Value>>;
     readonly expected?: Readonly<Record<string, Value>>;
+    readonly items?: readonly Write['arguments'][];
     readonly writes?: readonly Write[];
   };
 }
@@ -119,6 +120,13 @@ class FakeSpace {
       return Object.entries(tests).every(([test, wanted]) =>
         passes(valueOf(row, field), test, wanted, field),
       );
+    });
+  }
+
+  has(row: Row, expected: Readonly<Record<string, Value>>): boolean {
+    return Object.entries(expected).every(([name, value]) => {
+      const field = this.fieldOf(name);
+      return compareValues(valueOf(row, field), value, field.type) === 0;
     });
   }
 
@@ -293,6 +301,10 @@ export class FakeRecords {
         return this.#update(write);
       case 'remove':
         return this.#remove(write);
+      case 'update_many':
+        return this.#each(write, 'update');
+      case 'remove_many':
+        return this.#each(write, 'remove');
       case 'batch':
         return this.#batch(write);
       default:
@@ -321,11 +333,7 @@ export class FakeRecords {
     const own = this.space(space);
     const row = own.rows.get(slotOf(id));
     if (row === undefined) return rejected(own.space, 'NOT_FOUND', { id });
-    const isExpected = Object.entries(expected).every(([name, value]) => {
-      const field = own.fieldOf(name);
-      return compareValues(valueOf(row, field), value, field.type) === 0;
-    });
-    if (!isExpected) return rejected(own.space, 'CHANGED', { id });
+    if (!own.has(row, expected)) return rejected(own.space, 'CHANGED', { id });
     const updated = own.space.fields.map((field) => {
       const change = changes[field.name];
       return change === undefined ? valueOf(row, field) : change;
@@ -336,7 +344,7 @@ export class FakeRecords {
     return { status: 'ok', rows: [updated] };
   }
 
-  #remove({ space, arguments: { id = 0 } }: Write): Reply {
+  #remove({ space, arguments: { id = 0, expected = {} } }: Write): Reply {
     const own = this.space(space);
     const isUsed = own.space.referrers.some(({ space: name, field }) =>
       [...this.space(name).rows.values()].some(
@@ -346,8 +354,15 @@ export class FakeRecords {
     if (isUsed) return rejected(own.space, 'IN_USE', { id });
     const row = own.rows.get(slotOf(id));
     if (row === undefined) return rejected(own.space, 'NOT_FOUND', { id });
+    if (!own.has(row, expected)) return rejected(own.space, 'CHANGED', { id });
     own.rows.delete(slotOf(id));
     return { status: 'ok', rows: [row] };
+  }
+
+  #each({ space, arguments: { items = [] } }: Write, operation: 'update' | 'remove'): Reply {
+    const writes = items.map((item) => ({ space, operation, arguments: item }));
+    const reply = this.#batch({ space, operation: 'batch', arguments: { writes } });
+    return reply.status === 'ok' ? { ...reply, rows: Object(reply['rows']).flat() } : reply;
   }
 
   #batch({ arguments: { writes = [] } }: Write): Reply {

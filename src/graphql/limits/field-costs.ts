@@ -54,6 +54,9 @@ const spaceCosts = (
   spaces: readonly Space[],
 ): Readonly<Record<string, FieldCost>> => ({
   [`Query.${names.many}`]: listOf(name, spaces),
+  [`Subscription.${names.changed}`]: {
+    filter: (given) => filterCostOf(given, findSpace(name, spaces), spaces),
+  },
   [`${names.type}Connection.totalCount`]: { work: count },
   [`Mutation.add${names.type}`]: { work: call },
   [`Mutation.add${names.types}`]: { work: call },

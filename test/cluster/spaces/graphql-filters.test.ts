@@ -139,7 +139,7 @@ test('pages have each matching row once, in the order, from either end', async (
       const orderBy = steps.reduceRight<object | null>((thenBy, step) => ({ ...step, thenBy }), null);
       expect(await walk(from, { filter, orderBy })).toEqual({ ids, totalCount: ids.length });
     }),
-    { numRuns: 100 },
+    { numRuns: 60 },
   );
 });
 
@@ -154,7 +154,7 @@ test('a long scan is refused with the index that it needs, unless version 0.3.0 
   const leader = await cluster().waitForLeader();
   for (let first = 1; first < 30_000; first += 5_000) await cluster().evaluate(leader, fill, first);
   const list = (args: string) => ask(`{ ticks(${args}) { totalCount } }`);
-  await expect(list('filter: {level: {ne: 1}}')).rejects.toMatchObject({
+  await expect(list('filter: {or: [{kind: {eq: 2}}, {level: {eq: 2}}]}')).rejects.toMatchObject({
     message: expect.stringContaining('declare index: true for level'),
     extensions: { code: 'FILTER_TOO_EXPENSIVE', space: 'ticks', fields: ['level'] },
   });

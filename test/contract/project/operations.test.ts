@@ -123,6 +123,10 @@ test('a mutation that has thrown is never applied with its key', async () => {
   expect(await teams('Pink')).toEqual({ totalCount: 1 });
 });
 
+test('find takes relations and thenBy', async () => {
+  expect(await ask('{ withoutTeam { id } }')).toEqual([{ id: '2' }, { id: '1' }]);
+});
+
 test('arguments and results keep their values', async () => {
   const args = 'at: "2026-01-31T12:00:00+01:00", large: 9007199254740993, price: "1.50", level: LOW';
   expect(await ask(`{ echo(${args}) { at large price level } }`)).toEqual({

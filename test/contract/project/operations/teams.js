@@ -36,6 +36,14 @@ export const next = query(
   async ({ id }, db) => db.employees.find({ after: await db.employees.get(id), first: 1 }),
 );
 
+export const withoutTeam = query({ returns: t.list(t.row('employees')) }, (_args, db) =>
+  db.employees.find({
+    filter: { id: { lte: 2 }, not: { team: {} } },
+    orderBy: 'teamId',
+    thenBy: [{ field: 'id', descending: true }],
+  }),
+);
+
 const values = { at: t.dateTime, large: t.bigInt, price: t.decimal, level: t.enum('Level', ['LOW']) };
 export const echo = query({ args: values, returns: t.object('Echo', values) }, (args) => args);
 
