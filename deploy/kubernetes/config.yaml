@@ -91,8 +91,8 @@ roles_cfg:
         description: A member of the staff.
         fields:
           - { name: id, type: unsigned }
-          - { name: name, type: string, index: true }
-          - { name: position, type: string, index: true }
+          - { name: name, type: string, index: true, collation: unicode_ci }
+          - { name: position, type: string, index: true, collation: unicode_ci }
           - name: salary
             type: unsigned
             index: true

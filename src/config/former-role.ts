@@ -9,7 +9,7 @@ import { type ConfigMap, asMap, valueAt } from './scopes.js';
 const formerRole = 'roles.employees';
 const role = 'roles.records';
 
-/** As in the default config.yaml. */
+/** As version 0.3 declares it. */
 const spaces = {
   employees: {
     description: 'A member of the staff.',

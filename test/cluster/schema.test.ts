@@ -93,8 +93,8 @@ test('every node has the spaces, the indexes that orders and filters need, the f
       },
       indexes: {
         'employees.id': 'id',
-        'employees.name': 'name, id',
-        'employees.position': 'position, id',
+        'employees.name:ci': 'name, id',
+        'employees.position:ci': 'position, id',
         'employees.salary': 'salary, id',
         'requests.id': 'id',
         'requests.applied_at': 'applied_at, id',

@@ -86,7 +86,7 @@ test('a write for which the node has no memory is rejected as OVERLOADED', async
   const list = await waitForList(gateway.url, engineers);
   await cluster().evaluate(
     name,
-    `for _, row in box.space.employees.index.position:pairs('Filler') do
+    `for _, row in box.space.employees.index['position:ci']:pairs('Filler') do
          if row.position ~= 'Filler' then break end
          box.space.employees:delete(row.id)
      end

@@ -152,7 +152,7 @@ test('check and requests name a dropped index, and the printed statement restore
   expect(code).toBe(1);
   await expect(walk('authors(first: 9 orderBy: {field: FULL_NAME}')).rejects.toThrow(statement);
   await onNode(statement);
-  expect(await walk('authors(first: 9 orderBy: {field: FULL_NAME}')).toEqual(['1', '2', '3', '0']);
+  expect(await walk('authors(first: 9 orderBy: {field: FULL_NAME}')).toEqual(['1', '0', '2', '3']);
   expect(await run(['check'], environment)).toMatchObject({ code: 0 });
 });
 

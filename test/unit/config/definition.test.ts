@@ -142,11 +142,11 @@ const timingOf = (...instances: readonly object[]) =>
   ).timing;
 const replication = { failover: 'election' };
 
-test('a configuration of version 0.1 has the space of the default configuration', async () => {
+test('a configuration of version 0.1 has the space of the default configuration, in the order of bytes', async () => {
   const text = await readFile(join(packageRoot, 'cluster/instances.enabled/employees/config.yaml'), 'utf8');
   const { roles_cfg: _, ...current } = parse(text);
   const old = { ...current, roles: ['roles.employees', 'roles.failover'] };
-  expect(define(old)).toEqual(define(parse(text)));
+  expect(define(old)).toEqual(define(parse(text.replaceAll(', collation: unicode_ci', ''))));
   const settings = { 'roles.employees': { keep_outcomes_for: 60 } };
   expect(define({ ...old, roles_cfg: settings }).timing.idempotencyTtlMs).toBe(60_000);
 });
