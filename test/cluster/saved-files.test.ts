@@ -115,9 +115,10 @@ const declareOrders = (keys: object) =>
     config.setIn([...spacesPath, 'orders'], { fields, rows: [[1, 'NEW']] });
   });
 
+const setState = (state: string) =>
+  place.query(`mutation { updateOrder(input: { id: 1, state: ${state} }) { order { state } } }`);
+
 test('values are added at once, and dropped only when no row has them', async () => {
-  const setState = (state: string) =>
-    place.query(`mutation { updateOrder(input: { id: 1, state: ${state} }) { order { state } } }`);
   const refusal = 'spaces.orders.fields[1]: state of row 1 is not among its values';
   await accept(() => declareOrders({}));
   await setState('"PAID"');

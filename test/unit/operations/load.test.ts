@@ -53,13 +53,14 @@ test('a saved file is loaded again, also if it is only imported', async () => {
   expect(await load({ '../x.js': 'export default 2;' })).toEqual({ a: 2 });
 });
 
+const printWith = async (values: readonly string[]) => {
+  const declared = declare({ tasks: { fields: [{ name: 'status', type: 'string', values }] } });
+  const operations = await loadOperations({ ...project(), spaces: declared });
+  return printGatewaySchema(buildGatewaySchema(declared, [], operations));
+};
+
 test('an operation shares the enum of a field, if it has the same values', async () => {
   await load({ 'a.ts': queryOf('a', "'A'", "returns: t.enum('TaskStatus', ['A', 'B'])") });
-  const printWith = async (values: readonly string[]) => {
-    const declared = declare({ tasks: { fields: [{ name: 'status', type: 'string', values }] } });
-    const operations = await loadOperations({ ...project(), spaces: declared });
-    return printGatewaySchema(buildGatewaySchema(declared, [], operations));
-  };
   expect(await printWith(['A', 'B'])).toContain('a: TaskStatus!');
   await expect(printWith(['A'])).rejects.toThrow(
     'TaskStatus is already defined by spaces.tasks.fields[0].values',
