@@ -68,7 +68,7 @@ function disabledUnlessIn(plugins: readonly object[]): ApolloServerPlugin<Gatewa
 function applyPipeline(pipeline: Pipeline): ApolloServerPlugin<GatewayContext> {
   return {
     async requestDidStart({ request, contextValue }) {
-      const { tracker } = contextValue;
+      const { tracker, identity } = contextValue;
       const resolved = pipeline.prepare(request, contextValue);
       const refusal = 'document' in resolved ? null : resolved;
       const { persistedQuery = {}, ...extensions } = request.extensions ?? {};
@@ -85,7 +85,12 @@ function applyPipeline(pipeline: Pipeline): ApolloServerPlugin<GatewayContext> {
         async didEncounterErrors({ errors, document, request: { variables } }) {
           // Apollo Server formats the array that it hands to this hook.
           if (refusal !== null) Object.assign(errors, refusal, { length: refusal.length });
-          pipeline.handleErrors(errors, { tracker, document: refusal === null ? document : null, variables });
+          pipeline.handleErrors(errors, {
+            tracker,
+            identity,
+            document: refusal === null ? document : null,
+            variables,
+          });
         },
         async willSendResponse({ response: { http, body } }) {
           if (body.kind !== 'single') return;

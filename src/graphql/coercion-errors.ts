@@ -11,6 +11,7 @@ import {
   type GraphQLSchema,
   type VariableDefinitionNode,
 } from 'graphql';
+import { maxInputErrors } from '../errors.js';
 
 /*
  * graphql-js reports an invalid value (a salary of 1.5, an unknown enum value) only in a message. This file finds its field
@@ -83,8 +84,14 @@ function badValuesIn(
   const onError: Parameters<typeof coerceInputValue>[2] = (path, _value, { message: reason }) => {
     const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`));
     found.push({ field: root + steps.join(''), reason });
+    if (found.length === maxInputErrors) throw new RangeError('More errors than graphql-js reports');
   };
-  coerceInputValue(value, type, onError, hideSuggestions);
+  try {
+    coerceInputValue(value, type, onError, hideSuggestions);
+  } catch (error) {
+    // Also of a value that is nested too deeply.
+    if (!(error instanceof RangeError)) throw error;
+  }
   return found;
 }
 

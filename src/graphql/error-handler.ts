@@ -1,17 +1,23 @@
-import type { GraphQLError, GraphQLSchema } from 'graphql';
+import { getOperationAST, type GraphQLError, type GraphQLSchema } from 'graphql';
 import type { Logger } from 'pino';
+import type { Identity } from '../auth/identity.js';
 import { messageOf } from '../errors.js';
 import { cutTuples } from '../observability/log.js';
 import { MutationOutcomeUnknownError } from '../records/errors.js';
 import { OutcomeUnknownError, TransferUnconfirmedError } from '../replicaset/errors.js';
 import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js';
 import { internalCauseOf, isRetryable, idempotencyKeyExtension, requestIdKey } from './format-error.js';
+import { addInputErrors } from './input-errors.js';
+import type { FieldPermissions } from './permission-table.js';
 import { describeOperation } from '../observability/operation-log.js';
 import type { OperationTracker } from './operation-tracker.js';
 
 /** `document` and `variables` are absent if the operation failed before they were known. */
 export interface FailedOperation {
   readonly tracker: OperationTracker;
+  readonly identity?: Identity;
+  /** The default is that of the tracker, which knows none in an invalid document. */
+  readonly operationName?: string | null | undefined;
   readonly document?: InvalidOperation['document'] | null | undefined;
   readonly variables?: InvalidOperation['variables'] | null | undefined;
 }
@@ -19,14 +25,26 @@ export interface FailedOperation {
 /** Adds details to errors, and logs the causes that clients do not get. Must be called before the errors are formatted. */
 export type ErrorHandler = (errors: readonly GraphQLError[], operation: FailedOperation) => void;
 
+interface ErrorHandlerOptions {
+  readonly logger: Logger;
+  readonly introspection: boolean;
+  readonly permissions: FieldPermissions;
+}
+
 export function createErrorHandler(
   schema: GraphQLSchema,
-  { logger, introspection }: { readonly logger: Logger; readonly introspection: boolean },
+  { logger, introspection, permissions }: ErrorHandlerOptions,
 ): ErrorHandler {
   const hideSuggestions = !introspection;
-  return (errors, { tracker, document, variables }) => {
-    if (document != null)
-      addCoercionDetails(errors, { schema, document, variables: variables ?? {}, hideSuggestions });
+  return (errors, { tracker, identity, document, variables, operationName }) => {
+    if (document != null) {
+      const operation = { schema, document, variables: variables ?? {}, hideSuggestions };
+      const isPermitted = (coordinate: string): boolean =>
+        (permissions.get(coordinate) ?? []).every((each) => identity?.permissions.has(each));
+      addCoercionDetails(errors, operation);
+      const definition = getOperationAST(document, operationName ?? tracker.definition?.name?.value);
+      if (definition != null) addInputErrors(errors, { ...operation, definition, isPermitted });
+    }
     const repetitionKey = tracker.idempotencyKeys?.repetitionKey ?? null;
     for (const error of errors) {
       if (repetitionKey !== null && isRetryable(error))

@@ -109,8 +109,8 @@ function publicGraphQLError(error: GraphQLError, cause: GraphQLError): PublicErr
 /** Messages of unknown errors are never copied: they can contain hosts, files or functions. */
 function publicDomainError(error: unknown): PublicError | null {
   if (error instanceof BadInputError) {
-    const { field, reason, message } = error;
-    return { code: 'BAD_USER_INPUT', message, details: { field, reason } };
+    const { field, reason, errors, message } = error;
+    return { code: 'BAD_USER_INPUT', message, details: { field, reason, errors } };
   }
   if (error instanceof OperationError) return error;
   if (error instanceof UnauthenticatedError) return { code: 'UNAUTHENTICATED', message: error.message };
@@ -118,13 +118,11 @@ function publicDomainError(error: unknown): PublicError | null {
     return { code: 'AUTHENTICATION_UNAVAILABLE', message: error.message };
   if (error instanceof ForbiddenError) return { code: 'FORBIDDEN', message: error.message };
   if (error instanceof UnknownNodeError) {
-    const field = 'read.node';
-    const reason = `must be one of ${error.knownNodes.join(', ')}`;
-    return { code: 'BAD_USER_INPUT', message: `${field} ${reason}`, details: { field, reason } };
+    return publicDomainError(new BadInputError('read.node', `must be one of ${error.knownNodes.join(', ')}`));
   }
   if (error instanceof RecordError) {
-    const { code, id, field, message } = error;
-    return { code, message, details: { field, id } };
+    const { code, id, field, errors, message } = error;
+    return { code, message, details: { field, id, errors } };
   }
   if (error instanceof IdempotencyKeyReusedError) {
     const { idempotencyKey, message } = error;

@@ -65,7 +65,7 @@ export class Pipeline {
     this.schema = schema;
     this.authenticator = options.authenticator;
     this.createContext = createContextFactory(options);
-    this.handleErrors = createErrorHandler(schema, options);
+    this.handleErrors = createErrorHandler(schema, { ...options, permissions });
     this.prepare = createPrepare(schema, { ...options, permissions, handleErrors: this.handleErrors });
     this.subscribe = createSubscribe(permissionsWith(spaces), this.#format.bind(this), options);
   }

@@ -85,7 +85,7 @@ export function createPrepare(
     }
     if ('errors' in prepared) {
       const { document, errors } = prepared;
-      handleErrors(errors, { tracker, document, variables });
+      handleErrors(errors, { tracker, identity, document, operationName, variables });
       return errors;
     }
     const { document } = prepared;

@@ -26,12 +26,13 @@ export async function runOperation(
     return next(JSON.stringify({ errors }));
   }
   const { document, variableValues: variables, contextValue } = prepared;
+  const operation = { tracker, identity: contextValue.identity, document, variables };
   try {
     const result = isSubscription(prepared)
       ? await pipeline.subscribe(prepared)
       : await executePrepared(prepared);
     if (!(Symbol.asyncIterator in result))
-      return await next(JSON.stringify(pipeline.formatResult(result, { tracker, document, variables })));
+      return await next(JSON.stringify(pipeline.formatResult(result, operation)));
     for await (const text of untilAborted(result, contextValue.signal)) await next(text);
   } catch (error) {
     // Thrown by the event source of a subscription, not by graphql-js.

@@ -23,7 +23,7 @@ export async function handleJsonPost(
   reply: FastifyReply,
   { pipeline, context, mediaType }: JsonPostOptions,
 ): Promise<string> {
-  const { tracker } = context;
+  const { tracker, identity } = context;
   const { variables } = request;
   const prepared = pipeline.prepare(request, context);
   void reply.header('content-type', mediaType);
@@ -34,7 +34,12 @@ export async function handleJsonPost(
     return textOf({ errors });
   }
   const { document } = prepared;
-  const result = pipeline.formatResult(await executePrepared(prepared), { tracker, document, variables });
+  const result = pipeline.formatResult(await executePrepared(prepared), {
+    tracker,
+    identity,
+    document,
+    variables,
+  });
   // Without data nothing was executed: the variables are invalid.
   if (result.data === undefined) {
     void reply.code(statusForMediaType(400, { mediaType, errors: result.errors ?? [] }));

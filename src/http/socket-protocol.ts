@@ -132,10 +132,10 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
         send: (result) => extra.sendResult(id, result),
       } satisfies SocketOperation;
     },
-    onNext(_context, _id, request, { document }, result) {
+    onNext({ extra: { identity } }, _id, request, { document }, result) {
       const { variables } = request;
       const { pipeline, tracker } = operationOf(request);
-      return pipeline.formatResult(result, { tracker, document, variables });
+      return pipeline.formatResult(result, { tracker, identity, document, variables });
     },
     onComplete({ extra }, id) {
       extra.operations.end(id);

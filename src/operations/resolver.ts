@@ -1,10 +1,11 @@
 import { GraphQLError, type GraphQLFieldResolver } from 'graphql';
 import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
+import { parseBoth } from '../errors.js';
 import type { RecordContext } from '../records/context.js';
 import { IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/errors.js';
 import type { Input } from '../records/inputs.js';
-import { writeCallOf } from '../records/resolvers.js';
+import { writeCallOf } from '../records/mutations.js';
 import type { RowWrite, WriteCall } from '../records/writer.js';
 import {
   CancelledError,
@@ -50,8 +51,10 @@ export function resolverOf(
   const { root, name, place, returns } = operation;
   const path = `${place}: the result of ${name}`;
   return async (_source, given, context, info) => {
-    const call = root === 'Mutation' ? writeCallOf(given, context, info) : null;
-    const args = parseArguments(operation.args, given);
+    const [call, args] = parseBoth(
+      () => (root === 'Mutation' ? writeCallOf(given, context, info) : null),
+      () => parseArguments(operation.args, given),
+    );
     if (call === null) return parseResult(returns, (await run(operation, args, context)).value, path);
     return parseResult(
       { kind: 'nullable', of: returns },

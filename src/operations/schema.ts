@@ -1,9 +1,11 @@
 import { assertObjectType, extendSchema, GraphQLSchema, parse } from 'graphql';
 import { fieldScalars } from '../records/field-types.js';
+import type { Input } from '../records/inputs.js';
 import type { RequiredPermissions } from '../records/permissions.js';
 import type { OwnOperation, Shape } from './declaration.js';
 import { resolverOf } from './resolver.js';
 import { shapesOf, typeDefsOf } from './type-defs.js';
+import { parseArguments } from './values.js';
 
 // As for the mutations of a space.
 const transactionCost = 10;
@@ -26,18 +28,23 @@ export function addOperations(schema: GraphQLSchema, operations: readonly OwnOpe
   for (const operation of operations) {
     const { root, name, returns, cost } = operation;
     const work = root === 'Mutation' ? cost + transactionCost : cost;
-    extend(root, name, { resolve: resolverOf(operation), ...costOf(returns, work) });
+    const checkArguments = (given: Input) => parseArguments(operation.args, given);
+    extend(root, name, {
+      resolve: resolverOf(operation),
+      extensions: { cost: costOf(returns, work), checkArguments },
+    });
   }
   for (const shape of shapes) {
     if (shape.kind !== 'object') continue;
-    for (const [name, field] of Object.entries(shape.fields)) extend(shape.name, name, costOf(field, 0));
+    for (const [name, field] of Object.entries(shape.fields))
+      extend(shape.name, name, { extensions: { cost: costOf(field, 0) } });
   }
   return extended;
 }
 
 function costOf(shape: Shape, work: number): object {
   const max = maxItemsOf(shape);
-  return { extensions: { cost: { work, items: { max, otherwise: max } } } };
+  return { work, items: { max, otherwise: max } };
 }
 
 const maxItemsOf = (shape: Shape): number =>

@@ -1,5 +1,5 @@
 import { GraphQLID } from 'graphql';
-import { BadInputError } from '../errors.js';
+import { BadInputError, parseEach } from '../errors.js';
 import { InvalidStoredValueError } from '../records/errors.js';
 import { fieldScalars, fieldTypeOf } from '../records/field-types.js';
 import { parseSerialId, toIdPart } from '../records/ids.js';
@@ -57,7 +57,7 @@ function sentValueOf(plain: Input, field: SpaceField): unknown {
 }
 
 const mapFields = (fields: Shapes, convert: (shape: Shape, name: string) => unknown): Input =>
-  Object.fromEntries(Object.entries(fields).map(([name, shape]) => [name, convert(shape, name)]));
+  Object.fromEntries(parseEach(Object.entries(fields), ([name, shape]) => [name, convert(shape, name)]));
 
 /** The arguments in the order of their declaration, with null for omitted ones. @throws BadInputError */
 export const parseArguments = (fields: Shapes, given: Input, prefix = ''): Input =>
@@ -70,7 +70,7 @@ function parseArgument(shape: Shape, value: unknown, path: string): unknown {
   if (shape.kind === 'list' && Array.isArray(value)) {
     if (value.length > shape.max)
       throw new BadInputError(path, `must hold ${shape.max} values at most, not ${value.length}`);
-    return value.map((item, index) => parseArgument(shape.of, item, `${path}[${index}]`));
+    return parseEach(value, (item, index) => parseArgument(shape.of, item, `${path}[${index}]`));
   }
   const scalar = toPlain(value);
   return shape.kind === 'scalar' && shape.name === 'ID' ? parseSerialId(String(scalar), path) : scalar;

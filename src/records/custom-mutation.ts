@@ -4,7 +4,7 @@ import { parseId } from './ids.js';
 import { valuesIn } from './inputs.js';
 import { parsePageRequest, readPage } from './page.js';
 import { parseReadMode } from './read-mode.js';
-import { writeCallOf } from './resolvers.js';
+import { writeCallOf } from './mutations.js';
 import type { Row } from './row.js';
 import { findSpace } from './space.js';
 import { toStoredIn } from './values.js';

@@ -1,4 +1,5 @@
 import { GraphQLError } from 'graphql';
+import type { InputError } from '../errors.js';
 import type { Space, SpaceField } from './space.js';
 
 /** A write conflicts with the stored rows. Nothing was applied. */
@@ -9,12 +10,18 @@ export class RecordError extends Error {
   readonly id: string | null;
   /** The input that caused the error, such as `input.employees[3].id`. */
   readonly field: string;
+  /** This conflict, and the others of the same write. */
+  readonly errors: readonly InputError[];
 
-  constructor(message: string, { code, id, field }: { code: string; id: string | null; field: string }) {
+  constructor(
+    message: string,
+    { code, id, field, errors }: Pick<RecordError, 'code' | 'id' | 'field' | 'errors'>,
+  ) {
     super(message);
     this.code = code;
     this.id = id;
     this.field = field;
+    this.errors = errors;
   }
 }
 

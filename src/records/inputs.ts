@@ -1,6 +1,7 @@
 import { GraphQLID } from 'graphql';
-import { BadInputError } from '../errors.js';
+import { BadInputError, parseBoth, parseEach } from '../errors.js';
 import { fieldTypeOf } from './field-types.js';
+import { parseId } from './ids.js';
 import {
   changeableFieldsOf,
   isRequired,
@@ -11,7 +12,7 @@ import {
 } from './space.js';
 import type { StoredValue } from './stored-value.js';
 import { keyOfValues, parseOperand, parseValue, toStoredIn } from './values.js';
-import type { FieldValues, NewRow } from './writer.js';
+import type { FieldValues, NewRow, RowRemoval, RowUpdate } from './writer.js';
 
 /** An input object: its fields are those of the declaration. */
 export type Input = Readonly<Record<string, unknown>>;
@@ -19,68 +20,98 @@ export type Input = Readonly<Record<string, unknown>>;
 // The rows are one transaction. A larger one would delay other requests.
 const maxRowsPerRequest = 100;
 
-/** `path` names the input in errors. @throws BadInputError */
-export function parseNewRow(space: Space, input: Input, path: string): NewRow {
-  const values = space.fields.map((field): StoredValue => {
+/** The valid values of a new row. An invalid one leaves a hole. */
+type PartialRow = StoredValue[];
+
+/** `path` names the input in errors. @throws BadInputError with all errors, like the other functions here */
+export const parseNewRow = (space: Space, input: Input, path: string): NewRow =>
+  fillRow(space, input, { values: [], path });
+
+function fillRow(space: Space, input: Input, row: { values: PartialRow; path: string }): NewRow {
+  parseEach(space.fields, (field, index) => {
     const value = input[field.graphqlName] ?? null;
     // The node chooses the id, and stores the default.
-    if (value === null && !isRequired(space, field)) return null;
-    return parseValue(value, field, `${path}.${field.graphqlName}`);
+    const isOmitted = value === null && !isRequired(space, field);
+    row.values[index] = isOmitted ? null : parseValue(value, field, `${row.path}.${field.graphqlName}`);
   });
-  return { values, path };
+  return row;
 }
 
-/** @throws BadInputError */
 export function parseNewRows(space: Space, inputs: unknown, path: string): readonly NewRow[] {
-  const list: readonly Input[] = Array.isArray(inputs) ? inputs : [];
-  if (list.length === 0 || list.length > maxRowsPerRequest) {
-    throw new BadInputError(
-      path,
-      `must hold 1 to ${maxRowsPerRequest} ${space.names.many}, not ${list.length}`,
-    );
-  }
-  const rows = list.map((input, index) => parseNewRow(space, input, `${path}[${index}]`));
-  for (const fields of uniqueKeysOf(space)) assertDifferent(rows, fields);
-  return rows;
+  const rows = itemsOf(space, inputs, path).map((item) => ({ ...item, values: [] }));
+  return parseBoth(
+    () => parseEach(rows, (row) => fillRow(space, row.input, row)),
+    () => parseEach(uniqueKeysOf(space), (fields) => assertDifferent(rows, fields)),
+  )[0];
 }
 
-/** Rejects duplicates within a request. The node's error would name a row that was rolled back. @throws BadInputError */
+function itemsOf({ names }: Space, inputs: unknown, path: string): readonly { input: Input; path: string }[] {
+  const list = Array.isArray(inputs) ? inputs : [];
+  if (list.length === 0 || list.length > maxRowsPerRequest)
+    throw new BadInputError(path, `must hold 1 to ${maxRowsPerRequest} ${names.many}, not ${list.length}`);
+  return list.map((input, index) => ({ input: Object(input), path: `${path}[${index}]` }));
+}
+
+/** Rejects duplicates within a request. The node's error would name a row that was rolled back. */
 function assertDifferent(rows: readonly NewRow[], fields: Fields): void {
   const orOthers = fields
     .slice(1)
     .map(({ graphqlName }) => `, or ${graphqlName} must`)
     .join('');
   const paths = new Map<string, string>();
-  for (const { values, path } of rows) {
-    const key = keyOfValues(values, fields);
-    if (key === null) continue;
+  parseEach(rows, ({ values, path }) => {
+    const key = fields.every(({ index }) => index in values) ? keyOfValues(values, fields) : null;
+    if (key === null) return;
     const own = `${path}.${fields[0].graphqlName}`;
     const other = paths.get(key);
-    if (other !== undefined) throw new BadInputError(own, `must differ from ${other}${orOthers}`);
+    if (other !== undefined) throw duplicate(own, other + orOthers);
     paths.set(key, own);
-  }
+  });
 }
 
-/** The changes of an update: at least one field. @throws BadInputError */
-export function parseChanges(space: Space, input: Input): FieldValues {
+const duplicate = (field: string, other: string): BadInputError =>
+  new BadInputError(field, `must differ from ${other}`, [
+    { field, code: 'INVALID', reason: 'is already in the list' },
+  ]);
+
+const idIn = (space: Space, { id }: Input, path: string) => parseId(space, String(id), `${path}.id`);
+
+export function parseRemoval(space: Space, input: Input, path: string): RowRemoval {
+  const [id, expected] = parseBoth(
+    () => idIn(space, input, path),
+    () => parseExpected(space, input['expected'], path),
+  );
+  return { id, expected };
+}
+
+export function parseUpdate(space: Space, input: Input, path: string): RowUpdate {
+  const [{ id, expected }, changes] = parseBoth(
+    () => parseRemoval(space, input, path),
+    () => parseChanges(space, input, path),
+  );
+  return { id, changes, expected };
+}
+
+/** The changes of an update: at least one field. */
+export function parseChanges(space: Space, input: Input, path = 'input'): FieldValues {
   const changes = valuesIn(space, input, (value, field) =>
-    parseValue(value, field, `input.${field.graphqlName}`),
+    parseValue(value, field, `${path}.${field.graphqlName}`),
   );
   if (Object.keys(changes).length > 0) return changes;
   const names = changeableFieldsOf(space).map(({ graphqlName }) => graphqlName);
   // Created only here: the first ListFormat takes 20 ms. British English has no comma before "and".
   const list = new Intl.ListFormat('en-GB').format(names);
-  throw new BadInputError('input', `must have at least one of ${list}`);
+  throw new BadInputError(path, `must have at least one of ${list}`);
 }
 
 /** Limits are not checked: a stored value can be older than its limit. */
-export function parseExpected(space: Space, given: unknown): FieldValues {
+export function parseExpected(space: Space, given: unknown, path = 'input'): FieldValues {
   return valuesIn(space, Object(given ?? {}), (value, field) => {
     // Null is ignored for a field that is not nullable.
     if (value === null) return field.isNullable ? null : undefined;
     const isIdText = !field.isSerial && fieldTypeOf(field).scalar === GraphQLID;
     return isIdText
-      ? parseOperand(value, field, `input.expected.${field.graphqlName}`)
+      ? parseOperand(value, field, `${path}.expected.${field.graphqlName}`)
       : toStoredIn(field, value);
   });
 }
@@ -92,10 +123,10 @@ export function valuesIn(
   parse: (value: unknown, field: SpaceField) => StoredValue | undefined,
 ): FieldValues {
   const values: Record<string, StoredValue> = {};
-  for (const field of fields) {
+  parseEach(fields, (field) => {
     const given = input[field.graphqlName];
     const value = given === undefined || field.isKey ? undefined : parse(given, field);
     if (value !== undefined) values[field.name] = value;
-  }
+  });
   return values;
 }

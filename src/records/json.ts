@@ -1,4 +1,4 @@
-import { GraphQLError, GraphQLScalarType, valueFromASTUntyped } from 'graphql';
+import { GraphQLError, GraphQLScalarType, valueFromASTUntyped, type ValueNode } from 'graphql';
 import { loneSurrogate } from './texts.js';
 
 /** Tarantool encodes up to 128 levels, those of the row included. */
@@ -23,17 +23,17 @@ function problemWith(value: unknown, depth: number): string | null {
   return null;
 }
 
-function parseValue(value: unknown): unknown {
+function parseValue(value: unknown, nodes: ValueNode | null = null): unknown {
   const problem = problemWith(value, 0);
-  if (problem !== null) throw new GraphQLError(`JSON ${problem}`);
+  if (problem !== null) throw new GraphQLError(`JSON ${problem}`, { nodes });
   return value;
 }
 
 export const jsonScalar = new GraphQLScalarType({
   name: 'JSON',
   description: 'A JSON value, not its text. Integers beyond 2^53 are strings.',
-  parseValue,
-  parseLiteral: (node, variables) => parseValue(valueFromASTUntyped(node, variables)),
+  parseValue: (value) => parseValue(value),
+  parseLiteral: (node, variables) => parseValue(valueFromASTUntyped(node, variables), node),
 });
 
 const quoteLongInteger = (token: string): string =>

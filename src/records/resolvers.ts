@@ -1,12 +1,10 @@
 import type { GraphQLFieldMap, GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from './context.js';
-import { parseId, type Id } from './ids.js';
-import { parseChanges, parseExpected, parseNewRow, parseNewRows, type Input } from './inputs.js';
+import { parseId } from './ids.js';
 import { parsePageRequest, readPage, type PageArgs } from './page.js';
 import { parseReadMode, type ReadMode, type ReadOptions } from './read-mode.js';
 import { isSentAsStored, outputOf, Row } from './row.js';
-import { findSpace, mutationNamesOf, relationNameOf, type Space } from './space.js';
-import type { WriteCall, Written } from './writer.js';
+import { findSpace, relationNameOf, type Space } from './space.js';
 
 type Resolver = NonNullable<GraphQLFieldMap<Row, RecordContext>[string]['resolve']>;
 type Resolvers = Readonly<Record<string, Resolver>>;
@@ -26,54 +24,8 @@ export function resolversOf(space: Space, spaces: readonly Space[]): Readonly<Re
           context,
         ),
     },
-    Mutation: mutationsOf(space),
     [type]: { id: ({ id }) => id, ...readersOf(space), ...relationsOf(space, spaces) },
   };
-}
-
-function mutationsOf(space: Space): Resolvers {
-  const { one, many, type, types } = space.names;
-  const idOf = ({ id }: Input): Id => parseId(space, String(id), 'input.id');
-  const all = {
-    [`add${type}`]: mutation(one, async (input, { writer }, call) => {
-      const { result, bookmark } = await writer.add(space, [parseNewRow(space, input, 'input')], call);
-      return { result: result[0], bookmark };
-    }),
-    [`add${types}`]: mutation(many, (input, { writer }, call) =>
-      writer.add(space, parseNewRows(space, input[many], `input.${many}`), call),
-    ),
-    [`update${type}`]: mutation(one, (input, { writer }, call) => {
-      const update = {
-        id: idOf(input),
-        changes: parseChanges(space, input),
-        expected: parseExpected(space, input['expected']),
-      };
-      return writer.update(space, update, call);
-    }),
-    [`remove${type}`]: mutation(one, (input, { writer }, call) => writer.remove(space, idOf(input), call)),
-  };
-  return Object.fromEntries(Object.entries(all).filter(([name]) => mutationNamesOf(space).includes(name)));
-}
-
-/** A mutation whose payload has the result in `field`. */
-const mutation =
-  (
-    field: string,
-    write: (input: Input, context: RecordContext, call: WriteCall) => Promise<Written<unknown>>,
-  ): Resolver =>
-  async (_source, { input }: { input: Input }, context, info) => {
-    const { result, bookmark } = await write(input, context, writeCallOf(input, context, info));
-    return { [field]: result, bookmark };
-  };
-
-/** The options of a write for a mutation of the client. Call it before anything else in a resolver. */
-export function writeCallOf(
-  { idempotencyKey }: { readonly idempotencyKey?: unknown },
-  { idempotencyKeys, repeatableBy, deadlineAt, signal }: RecordContext,
-  { path }: GraphQLResolveInfo,
-): WriteCall {
-  const given = typeof idempotencyKey === 'string' ? idempotencyKey : null;
-  return { idempotencyKey: idempotencyKeys.next(given, path.key), repeatableBy, deadlineAt, signal };
 }
 
 /** Resolvers that read the fields of a row by index. */

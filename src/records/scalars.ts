@@ -57,16 +57,17 @@ export const decimalScalar = textScalar({
 export const isBase64 = (value: unknown): value is string =>
   typeof value === 'string' && Buffer.from(value, 'base64').toString('base64') === value;
 
-function parseBase64(value: unknown): string {
+function parseBase64(value: unknown, nodes: ValueNode | null = null): string {
   if (isBase64(value)) return value;
-  throw new GraphQLError('Base64 must be a text such as "aGk=", with padding and without spaces');
+  throw new GraphQLError('Base64 must be a text such as "aGk=", with padding and without spaces', { nodes });
 }
 
 export const base64Scalar = new GraphQLScalarType({
   name: 'Base64',
   description: 'Bytes in Base64 (RFC 4648), with padding.',
-  serialize: parseBase64,
-  parseValue: parseBase64,
+  serialize: (value) => parseBase64(value),
+  parseValue: (value) => parseBase64(value),
+  parseLiteral: (node) => parseBase64(node.kind === Kind.STRING ? node.value : null, node),
 });
 
 export function isAcceptedBy(scalar: GraphQLScalarType, value: unknown): boolean {

@@ -1,5 +1,6 @@
 import { extendSchema, GraphQLSchema, isObjectType, parse } from 'graphql';
 import { fieldTypeOf } from './field-types.js';
+import { mutationsOf } from './mutations.js';
 import { resolversOf } from './resolvers.js';
 import { rowClassOf, type Row } from './row.js';
 import { findSpace, type Space } from './space.js';
@@ -36,5 +37,7 @@ export function addSpaces(schema: GraphQLSchema, spaces: readonly Space[]): Grap
       field.resolve = resolve;
     }
   }
+  const mutations = extended.getMutationType()?.getFields();
+  for (const [name, parts] of spaces.flatMap(mutationsOf)) Object.assign(mutations?.[name] ?? {}, parts);
   return extended;
 }

@@ -1,4 +1,4 @@
-import { BadInputError } from '../errors.js';
+import { BadInputError, requiredInput } from '../errors.js';
 import { fieldTypeOf, fieldTypes, storedTypeOf, type TypeName } from './field-types.js';
 import { jsonScalar } from './json.js';
 import type { SpaceField } from './space.js';
@@ -21,7 +21,9 @@ export function parseValue(given: unknown, field: SpaceField, path: string): Sto
   const value = toStoredIn(field, given);
   if (value === null) {
     if (field.isNullable) return null;
-    throw new BadInputError(path, 'must not be null: leave it out to keep what is there');
+    throw new BadInputError(path, 'must not be null: leave it out to keep what is there', [
+      requiredInput(path),
+    ]);
   }
   const { check = checkType, write } = fieldTypeOf(field);
   assertValid(path, check(value, field));

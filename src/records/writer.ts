@@ -30,12 +30,15 @@ export interface NewRow {
   readonly path: string;
 }
 
-export interface RowUpdate {
+export interface RowRemoval {
   readonly id: Id;
-  /** Other fields stay. */
-  readonly changes: FieldValues;
   /** The values that the row must still have; otherwise nothing is changed. */
   readonly expected: FieldValues;
+}
+
+export interface RowUpdate extends RowRemoval {
+  /** Other fields stay. */
+  readonly changes: FieldValues;
 }
 
 /** One write of a transaction. */
@@ -179,9 +182,8 @@ export class RecordWriter {
       throw new MutationOutcomeUnknownError(idempotencyKey, { cause: error });
     }
     if (reply.status === 'rejected') {
-      const path = pathAt(Number(reply['place']));
       const idField = (request.operation === 'add' ? request.space?.key[0].graphqlName : null) ?? 'id';
-      throw errorOf(reply, { idempotencyKey, path, idField, maxUpdates });
+      throw errorOf(reply, { idempotencyKey, pathAt, idField, maxUpdates });
     }
     const { rows, applied_at: appliedAt } = reply;
     if (typeof appliedAt !== 'number') throw new TypeError('A written reply without its place in the order');

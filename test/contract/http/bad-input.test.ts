@@ -205,6 +205,13 @@ async function expectBadInput(
     code: 'BAD_USER_INPUT',
     field,
     reason: expect.stringMatching(reason),
+    errors: [
+      {
+        field: expect.stringContaining(field),
+        code: expect.stringMatching(/^(REQUIRED|INVALID)$/),
+        reason: expect.stringMatching(/^(must|is) /),
+      },
+    ],
   });
   expect(gateway.replicaSet.calls).toEqual([]);
   expect(gateway.logged()).not.toContain('"level":50');

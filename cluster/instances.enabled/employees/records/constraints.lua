@@ -81,20 +81,22 @@ local function is_dangling(space, field, row, known)
     return not has_target(field, row) and (field.references ~= space.name or values.key_of({field}, row) ~= values.key_of(space.key, row))
 end
 
--- Returns a rejection for a duplicate or a dangling reference, or nil. `previous` is nil for a new row.
+-- Returns one rejection for all duplicates and dangling references, or nil. `previous` is nil for a new row.
 function constraints.check(space, row, previous, known)
+    local rejection
     for _, unique in ipairs(space.unique_keys) do
         local other = find_duplicate(space, unique, row, previous)
         if other ~= nil then
-            return rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other), field = unique.name})
+            rejection = rejections.join(rejection, rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other), field = unique.name}))
         end
     end
     for _, field in ipairs(space.fields) do
         if field.references ~= nil and is_new({field}, row, previous) and is_dangling(space, field, row, known) then
-            return rejections.of_row(spaces.declared[field.references], '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
+            local missing = rejections.of_row(spaces.declared[field.references], '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
+            rejection = rejections.join(rejection, missing)
         end
     end
-    return nil
+    return rejection
 end
 
 -- True if another row in vinyl, or else in memtx, refers to this key. Refuses the request if an index for that is missing.

@@ -45,6 +45,12 @@ function new_keys.check(space, row)
     end
 end
 
+-- Returns a rejection if the row has a key, and another row has the same.
+function new_keys.check_unused(space, row)
+    local other = row[space.key[1].number] ~= nil and box.space[space.name]:get(binary.pack(rows.key_of(space.key, row)))
+    return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
+end
+
 -- Adds the omitted key to a row, unless the index does. Returns a rejection, or nil.
 function new_keys.complete(space, row)
     if space.has_serial_ids and row[1] == nil then
@@ -57,8 +63,7 @@ function new_keys.complete(space, row)
             row[field.number], is_given = field.type_name == 'uuid' and uuid.new() or box.NULL, false
         end
     end
-    local other = is_given and box.space[space.name]:get(binary.pack(rows.key_of(space.key, row)))
-    return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
+    return is_given and new_keys.check_unused(space, row) or nil
 end
 
 return new_keys

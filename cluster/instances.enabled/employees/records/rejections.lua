@@ -5,6 +5,8 @@ local rejections = {}
 
 -- Characters.
 local MAX_MESSAGE_LENGTH = 400
+-- In one reply: `maxInputErrors` of the gateway.
+local MAX_REJECTIONS = 100
 -- The codes of errors that say nothing about the row, or for which records/write.lua has a reply.
 local IS_PASSED_ON = {}
 for name in ([[
@@ -25,6 +27,26 @@ end
 function rejections.invalid(message)
     message = utf8.len(message) and utf8.sub(message, 1, MAX_MESSAGE_LENGTH) or 'the space has refused the write'
     return {status = 'rejected', code = 'INVALID_WRITE', message = message}
+end
+
+-- Returns the first rejection, with the second and its `others` added to its own `others`. Each can be nil. `place` is
+-- that of the second one's row in the request, from 0.
+function rejections.join(first, second, place)
+    if second == nil then
+        return first
+    end
+    local added = {second, unpack(second.others or {})}
+    second.others = nil
+    for _, each in ipairs(added) do
+        each.place = place
+        if first == nil then
+            first = each
+        elseif #(first.others or {}) < MAX_REJECTIONS - 1 then
+            first.others = first.others or {}
+            table.insert(first.others, {code = each.code, field = each.field, message = each.message, place = place})
+        end
+    end
+    return first
 end
 
 local function of_error(space, err, id)

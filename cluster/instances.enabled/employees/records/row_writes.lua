@@ -8,12 +8,13 @@ local ids = require('records.ids')
 local new_keys = require('records.new_keys')
 local rejections = require('records.rejections')
 local spaces = require('records.spaces')
+local values = require('records.values')
 local wire = require('records.wire')
 
 -- add_row(), update() and remove() return the row, or nil and a rejection. `known` is from constraints.look_ahead().
 local function add_row(space, given, known)
     local row = table.copy(given)
-    local rejection = new_keys.complete(space, row) or constraints.check(space, row, nil, known)
+    local rejection = rejections.join(new_keys.complete(space, row), constraints.check(space, row, nil, known))
     if rejection ~= nil then
         return nil, rejection
     end
@@ -79,13 +80,34 @@ local function remove(space, write)
     return not (space.is_existing and box.space[space.name]:get(write.key)) and row or nil
 end
 
+-- Adds the conflicts of the rows after a rejected one. They are not inserted: that would use up ids, and call triggers.
+local function check_remaining(space, rows, known, rejection)
+    local is_listed = {}
+    for i, row in ipairs(rows) do
+        if i - 1 > rejection.place then
+            local has_target = table.copy(known[i] or {})
+            for _, field in ipairs(space.fields) do
+                if field.references == space.name then
+                    has_target[field] = is_listed[values.key_of({field}, row)]
+                end
+            end
+            rejections.join(rejection, new_keys.check_unused(space, row), i - 1)
+            rejections.join(rejection, constraints.check(space, row, nil, has_target), i - 1)
+        end
+        local key = values.key_of(space.key, row)
+        if key ~= nil then
+            is_listed[key] = true
+        end
+    end
+    return rejection
+end
+
 local function add(space, rows, known)
     local added, rejection = {}, nil
     for i, row in ipairs(rows) do
         added[i], rejection = rejections.catch(add_row, space, row, known[i])
         if rejection ~= nil then
-            rejection.place = i - 1
-            return rejection
+            return check_remaining(space, rows, known, rejections.join(nil, rejection, i - 1))
         end
     end
     return {status = 'ok', rows = wire.rows(space, added)}
