@@ -76,14 +76,12 @@ export function parseBoth<A, B>(parseFirst: () => A, parseSecond: () => B): [A, 
   return [first, parseSecond()];
 }
 
+/** Keeps the first error of each field. */
 function joinErrors(first: BadInputError | null, next: unknown): BadInputError {
   if (!(next instanceof BadInputError)) throw next;
   if (first === null) return next;
-  return new BadInputError(
-    first.field,
-    first.reason,
-    [...first.errors, ...next.errors].slice(0, maxInputErrors),
-  );
+  const added = next.errors.filter(({ field }) => !first.errors.some((known) => known.field === field));
+  return new BadInputError(first.field, first.reason, [...first.errors, ...added].slice(0, maxInputErrors));
 }
 
 /**

@@ -13,6 +13,7 @@ import { DeclarationProblem } from '../leadership/topology.type.js';
 import type { OwnOperation } from '../operations/declaration.js';
 import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
+import { addBatchMutations } from '../records/batch-mutations.js';
 import { addChanges } from '../records/changes/schema.js';
 import { avoiding } from '../records/names.js';
 import { addSpaces, rowTypesOf } from '../records/schema.js';
@@ -57,7 +58,7 @@ export function buildGatewaySchema(
     resolvers: [LeadershipResolver, ...others],
     orphanedTypes: rowTypesOf(spaces),
   });
-  return addChanges(addOperations(addSpaces(schema, spaces), operations), spaces);
+  return addChanges(addBatchMutations(addOperations(addSpaces(schema, spaces), operations), spaces), spaces);
 }
 
 /** Version 0.3 did not have these types, so a project can have their names. */

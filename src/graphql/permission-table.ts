@@ -10,7 +10,7 @@ export function validateFieldPermissions(
   table: RequiredPermissions,
   schema: GraphQLSchema,
 ): FieldPermissions {
-  const fieldPermissions = new Map(Object.entries(table));
+  const fieldPermissions = new Map([...Object.entries(table), ...copiedPermissions(table, schema)]);
   const problems = [
     ...rootFieldsOf(schema)
       .filter((coordinate) => !fieldPermissions.has(coordinate))
@@ -21,6 +21,20 @@ export function validateFieldPermissions(
   ];
   if (problems.length > 0) throw new Error(`Invalid field permissions: ${problems.join(', ')}`);
   return fieldPermissions;
+}
+
+/** A field with `extensions.permissionsOf` requires the same as that coordinate. */
+function* copiedPermissions(
+  table: RequiredPermissions,
+  schema: GraphQLSchema,
+): Iterable<[string, readonly string[]]> {
+  for (const type of Object.values(schema.getTypeMap())) {
+    if (!isObjectType(type) && !isInputObjectType(type)) continue;
+    for (const { name, extensions } of Object.values(type.getFields())) {
+      const permissions = table[extensions.permissionsOf ?? ''];
+      if (permissions !== undefined) yield [`${type.name}.${name}`, permissions];
+    }
+  }
 }
 
 /** The permissions that `@Authorized` requires of the root fields of these resolvers. */

@@ -1,7 +1,7 @@
 import { GraphQLID } from 'graphql';
 import { BadInputError, parseBoth, parseEach } from '../errors.js';
 import { fieldTypeOf } from './field-types.js';
-import { parseId } from './ids.js';
+import { keyOfId, parseId } from './ids.js';
 import {
   changeableFieldsOf,
   isRequired,
@@ -18,7 +18,7 @@ import type { FieldValues, NewRow, RowRemoval, RowUpdate } from './writer.js';
 export type Input = Readonly<Record<string, unknown>>;
 
 // The rows are one transaction. A larger one would delay other requests.
-const maxRowsPerRequest = 100;
+export const maxRowsPerRequest = 100;
 
 /** The valid values of a new row. An invalid one leaves a hole. */
 type PartialRow = StoredValue[];
@@ -90,6 +90,29 @@ export function parseUpdate(space: Space, input: Input, path: string): RowUpdate
     () => parseChanges(space, input, path),
   );
   return { id, changes, expected };
+}
+
+/** The items of a mutation that updates or removes rows: each row once. */
+export function parseItems<T>(
+  space: Space,
+  inputs: unknown,
+  parse: (input: Input, path: string) => T,
+): readonly T[] {
+  const paths = new Map<string | number, string>();
+  const assertFirst = (input: Input, path: string): void => {
+    const key = keyOfId(space, idIn(space, input, path));
+    const other = paths.get(key);
+    if (other !== undefined) throw duplicate(`${path}.id`, `${other}.id`);
+    paths.set(key, path);
+  };
+  return parseEach(
+    itemsOf(space, inputs, `input.${space.names.many}`),
+    ({ input, path }) =>
+      parseBoth(
+        () => assertFirst(input, path),
+        () => parse(input, path),
+      )[1],
+  );
 }
 
 /** The changes of an update: at least one field. */

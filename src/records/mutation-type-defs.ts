@@ -57,10 +57,7 @@ input Add${types}Input {
 ${ifUpdatable(`
 "Must have at least one field to change."
 input Update${type}Input {
-  id: ID!
-  ${lines(fields, changedField)}
-  "Fields of the ${one} as you read it. The update fails with ${code}_CHANGED if it has changed since."
-  expected: Expected${type}Input
+  ${itemFields(space, 'update')}
   ${idempotencyKey}
 }
 
@@ -70,7 +67,7 @@ input Expected${type}Input {
 }`)}
 
 input Remove${type}Input {
-  id: ID!
+  ${itemFields(space, 'remove')}
   ${idempotencyKey}
 }
 
@@ -98,6 +95,50 @@ type Remove${type}Payload {
   ${one}: ${type}!
   ${bookmark}
 }`;
+}
+
+export interface BatchNames {
+  readonly verb: 'update' | 'remove';
+  readonly name: string;
+  readonly input: string;
+  readonly item: string;
+  readonly payload: string;
+}
+
+/** A mutation that updates or removes many rows. */
+export function defineBatchMutation(space: Space, { verb, name, input, item, payload }: BatchNames): string {
+  const { many, type } = space.names;
+  return `
+extend type Mutation {
+  ${text(`Like \`${verb}${type}\`, for several ${many} in one transaction.`, space.isSync ? null : asynchronous)}
+  ${name}(input: ${input}!): ${payload}
+}
+
+input ${input} {
+  "1 to 100 items with different ids. If one item fails, nothing is ${verb}d."
+  ${many}: [${item}!]!
+  ${idempotencyKey}
+}
+
+input ${item} {
+  ${itemFields(space, verb)}
+}
+
+type ${payload} {
+  "The ${verb}d ${many}, in the order of the input."
+  ${many}: [${type}!]!
+  ${bookmark}
+}`;
+}
+
+function itemFields(space: Space, verb: BatchNames['verb']): string {
+  const { one, type, code } = space.names;
+  const fields = changeableFieldsOf(space);
+  if (fields.length === 0) return 'id: ID!';
+  return `id: ID!
+  ${verb === 'update' ? lines(fields, changedField) : ''}
+  "Fields of the ${one} as you read it. The ${verb === 'update' ? 'update' : 'removal'} fails with ${code}_CHANGED if it has changed since."
+  expected: Expected${type}Input`;
 }
 
 function newField(space: Space, field: SpaceField): string {

@@ -36,7 +36,7 @@ export function mutationsOf(space: Space): readonly (readonly [string, Mutation]
     }),
     [`remove${type}`]: mutation(one, {
       parse: (input) => parseRemoval(space, input, 'input'),
-      write: (writer, removal, call) => writer.remove(space, removal.id, call),
+      write: (writer, removal, call) => writer.remove(space, removal, call),
     }),
   }).filter(([name]) => mutationNamesOf(space).includes(name));
 }
@@ -47,7 +47,7 @@ interface Steps<T> {
 }
 
 /** A mutation whose payload has the result in `field`. */
-function mutation<T>(field: string, { parse, write }: Steps<T>): Mutation {
+export function mutation<T>(field: string, { parse, write }: Steps<T>): Mutation {
   return {
     async resolve(_source, { input }: { input: Input }, context, info) {
       const [call, parsed] = parseBoth(

@@ -100,9 +100,29 @@ export class RecordWriter {
   }
 
   /** Resolves to the removed row. */
-  remove(space: Space, id: Id, call: WriteCall): Promise<Written<Row>> {
-    const request = { space, operation: 'remove', arguments: { id } };
-    return this.#write(request, call, (rows) => parseOnlyRow(space, rows));
+  remove(space: Space, { id, expected }: RowRemoval, call: WriteCall): Promise<Written<Row>> {
+    // Older nodes refuse `expected`, even an empty one.
+    const given = Object.keys(expected).length > 0 ? { id, expected } : { id };
+    return this.#write({ space, operation: 'remove', arguments: given }, call, (rows) =>
+      parseOnlyRow(space, rows),
+    );
+  }
+
+  /** Updates or removes all rows, or none. The result has the order of the input. */
+  changeMany(
+    space: Space,
+    {
+      verb,
+      items,
+    }: { readonly verb: 'update' | 'remove'; readonly items: readonly (RowUpdate | RowRemoval)[] },
+    call: WriteCall,
+  ): Promise<Written<readonly Row[]>> {
+    return this.#write(
+      { space, operation: `${verb}_many`, arguments: { items } },
+      call,
+      (rows) => parseRows(space, rows),
+      (index) => `input.${space.names.many}[${index}]`,
+    );
   }
 
   /**

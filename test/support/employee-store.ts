@@ -41,7 +41,7 @@ export class EmployeeStore {
   }
 
   async remove(id: number, call: WriteCall): Promise<void> {
-    await this.#writer.remove(this.#space, id, call);
+    await this.#writer.remove(this.#space, { id, expected: {} }, call);
   }
 
   /** Null if there is no such employee. */

@@ -86,6 +86,7 @@ describe.each<[string, Operation]>([
 
 test.each([
   ['addUsers', { users: [valid, mix] }, 'input.users[1]'],
+  ['updateUsers', { users: [{ id: 1, email: null, ...mix }] }, 'input.users[0]'],
   ['updateUser', { id: 1, email: null, ...mix }, 'input'],
 ])('%s has them too', async (name, input, path) => {
   const [list] = await listsOf(call(name, input));
@@ -116,6 +117,13 @@ test.each([
   ['addUsers', { users: [valid, 7] }, 'input.users[1] INVALID must be an object'],
   ['updateUser', { id: 1, age: 1e12 }, 'input.age INVALID is too large'],
   ['updateUser', { age: 1 }, 'input.id REQUIRED is required'],
+  ['removeUsers', { users: [{ id: 1 }, { id: '1' }] }, 'input.users[1].id INVALID is already in the list'],
+  [
+    'removeUsers',
+    { users: [{ id: 0 }] },
+    'input.users[0].id INVALID must be a whole number from 1 to 9007199254740991',
+  ],
+  ['updateUsers', { users: [] }, 'input.users INVALID must hold 1 to 100 users, not 0'],
 ])('one mistake is one entry: %s of %j', async (name, input, entry) => {
   expect(await listsOf(call(name, input))).toEqual([[entry]]);
 });

@@ -55,7 +55,22 @@ test.each([
     'UpdateEmployeeInput.email',
     'mutation { updateEmployee(input: {id: 1, email: "jane@example.com"}) { bookmark } }',
   ],
+  [
+    'emails:read',
+    'UpdateEmployeesItem.email',
+    'mutation { updateEmployees(input: {employees: {id: 1, email: "a"}}) { bookmark } }',
+  ],
+  [
+    'emails:read',
+    'ExpectedEmployeeInput.email',
+    'mutation { removeEmployees(input: {employees: {id: 1, expected: {email: "a"}}}) { bookmark } }',
+  ],
   // Whether it is the mentor of another.
+  [
+    'mentors:read',
+    'Mutation.removeEmployees',
+    'mutation { removeEmployees(input: {employees: {id: 1}}) { bookmark } }',
+  ],
   ['mentors:read', 'Mutation.removeEmployee', 'mutation { removeEmployee(input: {id: 1}) { bookmark } }'],
 ])('without %s, an operation with %s is rejected', async (permission, coordinate, query) => {
   await startWithout(permission);

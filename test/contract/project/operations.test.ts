@@ -187,3 +187,19 @@ test('a function reads and writes rows with a composite key and JSON', async () 
   await append('{ dark: true }');
   expect(await append('"x"')).toEqual({ id: `${owner}:a%3Ab`, value: [{ dark: true }, 'x'] });
 });
+
+test('all invalid arguments are reported at once', async () => {
+  expect(await ask('mutation { found(staff: [{name: 7}, {name: "A", id: 0}]) { size } }')).toMatchObject({
+    errors: [{ field: 'title', code: 'REQUIRED' }, { field: 'staff[0].name' }, { field: 'staff[1].id' }],
+  });
+  expect(await ask('{ echo(at: "today", large: 1, price: 1, level: HIGH) { at } }')).toMatchObject({
+    errors: [{ field: 'at' }, { field: 'level', reason: 'must be one of LOW' }],
+  });
+});
+
+test('a generated mutation gives way to an operation, and each keeps its permissions', async () => {
+  const generated = 'mutation { removeTeams_(input: {teams: {id: 999}}) { bookmark } }';
+  expect(await ask('mutation { removeTeams { isOwn } }', { lacks: 'teams:write' })).toEqual({ isOwn: true });
+  expect(await ask(generated, { lacks: 'teams:write' })).toMatchObject({ code: 'FORBIDDEN' });
+  expect(await ask(generated)).toMatchObject({ code: 'TEAM_NOT_FOUND' });
+});

@@ -35,15 +35,30 @@ describe('a public error', () => {
   test.each<[Error, object]>([
     [
       new BadInputError('input.name', 'must not be blank'),
-      { code: 'BAD_USER_INPUT', field: 'input.name', reason: 'must not be blank' },
+      {
+        code: 'BAD_USER_INPUT',
+        field: 'input.name',
+        reason: 'must not be blank',
+        errors: [expect.any(Object)],
+      },
     ],
     [
       new UnknownNodeError('x', ['a', 'b']),
-      { code: 'BAD_USER_INPUT', field: 'read.node', reason: 'must be one of a, b' },
+      {
+        code: 'BAD_USER_INPUT',
+        field: 'read.node',
+        reason: 'must be one of a, b',
+        errors: [expect.any(Object)],
+      },
     ],
     [
-      new RecordError('Room 7 exists already', { code: 'ROOM_EXISTS', field: 'input.id', id: '7' }),
-      { code: 'ROOM_EXISTS', field: 'input.id', id: '7' },
+      new RecordError('Room 7 exists already', {
+        code: 'ROOM_EXISTS',
+        field: 'input.id',
+        id: '7',
+        errors: [],
+      }),
+      { code: 'ROOM_EXISTS', field: 'input.id', id: '7', errors: [] },
     ],
     [new IdempotencyKeyReusedError('k'), { code: 'IDEMPOTENCY_KEY_REUSED', idempotencyKey: 'k' }],
     [new IdsExhaustedError(), { code: 'IDS_EXHAUSTED' }],

@@ -51,6 +51,8 @@ const newRows = (...values: readonly NewRow['values'][]): readonly NewRow[] =>
 /** Every write gets this reply. */
 const respondWith = (reply: Reply) => (replicaSet.records.call = () => reply);
 
+const byId = (id: number) => ({ id, expected: {} });
+
 test('a write carries its key, and its deadline as wall-clock time for older nodes', async () => {
   // Without the last fields if they have no value: an older node does not know them.
   await writer.add(desks, newRows([null, 1, null], [9, 2, 'red']), callWith('abc', 'ada'));
@@ -81,7 +83,7 @@ test('results are rows: as added, as changed, as removed', async () => {
   const update = { id: 7, changes: { colour: 'red' }, expected: { colour: null } };
   const { result: changed } = await writer.update(desks, update, callWith('b'));
   expect(changed).toMatchObject({ id: 7, officeRoomId: 1, colour: 'red' });
-  expect((await writer.remove(desks, 7, callWith('c'))).result).toMatchObject({ id: 7, colour: 'red' });
+  expect((await writer.remove(desks, byId(7), callWith('c'))).result).toMatchObject({ id: 7, colour: 'red' });
   const repaint = [8, 9].map((room) => ({ id: room, changes: { room_title: `Room ${room}` }, expected: {} }));
   const { result: all } = await writer.updateAll(rooms, repaint, {
     ...callWith('d'),
@@ -93,12 +95,16 @@ test('results are rows: as added, as changed, as removed', async () => {
 
 test('a repetition gets the first result and its bookmark; with the key of another request it is rejected', async () => {
   const appliedAt = clock.date().getTime();
-  const first = await writer.remove(desks, 7, callWith('abc', 'ada'));
+  const first = await writer.remove(desks, byId(7), callWith('abc', 'ada'));
   expect(decodeBookmark(first.bookmark, '')).toEqual({ requestId: 'abc', appliedAt });
   clock.advance(500);
-  expect(await writer.remove(desks, 7, callWith('abc', 'ada'))).toEqual(first);
-  await expect(writer.remove(desks, 8, callWith('abc', 'ada'))).rejects.toThrow(IdempotencyKeyReusedError);
-  await expect(writer.remove(desks, 7, callWith('abc', 'bob'))).rejects.toThrow(IdempotencyKeyReusedError);
+  expect(await writer.remove(desks, byId(7), callWith('abc', 'ada'))).toEqual(first);
+  await expect(writer.remove(desks, byId(8), callWith('abc', 'ada'))).rejects.toThrow(
+    IdempotencyKeyReusedError,
+  );
+  await expect(writer.remove(desks, byId(7), callWith('abc', 'bob'))).rejects.toThrow(
+    IdempotencyKeyReusedError,
+  );
 });
 
 describe('a rejection has its code, the id of the row, and the path of the input', () => {
@@ -135,7 +141,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
     ],
     [
       'a row that does not exist',
-      () => writer.remove(desks, 8, callWith('a')),
+      () => writer.remove(desks, byId(8), callWith('a')),
       { code: 'DESK_NOT_FOUND', id: '8', field: 'input.id' },
     ],
     [
@@ -145,7 +151,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
     ],
     [
       'a row that others refer to',
-      () => writer.remove(rooms, 1, callWith('a')),
+      () => writer.remove(rooms, byId(1), callWith('a')),
       { code: 'OFFICE_ROOM_IN_USE', id: '1', field: 'input.id' },
     ],
   ])('%s', async (_name, write, expected) => {
@@ -168,12 +174,12 @@ test('an unknown outcome names the key to repeat the mutation with; other failur
   });
   const failures: Error[] = [unknown, unavailable];
   replicaSet.beforeCall = () => Promise.reject(failures.shift());
-  await expect(writer.remove(desks, 7, callWith('abc'))).rejects.toMatchObject({
+  await expect(writer.remove(desks, byId(7), callWith('abc'))).rejects.toMatchObject({
     name: 'MutationOutcomeUnknownError',
     idempotencyKey: 'abc',
     cause: unknown,
   });
-  await expect(writer.remove(desks, 7, callWith('abc'))).rejects.toBe(unavailable);
+  await expect(writer.remove(desks, byId(7), callWith('abc'))).rejects.toBe(unavailable);
 });
 
 test.each<[string, Reply]>([
@@ -182,5 +188,7 @@ test.each<[string, Reply]>([
   ['with an unknown rejection', { status: 'rejected', code: 'LATER' }],
 ])('a reply %s is an error', async (_name, reply) => {
   respondWith(reply);
-  await expect(writer.remove(desks, 7, callWith('a'))).rejects.toThrow(/Not one row|without its place|LATER/);
+  await expect(writer.remove(desks, byId(7), callWith('a'))).rejects.toThrow(
+    /Not one row|without its place|LATER/,
+  );
 });

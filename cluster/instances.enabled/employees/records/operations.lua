@@ -1,5 +1,5 @@
--- The write operations: add, update, remove, and a batch of these. parse() validates the arguments before the
--- transaction, and returns a function to run inside it.
+-- The write operations: add, update and remove, of one row or many, and a batch of these. parse() validates the arguments
+-- before the transaction, and returns a function to run inside it.
 local constraints = require('records.constraints')
 local new_keys = require('records.new_keys')
 local rejections = require('records.rejections')
@@ -54,23 +54,23 @@ function parse.add(space, given)
     return function() return space.add_obstacle and rejections.invalid(space.add_obstacle) or row_writes.add(space, rows, known) end
 end
 
-function parse.remove(space, given, key)
-    local write = {id = given.id, key = key, is_referenced = constraints.is_referenced(space, key, not space.is_vinyl)}
-    return function() return row_writes.remove(space, write) end
+-- Returns why no row can have this id, or nil and its key.
+local function parse_id(space, id)
+    local field, key = space.key[1], wire.parse_id(space, id)
+    if field.is_serial then
+        return (id == nil or type(id) == 'string') and 'must be a number' or values.check(field, id), key
+    end
+    return key == nil and 'must have the type of the key' or nil, key
 end
 
-function parse.update(space, given, key)
-    validation.check_keys(given.changes, space.by_name, 'a write')
-    validation.check_keys(given.expected, space.by_name, 'a write')
-    local changes, expected = {}, {}
-    for name, value in pairs(given.changes) do
-        local field = space.by_name[name]
-        local problem, stored = values.check(field, value)
-        if problem ~= nil or field.is_key then
-            return invalid(field, problem or 'belongs to the key')
-        end
-        changes[field.number] = stored == nil and box.NULL or stored
+-- Returns what an update and a removal have in common, or nil and a message, like the two functions below.
+local function parse_target(space, given)
+    local problem, key = parse_id(space, given.id)
+    if problem ~= nil then
+        return invalid(space.key[1], problem)
     end
+    validation.check_keys(given.expected, space.by_name, 'a write')
+    local expected = {}
     for name, value in pairs(given.expected or {}) do
         local field = space.by_name[name]
         local wanted = {field = field}
@@ -81,26 +81,74 @@ function parse.update(space, given, key)
         end
         table.insert(expected, wanted)
     end
-    local write, known = {id = given.id, key = key, changes = changes, expected = expected}, constraints.look_ahead(space, changes)
-    return function() return row_writes.update(space, write, known) end
+    return {id = given.id, key = key, expected = expected}
+end
+
+local function parse_removal(space, given)
+    local write, message = parse_target(space, given)
+    if write ~= nil then
+        write.is_referenced = constraints.is_referenced(space, write.key, not space.is_vinyl)
+    end
+    return write, message
+end
+
+local function parse_update(space, given)
+    local write, message = parse_target(space, given)
+    if write == nil then
+        return nil, message
+    end
+    validation.check_keys(given.changes, space.by_name, 'a write')
+    local changes = {}
+    for name, value in pairs(given.changes) do
+        local field = space.by_name[name]
+        local problem, stored = values.check(field, value)
+        if problem ~= nil or field.is_key then
+            return invalid(field, problem or 'belongs to the key')
+        end
+        changes[field.number] = stored == nil and box.NULL or stored
+    end
+    write.changes, write.known = changes, constraints.look_ahead(space, changes)
+    return write
+end
+
+local function of_one_row(parse_row, apply)
+    return function(space, given)
+        local write, message = parse_row(space, given)
+        return write and function() return apply(space, write) end, message
+    end
+end
+
+local function of_many_rows(parse_row, apply, keys)
+    return function(space, given)
+        if #given.items < 1 or #given.items > MAX_ROWS then
+            validation.refuse('a write of %d rows', #given.items)
+        end
+        local writes, message = {}, nil
+        for i, item in ipairs(given.items) do
+            validation.check_keys(item, keys, 'a write')
+            writes[i], message = parse_row(space, item)
+            if message ~= nil then
+                return nil, message
+            end
+        end
+        return function() return apply(space, writes) end
+    end
 end
 
 local ARGUMENTS = {
     add = validation.set({'rows'}),
     update = validation.set({'id', 'changes', 'expected'}),
-    remove = validation.set({'id'}),
+    remove = validation.set({'id', 'expected'}),
+    update_many = validation.set({'items'}),
+    remove_many = validation.set({'items'}),
     batch = validation.set({'writes'}),
 }
 local WRITE = validation.set({'space', 'operation', 'arguments'})
 
--- Returns why no row can have this id, or nil and its key.
-local function parse_id(space, id)
-    local field, key = space.key[1], wire.parse_id(space, id)
-    if field.is_serial then
-        return (id == nil or type(id) == 'string') and 'must be a number' or values.check(field, id), key
-    end
-    return key == nil and 'must have the type of the key' or nil, key
-end
+parse.update = of_one_row(parse_update, row_writes.update)
+parse.remove = of_one_row(parse_removal, row_writes.remove)
+parse.update_many = of_many_rows(parse_update, row_writes.update_many, ARGUMENTS.update)
+parse.remove_many = of_many_rows(parse_removal, row_writes.remove_many, ARGUMENTS.remove)
 
 local function parse_write(write)
     if write.space ~= nil then
@@ -117,14 +165,7 @@ local function parse_write(write)
     if space ~= nil and space.write_obstacle ~= nil then
         validation.lack(space.write_obstacle)
     end
-    if not ARGUMENTS[operation].id then
-        return parse[operation](space, write.arguments)
-    end
-    local problem, key = parse_id(space, write.arguments.id)
-    if problem ~= nil then
-        return invalid(space.key[1], problem)
-    end
-    return parse[operation](space, write.arguments, key)
+    return parse[operation](space, write.arguments)
 end
 
 -- True if a valid write changes vinyl spaces.

@@ -11,7 +11,7 @@ local spaces = require('records.spaces')
 local values = require('records.values')
 local wire = require('records.wire')
 
--- add_row(), update() and remove() return the row, or nil and a rejection. `known` is from constraints.look_ahead().
+-- add_row(), update(), delete() and remove() return the row, or nil and a rejection. `known` is from constraints.look_ahead().
 local function add_row(space, given, known)
     local row = table.copy(given)
     local rejection = rejections.join(new_keys.complete(space, row), constraints.check(space, row, nil, known))
@@ -48,7 +48,7 @@ local function check_json(space, row, changes)
     return nil
 end
 
-local function update(space, write, known)
+local function update(space, write)
     local row = box.space[space.name]:get(write.key)
     local rejection = row and check_json(space, row, write.changes)
     if rejection ~= nil then
@@ -57,20 +57,22 @@ local function update(space, write, known)
         return nil, rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
     end
     local changed = spaces.change(row, write.changes)
-    rejection = constraints.check(space, changed, row, known)
+    rejection = constraints.check(space, changed, row, write.known)
     if rejection ~= nil then
         return nil, rejection
     end
     return box.space[space.name]:replace(changed)
 end
 
-local function remove(space, write)
-    if write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl) then
-        return nil, rejections.of_row(space, '_IN_USE', {id = write.id})
-    end
+local function check_unreferenced(space, write)
+    local is_referenced = write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl)
+    return is_referenced and rejections.of_row(space, '_IN_USE', {id = write.id}) or nil
+end
+
+local function delete(space, write)
     local row = box.space[space.name]:get(write.key)
-    if row == nil then
-        return nil, rejections.of_row(space, '_NOT_FOUND', {id = write.id})
+    if row == nil or not has_values(row, write.expected) then
+        return nil, rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
     end
     box.space[space.name]:delete(write.key)
     if space.has_serial_ids then
@@ -78,6 +80,14 @@ local function remove(space, write)
     end
     -- A trigger can keep the row.
     return not (space.is_existing and box.space[space.name]:get(write.key)) and row or nil
+end
+
+local function remove(space, write)
+    local rejection = check_unreferenced(space, write)
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    return delete(space, write)
 end
 
 -- Adds the conflicts of the rows after a rejected one. They are not inserted: that would use up ids, and call triggers.
@@ -114,10 +124,33 @@ local function add(space, rows, known)
 end
 
 local function of_one_row(change)
-    return function(space, write, known)
-        local row, rejection = rejections.catch(change, space, write, known)
+    return function(space, write)
+        local row, rejection = rejections.catch(change, space, write)
         return rejection or {status = 'ok', rows = wire.rows(space, {row})}
     end
 end
 
-return {add = add, update = of_one_row(update), remove = of_one_row(remove)}
+-- Continues after a rejection, to report all of them. The caller then rolls back.
+local function change_all(change, space, writes)
+    local rows, first = {}, nil
+    for i, write in ipairs(writes) do
+        local row, rejection = rejections.catch(change, space, write)
+        rows[i], first = row, rejections.join(first, rejection, i - 1)
+    end
+    return first or {status = 'ok', rows = wire.rows(space, rows)}
+end
+
+local function update_many(space, writes)
+    return change_all(update, space, writes)
+end
+
+-- References are checked last, so the rows can refer to each other.
+local function remove_many(space, writes)
+    local reply, rejection = change_all(delete, space, writes), nil
+    for i, write in ipairs(reply.status == 'ok' and writes or {}) do
+        rejection = rejections.join(rejection, check_unreferenced(space, write), i - 1)
+    end
+    return rejection or reply
+end
+
+return {add = add, update = of_one_row(update), remove = of_one_row(remove), update_many = update_many, remove_many = remove_many}

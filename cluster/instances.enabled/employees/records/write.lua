@@ -75,6 +75,10 @@ local function fingerprint_of(request)
             writes[i] = {write.space, fingerprint_of(write)}
         end
         table.insert(parts, writes)
+    elseif args.items ~= nil then
+        for _, item in ipairs(args.items) do
+            table.insert(parts, fingerprint_of({space = request.space, operation = request.operation, arguments = item}))
+        end
     end
     -- Version 0.2 had one space, and did not name it.
     if request.space ~= nil and request.space ~= spaces.FIRST then
@@ -212,7 +216,7 @@ function write.write(request, options)
         return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(MAX_KEY_BYTES))
     end
     local fingerprint = fingerprint_of(request)
-    if #(request.arguments.rows or {}) > MANY_ROWS then
+    if #(request.arguments.rows or request.arguments.items or {}) > MANY_ROWS then
         fiber.yield()
     end
     if clock.monotonic() > expires_at then

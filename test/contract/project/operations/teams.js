@@ -72,3 +72,9 @@ export const append = mutation(
   },
   ({ options }) => options[0],
 );
+
+export const removeTeams = mutation(
+  { returns: t.object('RemoveTeamsPayload', { isOwn: t.boolean }), writes: ['employees'] },
+  () => {},
+  () => ({ isOwn: true }),
+);

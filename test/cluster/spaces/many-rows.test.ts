@@ -1,0 +1,149 @@
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { createClient } from 'graphql-sse';
+import { useCluster } from '../../support/cluster.js';
+import { type TestGateway, startGateway } from '../../support/gateway.js';
+
+const cluster = useCluster({
+  adjust: (config) => {
+    Object(config['roles_cfg'])['roles.records'].spaces.tasks = {
+      fields: [
+        { name: 'id', type: 'unsigned' },
+        { name: 'title', type: 'string', unique: true },
+        { name: 'slug', type: 'string', unique: true, is_nullable: true },
+        { name: 'parent_id', type: 'unsigned', is_nullable: true, references: 'tasks' },
+      ],
+    };
+  },
+});
+let gateway: TestGateway;
+beforeAll(async () => {
+  gateway = await startGateway(cluster());
+});
+afterAll(() => gateway?.stop());
+
+async function post(query: string, variables = {}) {
+  const request = {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ query, variables }),
+  };
+  return JSON.parse(await (await fetch(new URL('/graphql', gateway.url), request)).text());
+}
+
+/** Resolves to the titles of the rows, or to the code of the error and its entries. */
+async function mutate(name: string, input: object): Promise<string[]> {
+  const type = `${name[0]?.toUpperCase()}${name.slice(1)}Input`;
+  const rows = name.endsWith('s') ? 'tasks' : 'task';
+  const { data, errors } = await post(
+    `mutation ($input: ${type}!) { ${name}(input: $input) { ${rows} { title } } }`,
+    { input },
+  );
+  if (errors === undefined) return [data[name][rows]].flat().map(({ title }) => title);
+  const { code, errors: entries = [] } = errors[0].extensions;
+  return [code, ...entries.map((entry: Record<string, string>) => `${entry['field']} ${entry['code']}`)];
+}
+
+const add = (...ids: number[]) =>
+  mutate('addTasks', { tasks: ids.map((id) => ({ id, title: `t${id}`, slug: `s${id}` })) });
+const update = (...tasks: object[]) => mutate('updateTasks', { tasks });
+const remove = (...tasks: object[]) => mutate('removeTasks', { tasks });
+
+test('taken values and a missing reference are reported together', async () => {
+  await add(1, 2);
+  const row = { id: 2, title: 't1', slug: 's1', parentId: 999 };
+  const entries = ['input.title EXISTS', 'input.slug EXISTS', 'input.parentId NOT_FOUND'];
+  expect(await mutate('updateTask', row)).toEqual(['TASK_EXISTS', ...entries]);
+  expect(await mutate('addTask', row)).toEqual(['TASK_EXISTS', 'input.id EXISTS', ...entries]);
+});
+
+test('rows after a rejected one are checked, and can refer to it', async () => {
+  await add(10);
+  const tasks = [
+    { id: 11, title: 't10' },
+    { title: 'a', parentId: 11 },
+    { id: 10, title: 'b', parentId: 999 },
+  ];
+  expect(await mutate('addTasks', { tasks })).toEqual([
+    'TASK_EXISTS',
+    'input.tasks[0].title EXISTS',
+    'input.tasks[2].id EXISTS',
+    'input.tasks[2].parentId NOT_FOUND',
+  ]);
+});
+
+test.each([
+  ['updateTasks', 20, { slug: null }],
+  ['removeTasks', 30, {}],
+])('%s changes nothing if items fail, and names them', async (name, id, changes) => {
+  await add(id, id + 1);
+  const tasks = [{ id }, { id: id + 1, expected: { title: 'old' } }, { id: 999 }].map((item) => ({
+    ...item,
+    ...changes,
+  }));
+  expect(await mutate(name, { tasks })).toEqual([
+    'TASK_CHANGED',
+    'input.tasks[1].expected CHANGED',
+    'input.tasks[2].id NOT_FOUND',
+  ]);
+  expect(await post(`{ task(id: ${id}) { slug } }`)).toEqual({ data: { task: { slug: `s${id}` } } });
+});
+
+test('rows that refer to each other are removed together, unless another row refers to them', async () => {
+  await add(40, 41, 42);
+  await update({ id: 40, parentId: 41 }, { id: 41, parentId: 40 }, { id: 42, parentId: 41 });
+  expect(await remove({ id: 40 }, { id: 41 })).toEqual(['TASK_IN_USE', 'input.tasks[1].id IN_USE']);
+  expect(await remove({ id: 41 }, { id: 42 }, { id: 40 })).toEqual(['t41', 't42', 't40']);
+});
+
+test('removeTask compares expected, which is part of a retry', async () => {
+  await add(50);
+  const [stale, current] = ['old', 't50'].map((title) => ({ id: 50, expected: { title } }));
+  expect(await mutate('removeTask', { ...stale, idempotencyKey: 'one' })).toEqual([
+    'TASK_CHANGED',
+    'input.expected CHANGED',
+  ]);
+  expect(await mutate('removeTask', { ...current, idempotencyKey: 'one' })).toEqual([
+    'IDEMPOTENCY_KEY_REUSED',
+  ]);
+  expect(await mutate('removeTask', { ...current })).toEqual(['t50']);
+});
+
+test('the changes of 100 rows are published, and none of a rejected mutation', async () => {
+  const ids = Array.from({ length: 100 }, (_, index) => 100 + index);
+  await add(...ids);
+  const { data } = await post('{ tasks { changesCursor } }');
+  await remove({ id: 100 }, { id: 999 });
+  expect(await update(...ids.map((id) => ({ id, title: 't100', parentId: 999 })))).toHaveLength(1 + 100);
+  await update(...ids.map((id) => ({ id, slug: null })));
+  await remove(...ids.map((id) => ({ id })));
+
+  const client = createClient({ url: new URL('/graphql/stream', gateway.url).href });
+  onTestFinished(() => client.dispose());
+  const query = `subscription { taskChanged(after: "${data.tasks.changesCursor}") { kind id } }`;
+  const changes: unknown[] = [];
+  for await (const event of client.iterate({ query }))
+    if (changes.push(event.data?.['taskChanged']) === 200) break;
+  expect(changes).toEqual(
+    ['UPDATED', 'REMOVED'].flatMap((kind) => ids.map((id) => ({ kind, id: String(id) }))),
+  );
+});
+
+test('the next leader returns the first result to a retry, and refuses another expected', async () => {
+  await add(60, 61);
+  const send = async (slug: string | null) => [
+    await mutate('updateTasks', {
+      tasks: [
+        { id: 60, title: 'x' },
+        { id: 61, title: 'y', expected: { slug } },
+      ],
+      idempotencyKey: 'u',
+    }),
+    await mutate('removeTasks', { tasks: [{ id: 61, expected: { slug } }], idempotencyKey: 'r' }),
+  ];
+  expect(await send('s61')).toEqual([['x', 'y'], ['y']]);
+  const leader = await cluster().waitForLeader();
+  await cluster().kill(leader);
+  await cluster().waitForLeader({ not: leader });
+  expect(await send('s61')).toEqual([['x', 'y'], ['y']]);
+  expect(await send(null)).toEqual([['IDEMPOTENCY_KEY_REUSED'], ['IDEMPOTENCY_KEY_REUSED']]);
+});
