@@ -104,7 +104,7 @@ describe('a transfer is refused and the leader continues', () => {
 
   test('when no node has the name; the error lists the names', async () => {
     const reason = `must be one of ${cluster().names.join(', ')}`;
-    expect(await refusal('unknown')).toEqual({ code: 'BAD_USER_INPUT', field: 'to', reason });
+    expect(await refusal('unknown')).toMatchObject({ code: 'BAD_USER_INPUT', field: 'to', reason });
   });
 
   test('when the target is dead', async () => {

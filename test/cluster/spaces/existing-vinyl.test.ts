@@ -66,9 +66,10 @@ test('the next leader has the outcome if the last one has failed between the two
   expect(await call('records.count', { space: 'posts' })).toMatchObject({ count: 2 });
 });
 
+const send = (operation: string, items: object[]) =>
+  call('records.write', { ...writeRequest('update', { items }, { space: 'posts' }), operation });
+
 test('many rows are changed together, or not at all', async () => {
-  const send = (operation: string, items: object[]) =>
-    call('records.write', { ...writeRequest('update', { items }, { space: 'posts' }), operation });
   expect(await send('remove_many', [{ id: 2 }, { id: 1 }])).toMatchObject({ code: 'POST_IN_USE', place: 1 });
   const items = [2, 1].map((id) => ({ id, changes: { likes: 7 } }));
   expect(await send('update_many', items)).toMatchObject({ rows: items.map(({ id }) => [id, 1, 7]) });

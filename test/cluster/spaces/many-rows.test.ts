@@ -128,22 +128,23 @@ test('the changes of 100 rows are published, and none of a rejected mutation', a
   );
 });
 
+const updateAndRemove = async (slug: string | null) => [
+  await mutate('updateTasks', {
+    tasks: [
+      { id: 60, title: 'x' },
+      { id: 61, title: 'y', expected: { slug } },
+    ],
+    idempotencyKey: 'u',
+  }),
+  await mutate('removeTasks', { tasks: [{ id: 61, expected: { slug } }], idempotencyKey: 'r' }),
+];
+
 test('the next leader returns the first result to a retry, and refuses another expected', async () => {
   await add(60, 61);
-  const send = async (slug: string | null) => [
-    await mutate('updateTasks', {
-      tasks: [
-        { id: 60, title: 'x' },
-        { id: 61, title: 'y', expected: { slug } },
-      ],
-      idempotencyKey: 'u',
-    }),
-    await mutate('removeTasks', { tasks: [{ id: 61, expected: { slug } }], idempotencyKey: 'r' }),
-  ];
-  expect(await send('s61')).toEqual([['x', 'y'], ['y']]);
+  expect(await updateAndRemove('s61')).toEqual([['x', 'y'], ['y']]);
   const leader = await cluster().waitForLeader();
   await cluster().kill(leader);
   await cluster().waitForLeader({ not: leader });
-  expect(await send('s61')).toEqual([['x', 'y'], ['y']]);
-  expect(await send(null)).toEqual([['IDEMPOTENCY_KEY_REUSED'], ['IDEMPOTENCY_KEY_REUSED']]);
+  expect(await updateAndRemove('s61')).toEqual([['x', 'y'], ['y']]);
+  expect(await updateAndRemove(null)).toEqual([['IDEMPOTENCY_KEY_REUSED'], ['IDEMPOTENCY_KEY_REUSED']]);
 });

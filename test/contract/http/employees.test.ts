@@ -186,16 +186,33 @@ describe('writing', () => {
     });
     const clashing = { employees: [ada, { ...ada, id: 2 }] };
     expect(await extensionsOf(addEmployees, { input: clashing })).toEqual([
-      { code: 'EMPLOYEE_EXISTS', field: 'input.employees[1].id', id: '2' },
+      {
+        code: 'EMPLOYEE_EXISTS',
+        field: 'input.employees[1].id',
+        id: '2',
+        errors: [{ field: 'input.employees[1].id', code: 'EXISTS', reason: 'is already taken' }],
+      },
     ]);
     expect(gateway.replicaSet.employees.rows.size).toBe(4);
   });
 
   test('a taken id and a missing one have an error with code, field and id', async () => {
     expect(await extensionsOf(addEmployee, { input: { ...ada, id: 1 } })).toEqual([
-      { code: 'EMPLOYEE_EXISTS', field: 'input.id', id: '1' },
+      {
+        code: 'EMPLOYEE_EXISTS',
+        field: 'input.id',
+        id: '1',
+        errors: [{ field: 'input.id', code: 'EXISTS', reason: 'is already taken' }],
+      },
     ]);
-    const missing = [{ code: 'EMPLOYEE_NOT_FOUND', field: 'input.id', id: '77' }];
+    const missing = [
+      {
+        code: 'EMPLOYEE_NOT_FOUND',
+        field: 'input.id',
+        id: '77',
+        errors: [{ field: 'input.id', code: 'NOT_FOUND', reason: 'does not exist' }],
+      },
+    ];
     expect(
       await extensionsOf('mutation { updateEmployee(input: {id: 77, salary: 1}) { employee { id } } }'),
     ).toEqual(missing);

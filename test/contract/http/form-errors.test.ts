@@ -13,6 +13,7 @@ const spaces = declare({
       { name: 'age', type: 'unsigned' },
       { name: 'badge', type: 'uuid', is_nullable: true },
       { name: 'name', type: 'string', max: 5 },
+      { name: 'role', type: 'string', values: ['guest', 'admin'], default: 'guest' },
       { name: 'photo', type: 'varbinary', is_nullable: true },
       { name: 'seen_at', type: 'datetime', is_nullable: true },
     ],
@@ -124,6 +125,7 @@ test.each([
     'input.users[0].id INVALID must be a whole number from 1 to 9007199254740991',
   ],
   ['updateUsers', { users: [] }, 'input.users INVALID must hold 1 to 100 users, not 0'],
+  ['addUser', { ...valid, role: 'KING' }, 'input.role INVALID must be one of GUEST, ADMIN'],
 ])('one mistake is one entry: %s of %j', async (name, input, entry) => {
   expect(await listsOf(call(name, input))).toEqual([[entry]]);
 });
@@ -136,6 +138,14 @@ test.each(['badge', 'photo', 'seenAt'])('each mutation has its own list: a liter
   expect(await listsOf({ query })).toEqual([
     ['input.age INVALID must be a whole number'],
     [expect.stringContaining(`input.${field} INVALID must be`)],
+  ]);
+});
+
+test('the values of an enum stay hidden without introspection', async () => {
+  const other = await start({ settings: { introspection: false } });
+  onTestFinished(() => other.stop());
+  expect(await listsOf(call('addUser', { ...valid, role: 'KING' }), overHttp(other))).toEqual([
+    ['input.role INVALID must be one of the allowed values'],
   ]);
 });
 

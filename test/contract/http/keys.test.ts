@@ -97,6 +97,7 @@ test('a conflict names the row and the fields of the unique key', async () => {
     code: 'COPY_EXISTS',
     id: 'a%3A1:1',
     field: 'input.room',
+    errors: [{ field: 'input.room', code: 'EXISTS', reason: 'is already taken for this shelf' }],
   });
 });
 
@@ -113,7 +114,7 @@ test('the schema has only mutations that can work, and says what is weaker', asy
   const { fields } = await ask('{ __type(name: "Mutation") { fields { name description } } }');
   const namesWith = (pattern: RegExp) =>
     [fields].flat().flatMap(({ name, description }) => (pattern.test(name + description) ? name : []));
-  expect(namesWith(/Rule|Tag/)).toEqual(['addTag', 'addTags', 'removeTag']);
+  expect(namesWith(/Rule|Tag/)).toEqual(['addTag', 'addTags', 'removeTag', 'removeTags']);
   expect(namesWith(/asynchronous/)).toEqual(['addBook', 'addBooks', 'updateBook', 'removeBook']);
 });
 

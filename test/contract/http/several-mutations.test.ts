@@ -214,6 +214,7 @@ describe('a key that is too long for those that are made of it', () => {
             code: 'BAD_USER_INPUT',
             field: 'extensions.idempotencyKey',
             reason: expect.any(String),
+            errors: [expect.any(Object)],
           },
         },
       ],

@@ -51,10 +51,9 @@ test('a field with a permission is protected wherever its value can be seen, exc
   );
   // A value that another row has is rejected, if it must be unique: this would reveal it.
   expect(unprotected.toSorted()).toEqual(
-    ['Add', 'New', 'Update'].flatMap((input) => [
-      `${input}EmployeeInput.salary`,
-      `${input}EmployeeInput.salaryPayerId`,
-    ]),
+    ['AddEmployeeInput', 'NewEmployeeInput', 'UpdateEmployeeInput', 'UpdateEmployeesItem'].flatMap(
+      (input) => [`${input}.salary`, `${input}.salaryPayerId`],
+    ),
   );
   // The list of the rows that refer to a row.
   expect(required.get('Employee.employees')).toEqual(['employees:read', 'private:read']);

@@ -55,6 +55,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     ...builtInNames,
     ...givingWay,
     ...takenIfUsed,
+    ...['Input', 'Item', 'Payload'].flatMap((suffix) => [`UpdateThings${suffix}`, `RemoveThings${suffix}`]),
     ...spaces.flatMap(({ names: own }) => graphqlNamesOf(own)),
   ];
   expect(names.toSorted()).toEqual(expected.toSorted());

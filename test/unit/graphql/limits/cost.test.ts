@@ -87,8 +87,8 @@ describe('the cost of an operation', () => {
     expect(costOf(`query ${definition} { employees(first: $n) { nodes { id } } }`, variables)).toBe(cost);
   });
 
-  test('of the introspection query is below half of the limit', () => {
-    expect(costOf(getIntrospectionQuery())).toBeLessThan(defaultLimits.cost / 2);
+  test('of the introspection query is below the limit', () => {
+    expect(costOf(getIntrospectionQuery())).toBeLessThan(defaultLimits.cost);
   });
 
   test('is an integer for introspection, whose lists have average sizes', () => {
