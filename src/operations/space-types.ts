@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, OperatorError } from '../errors.js';
-import { isIdentifier } from '../records/declared-field.js';
+import { isIdentifier } from '../records/declared-entries.js';
 import { fieldTypeOf } from '../records/field-types.js';
+import { filterKeysOf, idFieldOf, type FilterKey } from '../records/filter-keys.js';
 import { operatorsOf } from '../records/filter.js';
 import { ordersBy } from '../records/order.js';
 import { permissionsOfSpaces } from '../records/permissions.js';
@@ -65,8 +66,12 @@ const primitives: Readonly<Record<string, string>> = {
   Boolean: 'boolean',
   JSON: 'unknown',
 };
-const primitiveOf = (field: SpaceField): string =>
-  field.isSerial ? 'number' : (primitives[fieldTypeOf(field).scalar.name] ?? 'string');
+
+function primitiveOf(field: SpaceField): string {
+  if (field.values !== null) return `(${union(field.values)})`;
+  return field.isSerial ? 'number' : (primitives[fieldTypeOf(field).scalar.name] ?? 'string');
+}
+
 const typeOf = (field: SpaceField): string => primitiveOf(field) + (field.isNullable ? ' | null' : '');
 
 const rowOf = ({ names, description, fields }: Space): string[] => [
@@ -91,7 +96,11 @@ function partsOf(space: Space): string[] {
       fields.map((field) => newValueOf(space, field)),
       ';',
     ),
-    ...block('filter:', fields.filter((field) => operatorsOf(field).length > 0).map(conditionsOf), ';'),
+    ...block(
+      'filter:',
+      filterKeysOf(space).flatMap((key) => filterKeyOf(space, key)),
+      ';',
+    ),
     `order: ${union([...new Set(['id', ...namesOf(ordered)])])};`,
     `permission: ${union(permissionsOfSpaces([space]))};`,
   ];
@@ -102,6 +111,15 @@ const namesOf = (fields: readonly SpaceField[]): string[] => fields.map(({ graph
 
 const newValueOf = (space: Space, field: SpaceField): string =>
   `${field.graphqlName}${isRequired(space, field) ? '' : '?'}: ${typeOf(field)};`;
+
+function filterKeyOf(space: Space, key: FilterKey): string | [] {
+  if (key.kind === 'field') return operatorsOf(key.field).length > 0 ? conditionsOf(key.field) : [];
+  if (key.kind === 'id' && space.key.length > 1)
+    return 'id?: { eq?: string; in?: readonly string[]; ne?: string };';
+  if (key.kind === 'id') return conditionsOf({ ...idFieldOf(space), isSerial: false });
+  const filter = `_Spaces['${key.kind === 'relation' ? key.space : space.name}']['filter']`;
+  return `${key.name}?: ${key.kind === 'and' || key.kind === 'or' ? `readonly ${filter}[]` : filter};`;
+}
 
 function conditionsOf(field: SpaceField): string {
   const value = primitiveOf(field);

@@ -11,7 +11,7 @@ import {
   type SpaceField,
 } from './space.js';
 import type { StoredValue } from './stored-value.js';
-import { keyOfValues, parseOperand, parseValue, toStoredIn } from './values.js';
+import { keyMakerOf, parseOperand, parseValue, toStoredIn } from './values.js';
 import type { FieldValues, NewRow, RowRemoval, RowUpdate } from './writer.js';
 
 /** An input object: its fields are those of the declaration. */
@@ -58,9 +58,10 @@ function assertDifferent(rows: readonly NewRow[], fields: Fields): void {
     .slice(1)
     .map(({ graphqlName }) => `, or ${graphqlName} must`)
     .join('');
+  const keyOf = keyMakerOf(fields);
   const paths = new Map<string, string>();
   parseEach(rows, ({ values, path }) => {
-    const key = fields.every(({ index }) => index in values) ? keyOfValues(values, fields) : null;
+    const key = fields.every(({ index }) => index in values) ? keyOf(values) : null;
     if (key === null) return;
     const own = `${path}.${fields[0].graphqlName}`;
     const other = paths.get(key);

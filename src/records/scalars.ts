@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { GraphQLError, GraphQLScalarType, Kind, print, type ValueNode } from 'graphql';
+import { GraphQLError, GraphQLScalarType, Kind, print, type GraphQLLeafType, type ValueNode } from 'graphql';
 import { isExactNumber, plainNumber } from './exact-number.js';
 
 interface TextScalar {
@@ -70,7 +70,7 @@ export const base64Scalar = new GraphQLScalarType({
   parseLiteral: (node) => parseBase64(node.kind === Kind.STRING ? node.value : null, node),
 });
 
-export function isAcceptedBy(scalar: GraphQLScalarType, value: unknown): boolean {
+export function isAcceptedBy(scalar: GraphQLLeafType, value: unknown): boolean {
   try {
     scalar.parseValue(value);
     return true;
