@@ -19,7 +19,7 @@ const warmUpRounds = 3;
 const timeoutMs = 30_000;
 const variants = ['indexed', 'plain'];
 
-/** `status` has an index in both variants, because an order needs one for its first field. */
+/** `status` and `project_id` have an index in both variants: only such fields can be in an order. */
 function spacesOf(variant: string) {
   const index = variant === 'indexed';
   const id = { name: 'id', type: 'unsigned' };
@@ -34,7 +34,7 @@ function spacesOf(variant: string) {
   ];
   return {
     [`${variant}_projects`]: { fields: [id, text('title')] },
-    [`${variant}_tasks`]: { fields, indexes: index ? [['status', 'points']] : [] },
+    [`${variant}_tasks`]: { fields, indexes: index ? [['status', 'project_id']] : [] },
   };
 }
 
@@ -60,7 +60,7 @@ const cases = [
   {
     name: 'thenBy',
     matches: taskCount,
-    args: 'orderBy: {field: STATUS, thenBy: {field: POINTS, direction: DESC}}',
+    args: 'orderBy: {field: STATUS, thenBy: {field: PROJECT_ID, direction: DESC}}',
   },
 ];
 

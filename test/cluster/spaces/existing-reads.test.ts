@@ -86,6 +86,16 @@ describe.each(['memtx_sales', 'vinyl_sales', 'own_sales'])('%s', (space) => {
     [['shop'], { code: { is_null: true } }, (s) => s[4] === null],
     [['shop'], { code: { in: [100, 98, 96, 1] } }, (s) => Number(s[4]) >= 96],
     [['city'], { code: { gt: 90 } }, (s) => Number(s[4]) > 90],
+    [
+      ['city'],
+      { $or: [{ shop: { eq: 's1' }, number: { eq: 1 } }, { code: { gt: 90 } }] },
+      (s) => Number(s[4]) > 90,
+    ],
+    [
+      ['total'],
+      { city: { eq: 'Riga' }, $not: { shop: { eq: 's1' } } },
+      (s) => s[0] === 'Riga' && s[1] !== 's1',
+    ],
   ])('is listed by %j in both directions, and counted, with %j', async (order, filter, matches) => {
     const expected = sales.filter(matches).toSorted(by(order));
     // oxlint-disable-next-line unicorn/no-thenable -- a key of the request
@@ -125,6 +135,9 @@ test('a hash index lists forwards; the refusal of the rest has the line that mak
   const scan = { space: 'sessions', order: 'token' };
   expect(await list(scan)).toEqual(await run(`return box.space.sessions:select({}, {iterator = 'ALL'})`));
   expect(await idsOf({ ...scan, filter: { user: { eq: 1 } } })).toEqual(['t1', 't3', 't5', 't7', 't9']);
+  const filter = { $or: [{ token: { eq: 't2' } }, { user: { eq: 1 } }] };
+  expect(await list({ ...scan, filter })).toHaveLength(6);
+  expect(await call('records.count', { space: 'sessions', filter })).toMatchObject({ count: 6 });
   expect(await page({ ...scan, after: ['removed'] })).toMatchObject({ code: 'NOT_AVAILABLE' });
   const { message } = await page({ ...scan, descending: true });
   await run(message.replace('reading backwards needs an index: ', ''));

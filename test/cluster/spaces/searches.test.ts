@@ -29,11 +29,24 @@ const taskAt = (id: number): Row => [
 ];
 const tasks = Array.from({ length: 600 }, (_, i) => taskAt(i + 1));
 
-const { call, page, run } = useExistingSpaces(
+const ids = {
+  string: ['a', 'b', 'c'],
+  decimal: ['1.5', '2.5', '3.5'],
+  varbinary: ['YQ==', 'Yg==', 'Yw=='],
+  uuid: [1, 2, 3].map((digit) => `6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b123${digit}`),
+};
+
+const { add, call, page, run } = useExistingSpaces(
   {
     own_tasks: { fields: declared('own_tasks'), indexes },
     many_tasks: { fields: declared('many_tasks'), indexes },
     memtx_tasks: existing(declared('memtx_tasks'), { indexes }),
+    ...Object.fromEntries(
+      Object.keys(ids).map((type) => [
+        `${type}_nodes`,
+        { fields: fieldsOf(`id:${type} parent_id:${type}?`, { parent_id: { references: `${type}_nodes` } }) },
+      ]),
+    ),
     vinyl_tasks: existing(declared('vinyl_tasks'), { indexes }),
   },
   `for _, engine in ipairs({'memtx', 'vinyl'}) do
@@ -140,7 +153,26 @@ test.each(['own_tasks', 'memtx_tasks', 'vinyl_tasks'])(
       expect(pages[0].scanned_to ?? null).toEqual(keyOf(rows[limit - 1] ?? null));
       expect(await call('records.count', search)).toMatchObject({ count: all.length });
     });
-    await fc.assert(property, { seed: 28, numRuns: Number(process.env['RUNS'] ?? 150) });
+    await fc.assert(property, { seed: 28, numRuns: 150 });
+  },
+);
+
+test.each(Object.entries(ids))(
+  'relations and mixed directions work with ids of the type %s',
+  async (type, [a, b, c]) => {
+    const space = `${type}_nodes`;
+    await add(space, [a, null]);
+    await add(space, [b, a], [c, a]);
+    const idsOf = async (scan: object) =>
+      (await page({ space, order: 'id', ...scan })).pages[0].rows.map(([id]: Row) => id);
+
+    expect(await idsOf({ filter: related(space, false, { id: { eq: a } }) })).toEqual([b, c]);
+    expect(await idsOf({ filter: { $not: related(space, true, {}) } })).toEqual([b, c]);
+    expect(await idsOf({ order: 'parent_id', then_by: [{ field: 'id', descending: true }] })).toEqual([
+      a,
+      c,
+      b,
+    ]);
   },
 );
 
@@ -193,6 +225,11 @@ describe('of 30,000 rows', () => {
       return has_run`;
 
     expect(await run(chunk, { space, filter: { $not: note } })).toBe(true);
+  });
+
+  test('refused long searches leave their turn to others', async () => {
+    for (let i = 0; i < 6; i++)
+      expect(await first({ filter: note, budget: 20_000 })).toHaveProperty('too_expensive');
   });
 
   test('a linearizable search is complete or rejected', async () => {

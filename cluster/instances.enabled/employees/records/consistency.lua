@@ -81,7 +81,7 @@ local function wait_for_bookmark(bookmark)
     return nil
 end
 
--- Returns the result of `read`, which must not yield; or an error reply if this node cannot meet the options.
+-- Returns the result of `read`, which yields only as records/query.lua describes; or an error reply if this node cannot meet the options.
 function consistency.read(read, options)
     options = options or {}
     local refusal = options.bookmark ~= nil and wait_for_bookmark(options.bookmark)

@@ -5,13 +5,17 @@
 --   $not       a filter
 --   $related   a list of relations (records/relations.lua); the `filter` of each must match a related row
 --
--- A compiled filter is {space, fields, by_number, clauses}. `fields` has the conditions of each field. A clause is
+-- A compiled filter is {space, fields, by_number, clauses, size}. `fields` has the conditions of each field. A clause is
 -- {kind, filters}, of the kind 'or', 'not' or 'related'; the last is also the relation. `clauses` is nil if there are none.
+-- `size` counts the conditions that a row can be tested for.
 local conditions = require('records.conditions')
 local relations = require('records.relations')
 local validation = require('records.validation')
 
 local filter = {}
+
+-- Testing this many conditions takes about as long as reading a row.
+local CONDITIONS_PER_ROW = 8
 
 -- conditions.ranges() for the column at a position of an index.
 function filter.ranges(compiled, index, position)
@@ -53,19 +57,17 @@ function filter.matches(compiled, row, meter)
     return true
 end
 
--- Like matches(), and charges the budget for a row that does not match.
+-- Like matches(), and charges the budget for the row.
 function filter.examine(compiled, row, meter)
-    local is_match = filter.matches(compiled, row, meter)
-    if not is_match then
-        meter:charge('filter')
-    end
-    return is_match
+    meter:charge('filter', math.max(1, compiled.size / CONDITIONS_PER_ROW))
+    return filter.matches(compiled, row, meter)
 end
 
 local function add_clause(compiled, clause, branches)
     clause.filters = {}
     for i, branch in ipairs(branches) do
         clause.filters[i] = filter.compile(clause.space or compiled.space, branch)
+        compiled.size = compiled.size + (clause.kind == 'related' and 1 or clause.filters[i].size)
     end
     compiled.clauses = compiled.clauses or {}
     table.insert(compiled.clauses, clause)
@@ -86,6 +88,7 @@ local function add_field(compiled, field, operands)
     local one = conditions.compile(compiled.space, field, operands)
     one.operands, one.place = operands, earlier and earlier.place or #compiled.fields + 1
     compiled.fields[one.place], compiled.by_number[field.number] = one, one
+    compiled.size = compiled.size + 1
 end
 
 -- The branches of $and become part of the filter itself, where the choice of an index sees them.
@@ -113,7 +116,7 @@ local function add(compiled, given)
 end
 
 function filter.compile(space, given)
-    local compiled = {space = space, fields = {}, by_number = {}, ranges = {}}
+    local compiled = {space = space, fields = {}, by_number = {}, ranges = {}, size = 0}
     if given ~= nil then
         add(compiled, given)
     end

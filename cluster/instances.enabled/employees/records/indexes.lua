@@ -30,7 +30,7 @@ function indexes.type_includes(outer, inner)
 end
 
 -- The result of the function is negative if `a` comes before `b`, and 0 if they are equal. Nulls come first.
-local function comparison(field, part)
+function indexes.comparison(field, part)
     local less = field.type.less
     if less == nil or part.collation ~= field.collation or part.type ~= field.type_name or (part.type == 'number' and field.is_key) then
         local definition = key_def.new({{fieldno = 1, type = 'scalar', collation = part.collation, is_nullable = true}})
@@ -46,8 +46,6 @@ local function comparison(field, part)
     end
 end
 
-indexes.comparison = comparison
-
 -- A field with a collation needs it in the index. Another field takes any index, but not one made for its former collation.
 local function serves(handle, part, field)
     local is_foreign = field.collation == nil and not handle.name:find(indexes.COLLATED, 1, true)
@@ -62,7 +60,7 @@ local function column_of(space, handle, part)
         -- Its nulls are shown as the default, but not sorted as such.
         return nil
     end
-    local compare = comparison(field, part)
+    local compare = indexes.comparison(field, part)
     return {field = field, number = field.number, is_nullable = part.is_nullable, collation = part.collation, compare = compare}
 end
 

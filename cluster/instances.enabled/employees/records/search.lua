@@ -79,7 +79,7 @@ local function take_grouped(search, result, row, meter)
     if last ~= nil and sorting.is_before(search, last, key, search.depth) then
         return true
     elseif not offer(search, result, row, meter, key) then
-        meter:charge('order')
+        meter:charge('order', 1)
     end
     return false
 end
@@ -122,13 +122,14 @@ end
 local function run(search, limits, reply_of)
     local meter = meters.new(search, limits)
     local done, result = pcall(find, search, meter)
+    meter:close()
     if not done and type(result) ~= 'table' then
         error(result, 0)
     end
     local reply = done and reply_of(result) or result
     if done then
         reply.scanned_to = result.stopped_at and wire.key(search.order, result.stopped_at)
-        reply.examined = search.budget and meter.charged or meter.steps
+        reply.examined = search.budget and math.ceil(meter.charged) or meter.steps
     end
     return reply, meter.steps - meter.collected
 end
