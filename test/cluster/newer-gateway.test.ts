@@ -73,7 +73,7 @@ describe('a node rejects unknown fields', () => {
     ['an order', 'records.pages', [{ ...page, order: 'email' }]],
     ['a field in a filter', 'records.pages', [{ ...page, filter: { email: { eq: 'x' } } }]],
     ['a test in a filter', 'records.pages', [{ ...page, filter: { name: { ends_with: 'x' } } }]],
-    ['a test that another field has', 'records.pages', [{ ...page, filter: { name: { gt: 'x' } } }]],
+    ['a test that another field has', 'records.pages', [{ ...page, filter: { salary: { contains: 1 } } }]],
     ['a key of a count', 'records.count', { ...employees, filter: {}, distinct: true }],
     ['a field in the filter of a count', 'records.count', { ...employees, filter: { email: { eq: 'x' } } }],
     ['a key of a read by id', 'records.get', { ...one, fields: ['name'] }],
