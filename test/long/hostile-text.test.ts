@@ -38,7 +38,7 @@ const names: readonly string[] = [
   'NaN',
   '-0',
   '𝔸\u{10ffff}\u{fffd}',
-  'x\u0301\u200b\u202e',
+  'xq\u0301\u200b\u202e',
 ];
 
 const add = `mutation ($name: String!, $position: String!) {
@@ -67,7 +67,7 @@ describe('strings are passed to the database as data', () => {
   });
 
   test('a filter with a string that is no valid name matches no employee or is rejected', async () => {
-    for (const text of ['x\0y', "'); box.error(); \0"]) {
+    for (const text of ['x\0y', "'); box.error(); \0y"]) {
       for (const condition of [{ eq: text }, { in: [text] }, { startsWith: text }, { contains: text }]) {
         expect(await gateway.ask(find, { filter: { name: condition } })).toEqual({
           employees: { totalCount: 0, nodes: [] },

@@ -1,3 +1,4 @@
+import { collatedSearch, compareCollated, exactSearch } from '../../src/records/collation.js';
 import type { Conditions, RowFilter } from '../../src/records/filter.js';
 import { formatId, type Id } from '../../src/records/ids.js';
 import { uniqueKeysOf, type Space, type SpaceField } from '../../src/records/space.js';
@@ -48,25 +49,27 @@ interface WriteRequest extends Write {
   readonly identity?: string;
 }
 
-/** As Tarantool orders values: null first, strings by their UTF-8 bytes. Great integers and decimals are text. */
-export function compareValues(a: Value, b: Value, type?: SpaceField['type']): number {
+/** As Tarantool orders values: null first, strings by their collation or their bytes. Great integers and decimals are text. */
+export function compareValues(a: Value, b: Value, field?: SpaceField): number {
+  const type = field?.type;
   if (a === null || b === null) return Number(a !== null) - Number(b !== null);
   if (type === 'unsigned' || type === 'integer') return Number(BigInt(a) - BigInt(b));
   if (type === 'decimal' || typeof a !== 'string') return Number(a) - Number(b);
+  if (field?.collation) return compareCollated(a, String(b));
   return Buffer.compare(Buffer.from(a), Buffer.from(String(b)));
 }
 
+const searchOf = ({ collation }: SpaceField) => (collation === null ? exactSearch : collatedSearch);
+
 /** A test of a value that is not null. */
-const predicates: Readonly<
-  Record<string, (value: Value, wanted: Value, type: SpaceField['type']) => boolean>
-> = {
-  eq: (value, wanted, type) => compareValues(value, wanted, type) === 0,
-  starts_with: (value, wanted) => String(value).startsWith(String(wanted)),
-  contains: (value, wanted) => String(value).includes(String(wanted)),
-  gt: (value, wanted, type) => compareValues(value, wanted, type) > 0,
-  gte: (value, wanted, type) => compareValues(value, wanted, type) >= 0,
-  lt: (value, wanted, type) => compareValues(value, wanted, type) < 0,
-  lte: (value, wanted, type) => compareValues(value, wanted, type) <= 0,
+const predicates: Readonly<Record<string, (value: Value, wanted: Value, field: SpaceField) => boolean>> = {
+  eq: (value, wanted, field) => compareValues(value, wanted, field) === 0,
+  starts_with: (value, wanted, field) => searchOf(field).startsWith(String(wanted))(String(value)),
+  contains: (value, wanted, field) => searchOf(field).contains(String(wanted))(String(value)),
+  gt: (value, wanted, field) => compareValues(value, wanted, field) > 0,
+  gte: (value, wanted, field) => compareValues(value, wanted, field) >= 0,
+  lt: (value, wanted, field) => compareValues(value, wanted, field) < 0,
+  lte: (value, wanted, field) => compareValues(value, wanted, field) <= 0,
 };
 
 function passes(value: Value, test: string, wanted: Value | readonly Value[], field: SpaceField): boolean {
@@ -77,7 +80,7 @@ function passes(value: Value, test: string, wanted: Value | readonly Value[], fi
     return wanted.some((each) => passes(value, 'eq', each, field));
   const predicate = predicates[test];
   if (predicate === undefined) throw new Error(`No test is named ${test}`);
-  return predicate(value, wanted, field.type);
+  return predicate(value, wanted, field);
 }
 
 const valueOf = (row: readonly Value[], field: SpaceField): Value => row[field.index] ?? field.default;
@@ -245,7 +248,7 @@ export class FakeRecords {
       parts.map((field, i) => (thenBy[i - 1] ? valueOf(row, field) : (row[field.index] ?? null)));
     const compare = (a: Key, b: Key): number =>
       parts.reduce(
-        (found, { type }, i) => found || signOf(i) * compareValues(a[i] ?? null, b[i] ?? null, type),
+        (found, field, i) => found || signOf(i) * compareValues(a[i] ?? null, b[i] ?? null, field),
         0,
       );
     const rows = [...own.rows.values()]
@@ -323,7 +326,7 @@ export class FakeRecords {
     if (row === undefined) return rejected(own.space, 'NOT_FOUND', { id });
     const isExpected = Object.entries(expected).every(([name, value]) => {
       const field = own.fieldOf(name);
-      return compareValues(valueOf(row, field), value, field.type) === 0;
+      return compareValues(valueOf(row, field), value, { ...field, collation: null }) === 0;
     });
     if (!isExpected) return rejected(own.space, 'CHANGED', { id });
     const updated = own.space.fields.map((field) => {
@@ -367,8 +370,8 @@ export class FakeRecords {
     for (const key of uniqueKeysOf(space)) {
       const isEqual = (each: Row) =>
         key.every(
-          ({ index, type }) =>
-            row[index] != null && compareValues(each[index] ?? null, row[index], type) === 0,
+          (field) =>
+            row[field.index] != null && compareValues(valueOf(each, field), valueOf(row, field), field) === 0,
         );
       const other = [...rows.values()].find((each) => each !== itself && isEqual(each));
       const field = key.length === 1 ? key[0].name : key.map(({ name }) => name);

@@ -6,7 +6,7 @@ import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { waitForLinks } from '../../support/replication.js';
 import { Writers } from '../../support/writers.js';
 
-/* Indexes are added to a space with many rows, while clients write. With MVCC, each commit would abort them. */
+/* Indexes and a collation are added to a space with many rows, while clients write. With MVCC, each commit would abort them. */
 
 const rowCount = 50_000;
 const rowsPerCall = 5_000;
@@ -15,6 +15,7 @@ const cluster = useCluster({
   adjust: (config) => {
     const [, name, , salary] = Object(config['roles_cfg'])['roles.records'].spaces.employees.fields;
     name.index = false;
+    delete name.collation;
     salary.index = false;
   },
 });
@@ -52,7 +53,7 @@ test('indexes are built while clients write, and no write fails', async () => {
   }
   const indexes = `
     local index, count = box.space.employees.index, box.space.employees:len()
-    for _, name in ipairs({'salary', 'name', 'name_unique'}) do
+    for _, name in ipairs({'salary', 'name:ci', 'name:ci_unique'}) do
         if index[name] == nil or index[name]:len() ~= count then return false end
     end
     return true

@@ -19,8 +19,12 @@ function collation.end_of_prefix(prefix)
     return prefix .. LAST
 end
 
+local function is_between(text, low, high)
+    return compare(text, low) >= 0 and compare(text, high) < 0
+end
+
 local function starts_with(text, prefix)
-    return compare(text, prefix) >= 0 and compare(text, prefix .. LAST) < 0
+    return is_between(text, prefix, prefix .. LAST)
 end
 
 local function start_alike(a, b)
@@ -29,7 +33,8 @@ end
 
 -- starts_with() and contains() return the test of a text.
 function collation.starts_with(prefix)
-    return function(text) return starts_with(text, prefix) end
+    local high = prefix .. LAST
+    return function(text) return is_between(text, prefix, high) end
 end
 
 local function is_ascii(text)
