@@ -51,8 +51,8 @@ type Fields = Readonly<Record<string, unknown>>;
 const maxIdsPerCall = 500;
 const maxPagesPerCall = 50;
 
-/** The rows that a list or count with a budget may examine without a match. A node needs less than 100 ms for them. */
-const fullBudget = 20_000;
+/** The rows that a list or count with a budget may examine, so that it is refused within 100 ms: docs/performance.md#filters. */
+const fullBudget = 12_000;
 
 interface Budget {
   readonly budget?: number;

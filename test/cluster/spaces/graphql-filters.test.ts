@@ -148,6 +148,12 @@ test('the list of a relation takes a filter by a relation', async () => {
   expect(data.teams.nodes).toEqual([6, 0, 6, 0].map((totalCount) => ({ seats: { totalCount } })));
 });
 
+test('the nodes accept the largest filter of the gateway', async () => {
+  const ids = Array.from({ length: 100 }, (_, place) => `r0:${place}`);
+  const filter = { or: Array.from({ length: 10 }, () => ({ id: { in: ids } })) };
+  expect(await walk('first', { filter })).toMatchObject({ totalCount: 8 });
+});
+
 test('a long scan is refused with the index that it needs, unless version 0.3.0 accepts its filter', async () => {
   const fill = `box.begin() for id = ..., ... + 4999 do box.space.ticks:insert({id, 1, id % 2, 1}) end
     require('replicaset.leadership').commit(5)`;

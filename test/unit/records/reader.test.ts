@@ -258,5 +258,5 @@ test.each([
   await expect(read({ colour: { ne: 'red', contains: 'e' } })).rejects.toThrow(
     'no index can serve it on colour',
   );
-  expect(budgets).toEqual([20_000, 19_500]);
+  expect(budgets).toEqual([12_000, 11_500]);
 });
