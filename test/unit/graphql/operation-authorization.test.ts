@@ -35,7 +35,7 @@ describe('the most permissions that an operation can need', () => {
     ],
     ['{ topology @skip(if: true) { term } }', ['cluster:read']],
     ['{ ...A } fragment A on Query { ... { topology { term } } ...A }', ['cluster:read']],
-    ['mutation { removeEmployee(input: { id: 1 }) { bookmark } }', ['employees:write', 'salaries:read']],
+    ['mutation { removeEmployee(input: { id: 1 }) { bookmark } }', ['employees:write']],
     ['mutation { updateEmployee(input: { id: 1 }) { bookmark } }', ['employees:write', 'salaries:read']],
     ['subscription { topologyChanged { term } }', ['cluster:read']],
   ])('%s', (text, expected) => {
