@@ -65,14 +65,16 @@ async function* scanAll(reader: TableReader, ranges: Ranges): AsyncGenerator<Tup
 }
 
 /** The rows between the cursors that can match, in the order of the scan. */
-async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tuple, void> {
+async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tuple> {
   const { table } = reader;
   const narrowest = narrowestOf(table, scan.filter);
   if (narrowest.length === 0) return;
   const fields = orderFieldsOf(table.space, scan);
   const ordered = choicesOf(table, scan.filter).find((ranges) => isOrderedBy(fields, { ranges, table }));
-  if (scan.then_by && !(ordered && canUseIndex(table, scan)))
-    return yield* await readSorted(reader, narrowest, scan);
+  if (scan.then_by && !(ordered && canUseIndex(table, scan))) {
+    yield* await readSorted(reader, narrowest, scan);
+    return;
+  }
   const [range = { index: table.primary, prefix: [] }] = ordered ?? [];
   const [after = null, before = null] = [scan.after, scan.before].map(
     (key) => key && positionOf(key, { fields, range }),
@@ -81,7 +83,8 @@ async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tu
   if (ordered === undefined && narrownessOf(narrowest) === 0) {
     // The primary index is a hash, which has an order of its own.
     if (scan.descending || before !== null) throw needsTree(table.space, scan);
-    return yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
+    yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
+    return;
   }
   const compare = comparatorOf(orderOf(table, range.index), scan);
   const isWider = ordered === undefined || narrownessOf(ordered) < narrownessOf(narrowest);
@@ -89,7 +92,7 @@ async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tu
   const rows = few?.toSorted(compare) ?? (ordered && scanInOrder(reader, ordered, { ...scan, after }));
   if (rows === undefined) throw needsTree(table.space, scan);
   for await (const tuple of rows) {
-    if (before !== null && compare(tuple, before) >= 0) break;
+    if (before !== null && compare(tuple, before) >= 0) return;
     if (after === null || few === null || compare(tuple, after) > 0) yield tuple;
   }
 }

@@ -154,12 +154,13 @@ test('the nodes accept the largest filter of the gateway', async () => {
   expect(await walk('first', { filter })).toMatchObject({ totalCount: 8 });
 });
 
+const list = (args: string) => ask(`{ ticks(${args}) { totalCount } }`);
+
 test('a long scan is refused with the index that it needs, unless version 0.3.0 accepts its filter', async () => {
   const fill = `box.begin() for id = ..., ... + 4999 do box.space.ticks:insert({id, 1, id % 2, 1}) end
     require('replicaset.leadership').commit(5)`;
   const leader = await cluster().waitForLeader();
   for (let first = 1; first < 30_000; first += 5_000) await cluster().evaluate(leader, fill, first);
-  const list = (args: string) => ask(`{ ticks(${args}) { totalCount } }`);
   await expect(list('filter: {or: [{kind: {eq: 2}}, {level: {eq: 2}}]}')).rejects.toMatchObject({
     message: expect.stringContaining('declare index: true for level'),
     extensions: { code: 'FILTER_TOO_EXPENSIVE', space: 'ticks', fields: ['level'] },

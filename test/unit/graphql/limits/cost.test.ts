@@ -116,8 +116,9 @@ test('every list in the schema has a size', () => {
   expect([...sized].toSorted()).toEqual(lists.toSorted());
 });
 
+const list = (filter: string) => `{ employees(filter: ${filter}) { totalCount } }`;
+
 test('nested filters cost the same in literals, variables and defaults, and count for each list', () => {
-  const list = (filter: string) => `{ employees(filter: ${filter}) { totalCount } }`;
   const plain = costOf(list('{ name: { eq: "a" } }'));
   const costs = [
     costOf(list('{ or: { department: {} } }')),
