@@ -20,7 +20,7 @@ const sales = Array.from({ length: 60 }, (_, i): Sale => [
 const { call, page, run } = useExistingSpaces(
   {
     memtx_sales: existing(fields, keys),
-    vinyl_sales: existing(fields, keys),
+    vinyl_sales: existing(fields, { ...keys, read_only: true }),
     own_sales: { fields, ...keys, rows: sales },
     sessions: existing(fieldsOf('token:string user:unsigned')),
     words: existing(fieldsOf('id:unsigned word:string')),

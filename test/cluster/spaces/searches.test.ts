@@ -47,7 +47,8 @@ const { add, call, page, run } = useExistingSpaces(
         { fields: fieldsOf(`id:${type} parent_id:${type}?`, { parent_id: { references: `${type}_nodes` } }) },
       ]),
     ),
-    vinyl_tasks: existing(declared('vinyl_tasks'), { indexes }),
+    // For writes, the leader would create a journal, and a change of the schema interrupts a search.
+    vinyl_tasks: existing(declared('vinyl_tasks'), { indexes, read_only: true }),
   },
   `for _, engine in ipairs({'memtx', 'vinyl'}) do
        local tasks = box.schema.space.create(engine .. '_tasks', {engine = engine})
