@@ -63,14 +63,3 @@ function isRetryable(error: unknown): boolean {
   // A response of a proxy; any other error is a broken connection.
   return ServerError.is(error) || ServerParseError.is(error) ? error.statusCode >= 500 : true;
 }
-
-/** Messages by the field of a form that they belong to, such as `input.salary`. */
-export function fieldErrors(error: unknown): ReadonlyMap<string, string> {
-  if (!CombinedGraphQLErrors.is(error)) return new Map();
-  return new Map(
-    error.errors.flatMap(({ message, extensions }) => {
-      const field: unknown = extensions?.['field'];
-      return typeof field === 'string' ? [[field, message]] : [];
-    }),
-  );
-}

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { gql } from '@apollo/client';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { createApolloClient, fieldErrors } from '../../examples/clients/apollo.js';
+import { createApolloClient } from '../../examples/clients/apollo.js';
 import { GatewayFailure, request } from '../../examples/clients/fetch.js';
 import { type LeadershipChange, watchLeadership } from '../../examples/clients/leadership.js';
 import { hireAndFind } from '../../examples/clients/read-your-writes.js';
@@ -231,9 +231,7 @@ describe('the clients of docs/clients.md', () => {
     const failure: unknown = await apollo
       .mutate({ mutation: gql(hireMutation), variables: inputOf('Ada', -1) })
       .catch((error: unknown) => error);
-    expect(Object.fromEntries(fieldErrors(failure))).toEqual({
-      'input.salary': expect.stringContaining('2147483647'),
-    });
+    expect(failure).toMatchObject({ errors: [{ extensions: { field: 'input.salary' } }] });
     expect(requests).toHaveBeenCalledOnce();
     apollo.stop();
     await socket.dispose();

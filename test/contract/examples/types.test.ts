@@ -1,90 +1,82 @@
-import { execFile } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { spawnSync } from 'node:child_process';
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
-import type { ApolloClient } from '@apollo/client';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { WebSocket } from 'ws';
-import { createApolloClient } from '../../../examples/clients/apollo.js';
-import { createSocketClient } from '../../../examples/clients/socket.js';
+import { parse } from 'graphql';
+import { expect, onTestFinished, test } from 'vitest';
+import { parse as parseYaml } from 'yaml';
 import { packageRoot } from '../../../src/package-root.js';
+import { declare } from '../../support/spaces.js';
 import { startGateway } from '../http/gateway-under-test.js';
 
-const run = promisify(execFile);
+const require = createRequire(import.meta.url);
 
-/** The compiler options of a front end. */
-const settings = {
-  compilerOptions: {
-    strict: true,
-    target: 'ES2022',
-    module: 'NodeNext',
-    lib: ['ES2023', 'DOM'],
-    types: [],
-    skipLibCheck: true,
-    outDir: 'built',
+const id = { name: 'id', type: 'unsigned' };
+const spaces = declare({
+  projects: { fields: [id, { name: 'title', type: 'string' }] },
+  tasks: {
+    fields: [
+      id,
+      { name: 'status', type: 'string', values: ['OPEN', 'DONE'] },
+      { name: 'cost', type: 'decimal' },
+      { name: 'bytes', type: 'unsigned', max: 2 ** 40 },
+      { name: 'token', type: 'uuid' },
+      { name: 'due', type: 'datetime' },
+      { name: 'file', type: 'varbinary' },
+      { name: 'extra', type: 'map' },
+      { name: 'project_id', type: 'unsigned', references: 'projects' },
+      { name: 'parent_id', type: 'unsigned', references: 'tasks', is_nullable: true },
+    ],
   },
-  files: ['staff.ts'],
-};
-
-let folder: string;
-
-beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'generated-types-'));
-  await cp(join(packageRoot, 'examples/clients/types'), folder, { recursive: true });
-  await symlink(join(packageRoot, 'node_modules'), join(folder, 'node_modules'));
-  await writeFile(join(folder, 'package.json'), '{"type":"module"}');
-  await writeFile(join(folder, 'tsconfig.json'), JSON.stringify(settings));
-  await run(process.execPath, ['generate.js', join(packageRoot, 'schema.graphql')], { cwd: folder });
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** The compiler errors of the example. */
-async function compilerErrors(): Promise<string> {
-  return run(process.execPath, ['node_modules/typescript/bin/tsc', '-p', '.'], { cwd: folder }).then(
-    () => '',
-    (error: unknown) => String(Object(error).stdout),
-  );
+const query = `query Tasks($filter: TaskFilter) { tasks(filter: $filter) {
+  nodes { status cost bytes token due file extra project { title } parent { id } } } }`;
+
+const usage = `
+import type { ResultOf, VariablesOf } from '@graphql-typed-document-node/core';
+import { expectTypeOf } from 'vitest';
+import { TasksDocument } from './generated.js';
+
+expectTypeOf<ResultOf<typeof TasksDocument>['tasks']['nodes'][number]>().toEqualTypeOf<{
+  status: 'OPEN' | 'DONE';
+  cost: string; bytes: string; token: string; due: string; file: string; extra: unknown;
+  project: { title: string };
+  parent: { id: string } | null;
+}>();
+export const variables: VariablesOf<typeof TasksDocument> = {
+  filter: { or: [{ status: { ne: 'DONE' } }, { project: { title: { eq: 'Moon' } } }] },
+};`;
+
+/** Runs codegen.yml with the core of graphql-codegen: dependencies of its command need Node 22. */
+async function generate(gatewayUrl: string): Promise<string> {
+  const recipe = parseYaml(await readFile(join(packageRoot, 'examples/react/codegen.yml'), 'utf8'));
+  const filename = 'src/generated.ts';
+  const { plugins, config }: { plugins: string[]; config: object } = recipe.generates[filename];
+  const response = await fetch(gatewayUrl + new URL(recipe.schema).pathname);
+  return require('@graphql-codegen/core').codegen({
+    filename,
+    config,
+    schema: parse(await response.text()),
+    documents: [{ document: parse(query) }],
+    plugins: plugins.map((name) => ({ [name]: {} })),
+    pluginMap: Object.fromEntries(plugins.map((name) => [name, require(`@graphql-codegen/${name}`)])),
+  });
 }
 
-/** The compiler errors of the example after one replacement, which is undone. */
-async function errorsWith(text: string, other: string): Promise<string> {
-  const file = join(folder, 'staff.ts');
-  const example = await readFile(file, 'utf8');
-  expect(example).toContain(text);
-  await writeFile(file, example.replace(text, other));
-  try {
-    return await compilerErrors();
-  } finally {
-    await writeFile(file, example);
-  }
-}
-
-describe('types generated from schema.graphql', () => {
-  test('match the example, which runs', async () => {
-    expect(await compilerErrors()).toBe('');
-    const built: {
-      payroll(client: ApolloClient, first: number): Promise<readonly string[]>;
-    } = await import(pathToFileURL(join(folder, 'built/staff.js')).href);
-    await using gateway = await startGateway({
-      rows: [
-        [1, 'John Doe', 'Manager', 5000],
-        [2, 'Jane Smith', 'Developer', 4000],
-      ],
-    });
-    const socket = createSocketClient(gateway.socketUrl, { webSocketImpl: WebSocket });
-    const client = createApolloClient(`${gateway.url}/graphql`, socket);
-    expect(await built.payroll(client, 2)).toEqual(['1 John Doe: 5000', '2 Jane Smith: 4000']);
-    client.stop();
-    await socket.dispose();
+test('graphql-codegen makes types of enums, scalars and filters; a required relation is not null', async () => {
+  await using gateway = await startGateway({ spaces });
+  const cwd = await mkdtemp(join(tmpdir(), 'generated-types-'));
+  onTestFinished(() => rm(cwd, { recursive: true }));
+  await symlink(join(packageRoot, 'node_modules'), join(cwd, 'node_modules'));
+  await writeFile(join(cwd, 'generated.ts'), await generate(gateway.url));
+  await writeFile(join(cwd, 'usage.ts'), usage);
+  const args = ['--ignoreConfig', '--strict', '--skipLibCheck', '--noEmit', 'usage.ts'];
+  const { status, stdout } = spawnSync('node_modules/.bin/tsc', args, {
+    cwd,
+    encoding: 'utf8',
+    timeout: 30_000,
   });
-
-  test.each([
-    ['a field that is not in the schema', '        salary\n', '        wages\n', /wages|salary/],
-    ['a variable of another type', 'variables: { first,', 'variables: { first: "2",', /string.*number/s],
-    ['a salary that can be null', 'salary?.toFixed', 'salary.toFixed', /possibly 'null'/],
-  ])('catch %s', async (_what, text, other, error) => {
-    expect(await errorsWith(text, other)).toMatch(error);
-  });
+  expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
 });

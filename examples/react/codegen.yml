@@ -1,0 +1,17 @@
+# Not /graphql: introspection does not have the directive @semanticNonNull.
+schema: http://127.0.0.1:4000/schema.graphql
+documents: src/**/*.graphql
+generates:
+  src/generated.ts:
+    plugins: [typescript-operations, typed-document-node]
+    config:
+      useTypeImports: true
+      nullability: { errorHandlingClient: true }
+      strictScalars: true
+      scalars:
+        Base64: string
+        BigInt: string
+        DateTime: string
+        Decimal: string
+        JSON: unknown
+        UUID: string

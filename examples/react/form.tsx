@@ -1,0 +1,39 @@
+import { CombinedGraphQLErrors, gql } from '@apollo/client';
+import { useMutation } from '@apollo/client/react';
+import { type SubmitEvent, useState } from 'react';
+
+const mutation = gql('mutation ($input: AddEmployeeInput!) { addEmployee(input: $input) { bookmark } }');
+
+/** Reasons by field, such as `input.salary`. Empty if the error is not about the input. */
+function reasonsOf(error: unknown): Map<string, string> {
+  const errors = CombinedGraphQLErrors.is(error) && error.errors[0].extensions?.errors;
+  return new Map(Array.isArray(errors) ? errors.map(({ field, reason }) => [field, reason]) : []);
+}
+
+export function EmployeeForm() {
+  const [add, { error }] = useMutation(mutation, { errorPolicy: 'all' });
+  const [idempotencyKey, setKey] = useState<string>(); // New after each edit: a second click adds nothing.
+  const reasons = reasonsOf(error);
+
+  async function submit(event: SubmitEvent<HTMLFormElement>) {
+    event.preventDefault();
+    const form = event.currentTarget;
+    const { salary, ...texts } = Object.fromEntries(new FormData(form));
+    const input = { ...texts, salary: salary === '' ? null : Number(salary), idempotencyKey };
+    if (!(await add({ variables: { input } })).error) form.reset();
+  }
+
+  return (
+    <form noValidate onSubmit={(event) => void submit(event)} onInput={() => setKey(crypto.randomUUID())}>
+      {Object.entries({ name: 'text', position: 'text', salary: 'number' }).map(([name, type]) => (
+        <label key={name}>
+          {name}
+          <input name={name} type={type} aria-invalid={reasons.has(`input.${name}`)} />
+          <small role="alert">{reasons.get(`input.${name}`)}</small>
+        </label>
+      ))}
+      <p role="alert">{reasons.size === 0 && error?.message}</p>
+      <button>Add</button>
+    </form>
+  );
+}
