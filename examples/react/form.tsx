@@ -2,6 +2,7 @@ import { CombinedGraphQLErrors, gql } from '@apollo/client';
 import { useMutation } from '@apollo/client/react';
 import { type SubmitEvent, useState } from 'react';
 
+const inputs = Object.entries({ name: 'text', position: 'text', salary: 'number' });
 const mutation = gql('mutation ($input: AddEmployeeInput!) { addEmployee(input: $input) { bookmark } }');
 
 /** Reasons by field, such as `input.salary`. Empty if the error is not about the input. */
@@ -25,14 +26,14 @@ export function EmployeeForm() {
 
   return (
     <form noValidate onSubmit={(event) => void submit(event)} onInput={() => setKey(crypto.randomUUID())}>
-      {Object.entries({ name: 'text', position: 'text', salary: 'number' }).map(([name, type]) => (
+      {inputs.map(([name, type]) => (
         <label key={name}>
           {name}
           <input name={name} type={type} aria-invalid={reasons.has(`input.${name}`)} />
           <small role="alert">{reasons.get(`input.${name}`)}</small>
         </label>
       ))}
-      <p role="alert">{reasons.size === 0 && error?.message}</p>
+      <p role="alert">{!inputs.some(([name]) => reasons.has(`input.${name}`)) && error?.message}</p>
       <button>Add</button>
     </form>
   );

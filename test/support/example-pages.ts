@@ -1,8 +1,5 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { packageRoot } from '../../src/package-root.js';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
-import { waitFor } from '../../tools/testkit/wait-for.js';
+import { Launched } from './launched.js';
 
 export const freeOrigin = async (): Promise<string> => `http://127.0.0.1:${(await findFreePorts(1))[0]}`;
 
@@ -13,20 +10,13 @@ export async function serveExamplePages(
 ): Promise<() => Promise<void>> {
   const { hostname, port } = new URL(origin);
   const args = ['examples/react', '--host', hostname, '--port', port, '--strictPort'];
-  const vite = spawn('node_modules/.bin/vite', args, {
-    cwd: packageRoot,
-    env: { ...process.env, NODE_ENV: 'development', ...environment },
-    stdio: ['pipe', 'ignore', 'inherit'], // Vite exits when its input ends, so it cannot outlive the tests.
+  const vite = new Launched(['node_modules/.bin/vite', ...args], {
+    PATH: process.env['PATH'],
+    ...environment,
   });
-  const exited = once(vite, 'exit');
-  await waitFor('Vite responds', () =>
-    fetch(origin, { method: 'HEAD' }).then(
-      ({ ok }) => ok,
-      () => false,
-    ),
-  );
+  await vite.waitForOutput(/ready in/);
   return async () => {
-    vite.kill();
-    await exited;
+    vite.signal('SIGTERM');
+    await vite.exit();
   };
 }
