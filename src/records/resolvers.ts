@@ -1,11 +1,19 @@
 import type { GraphQLFieldMap, GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from './context.js';
+import { InvalidStoredValueError } from './errors.js';
 import { parseId, type Id } from './ids.js';
 import { parseChanges, parseExpected, parseNewRow, parseNewRows, type Input } from './inputs.js';
 import { parsePageRequest, readPage, type PageArgs } from './page.js';
 import { parseReadMode, type ReadMode, type ReadOptions } from './read-mode.js';
 import { isSentAsStored, outputOf, Row } from './row.js';
-import { findSpace, mutationNamesOf, relationNameOf, type Space } from './space.js';
+import {
+  alwaysHasTarget,
+  findSpace,
+  mutationNamesOf,
+  relationNameOf,
+  type Space,
+  type SpaceField,
+} from './space.js';
 import type { WriteCall, Written } from './writer.js';
 
 type Resolver = NonNullable<GraphQLFieldMap<Row, RecordContext>[string]['resolve']>;
@@ -20,7 +28,7 @@ export function resolversOf(space: Space, spaces: readonly Space[]): Readonly<Re
         context.reader.find(space, parseId(space, id, 'id'), startReading(read, context, info), context),
       [many]: (_source, args: PageArgs & { read?: ReadOptions | null }, context, info) =>
         readPage(
-          parsePageRequest(space, args),
+          parsePageRequest(space, args, { spaces }),
           context.reader,
           startReading(args.read, context, info),
           context,
@@ -91,23 +99,34 @@ function relationsOf(space: Space, spaces: readonly Space[]): Resolvers {
   const relations: Record<string, Resolver> = {};
   for (const field of space.fields) {
     if (field.references === null) continue;
-    const target = findSpace(field.references, spaces);
-    relations[relationNameOf(field)] = (row, _args, context, info) => {
-      const id = Row.read(row, field) === null ? null : Row.idPart(row, field);
-      return id !== null ? context.reader.find(target, id, rootModeOf(context, info), context) : null;
-    };
+    relations[relationNameOf(field)] = referenceTo(findSpace(field.references, spaces), field);
   }
   for (const { space: name, field, graphqlName } of space.referrers) {
     const source = findSpace(name, spaces);
     relations[graphqlName] = (row, args: PageArgs, context, info) =>
       readPage(
-        parsePageRequest(source, args, { field, id: Row.idPart(row, space.key[0]) }),
+        parsePageRequest(source, args, { spaces, refersTo: { field, id: Row.idPart(row, space.key[0]) } }),
         context.reader,
         rootModeOf(context, info),
         context,
       );
   }
   return relations;
+}
+
+function referenceTo(target: Space, field: SpaceField): Resolver {
+  const isPromised = alwaysHasTarget(field, target);
+  // The row can be older than its reference, or both rows were removed after it was read.
+  const required = (found: Row | null): Row => {
+    if (found === null) throw new InvalidStoredValueError(field, `refers to no row of ${target.name}`);
+    return found;
+  };
+  return (row, _args, context, info) => {
+    const id = Row.idPart(row, field);
+    if (id === null) return null;
+    const found = context.reader.find(target, id, rootModeOf(context, info), context);
+    return isPromised ? found.then(required) : found;
+  };
 }
 
 /** Parses the read mode of a root field, and stores it for the relations below that field. */

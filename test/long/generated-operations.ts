@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import {
+  assertObjectType,
   getNamedType,
   isEnumType,
   isInputObjectType,
@@ -15,8 +16,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { fingerprintOf } from '../../src/records/cursor.js';
-
-import type { Space } from '../../src/records/space.js';
+import { mutationNamesOf, type Space } from '../../src/records/space.js';
 
 /*
  * Valid operations on any declared spaces, in all the ways in which GraphQL can write them: values as literals, in variables, in defaults;
@@ -70,12 +70,8 @@ const places = ['operation', 'operation', 'operation', 'inline', 'fragment', 'in
 /** From a list to the rows of a relation of a relation. */
 const maxDepth = 5;
 
-const mutationsOf = ({ names: { type, types } }: Space): readonly string[] => [
-  `add${type}`,
-  `add${types}`,
-  `update${type}`,
-  `remove${type}`,
-];
+/** Filters and orders are recursive. Input objects below this level have only their required members. */
+const maxInputDepth = 5;
 
 /** A mutation of a space, with two sets of arguments for it. */
 export interface GeneratedWrite {
@@ -86,6 +82,8 @@ export interface GeneratedWrite {
 
 export class OperationGenerator {
   readonly operations: fc.Arbitrary<GeneratedOperation>;
+  /** Lists whose filter leads through combinations and relations to one condition, so that little else is forbidden. */
+  readonly searches: fc.Arbitrary<GeneratedOperation>;
   readonly writes: fc.Arbitrary<GeneratedWrite>;
   /** Arguments and members of input objects that have values of their own. */
   readonly #named: Readonly<Record<string, Value>>;
@@ -124,10 +122,11 @@ export class OperationGenerator {
         query,
         spaces.flatMap(({ names: { one, many } }) => [one, many, many]),
       ),
-      operationsOf('mutation', mutation, spaces.flatMap(mutationsOf)),
+      operationsOf('mutation', mutation, spaces.flatMap(mutationNamesOf)),
     );
+    this.searches = fc.oneof(...spaces.map(({ names }) => this.#search(query, fieldOf(query, names.many))));
     const writes = spaces.flatMap((space) =>
-      mutationsOf(space).map((name) => ({ space, field: fieldOf(mutation, name) })),
+      mutationNamesOf(space).map((name) => ({ space, field: fieldOf(mutation, name) })),
     );
     this.writes = fc.constantFrom(...writes).chain(({ space, field }) => {
       const given = this.#given(field.args);
@@ -139,30 +138,59 @@ export class OperationGenerator {
     });
   }
 
+  #search(type: GraphQLObjectType, field: Selected['field']): fc.Arbitrary<GeneratedOperation> {
+    const connection = assertObjectType(getNamedType(field.type));
+    const count = this.#field(connection, fieldOf(connection, 'totalCount'), 0);
+    const given = this.#oneOf(
+      field.args.filter(({ name }) => name === 'filter'),
+      0,
+    );
+    return fc.tuple(this.#field(type, field, 1), given, count).map(
+      ([list, args, inner]) =>
+        (cursors) =>
+          new OperationWriter(cursors).write('query', [{ ...list, given: args, inside: [inner] }]),
+    );
+  }
+
+  /** One member at each level. */
+  #oneOf(members: readonly GraphQLInputField[], depth: number): fc.Arbitrary<Given> {
+    if (depth > maxInputDepth) return fc.constant({});
+    return fc.constantFrom(...members).chain(({ name, type }) => {
+      const inner = getNamedType(type);
+      const value = isInputObjectType(inner)
+        ? this.#oneOf(Object.values(inner.getFields()), depth + 1)
+        : this.#nonNull(inner, depth);
+      return value.map((one) => ({ [name]: isListType(type) ? [one] : one }));
+    });
+  }
+
   /** Values for the arguments of a field, or the members of an input object: all that are required, and few others. */
-  #given(members: readonly GraphQLInputField[]): fc.Arbitrary<Given> {
+  #given(members: readonly GraphQLInputField[], depth = 0): fc.Arbitrary<Given> {
     const required = members.filter(isRequiredInputField);
     const others = members.filter((member) => !isRequiredInputField(member));
     return fc
-      .subarray(others, { maxLength: Math.min(3, others.length) })
+      .subarray(others, { maxLength: Math.min(depth > maxInputDepth ? 0 : 3, others.length) })
       .chain((chosen) =>
         fc.record(
           Object.fromEntries(
-            [...required, ...chosen].map(({ name, type }) => [name, this.#named[name] ?? this.#value(type)]),
+            [...required, ...chosen].map(({ name, type }) => [
+              name,
+              this.#named[name] ?? this.#value(type, depth),
+            ]),
           ),
         ),
       );
   }
 
-  #value(type: GraphQLInputType): Value {
-    if (!isNonNullType(type)) return fc.option(this.#nonNull(type), { freq: 4 });
-    return this.#nonNull(type.ofType);
+  #value(type: GraphQLInputType, depth: number): Value {
+    if (!isNonNullType(type)) return fc.option(this.#nonNull(type, depth), { freq: 4 });
+    return this.#nonNull(type.ofType, depth);
   }
 
-  #nonNull(type: GraphQLInputType): Value {
-    if (isListType(type)) return fc.array(this.#value(type.ofType), { maxLength: 2 });
+  #nonNull(type: GraphQLInputType, depth: number): Value {
+    if (isListType(type)) return fc.array(this.#value(type.ofType, depth), { maxLength: 2 });
     if (isEnumType(type)) return fc.constantFrom(...type.getValues().map(({ name }) => name));
-    if (isInputObjectType(type)) return this.#given(Object.values(type.getFields()));
+    if (isInputObjectType(type)) return this.#given(Object.values(type.getFields()), depth + 1);
     return fc.constantFrom(...(valuesByType.get(String(type)) ?? []));
   }
 

@@ -1,6 +1,7 @@
 import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { fieldTypeOf, type TypeName, typeNames } from '../../../src/records/field-types.js';
-import { matcherOf, operatorsOf, parseFilter } from '../../../src/records/filter.js';
+import { matcherOf, operatorsOf } from '../../../src/records/filter.js';
+import { parseFilter } from '../../../src/records/parse-filter.js';
 import { Row } from '../../../src/records/row.js';
 import type { SpaceField } from '../../../src/records/space.js';
 import type { List } from '../../../tools/testkit/check-changes.js';
@@ -91,7 +92,7 @@ test('the gateway and the nodes agree on 1,000 random filters', async () => {
       const list = some(
         listed.flatMap((row) => row[field.name] ?? []),
         3,
-      ).map(fieldTypeOf(field).scalar.parseValue);
+      ).map((value) => fieldTypeOf(field).scalar.parseValue(value));
       return [graphqlName, { list, value: list[0], flag: random.next() < 0.5 }[operand]];
     });
   const select = async (filter: object, after: unknown = null): Promise<Row[]> => {
