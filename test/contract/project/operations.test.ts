@@ -123,6 +123,10 @@ test('a mutation that has thrown is never applied with its key', async () => {
   expect(await teams('Pink')).toEqual({ totalCount: 1 });
 });
 
+test('find takes relations and thenBy', async () => {
+  expect(await ask('{ withoutTeam { id } }')).toEqual([{ id: '2' }, { id: '1' }]);
+});
+
 test('arguments and results keep their values', async () => {
   const args = 'at: "2026-01-31T12:00:00+01:00", large: 9007199254740993, price: "1.50", level: LOW';
   expect(await ask(`{ echo(${args}) { at large price level } }`)).toEqual({
@@ -186,4 +190,20 @@ test('a function reads and writes rows with a composite key and JSON', async () 
     ask(`mutation { append(owner: "${owner}", name: "a:b", item: ${item}) { id value } }`);
   await append('{ dark: true }');
   expect(await append('"x"')).toEqual({ id: `${owner}:a%3Ab`, value: [{ dark: true }, 'x'] });
+});
+
+test('all invalid arguments are reported at once', async () => {
+  expect(await ask('mutation { found(staff: [{name: 7}, {name: "A", id: 0}]) { size } }')).toMatchObject({
+    errors: [{ field: 'title', code: 'REQUIRED' }, { field: 'staff[0].name' }, { field: 'staff[1].id' }],
+  });
+  expect(await ask('{ echo(at: "today", large: 1, price: 1, level: HIGH) { at } }')).toMatchObject({
+    errors: [{ field: 'at' }, { field: 'level', reason: 'must be one of LOW' }],
+  });
+});
+
+test('a generated mutation gives way to an operation, and each keeps its permissions', async () => {
+  const generated = 'mutation { removeTeams_(input: {teams: {id: 999}}) { bookmark } }';
+  expect(await ask('mutation { removeTeams { isOwn } }', { lacks: 'teams:write' })).toEqual({ isOwn: true });
+  expect(await ask(generated, { lacks: 'teams:write' })).toMatchObject({ code: 'FORBIDDEN' });
+  expect(await ask(generated)).toMatchObject({ code: 'TEAM_NOT_FOUND' });
 });

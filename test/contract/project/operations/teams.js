@@ -36,6 +36,14 @@ export const next = query(
   async ({ id }, db) => db.employees.find({ after: await db.employees.get(id), first: 1 }),
 );
 
+export const withoutTeam = query({ returns: t.list(t.row('employees')) }, (_args, db) =>
+  db.employees.find({
+    filter: { id: { lte: 2 }, not: { team: {} } },
+    orderBy: 'teamId',
+    thenBy: [{ field: 'id', descending: true }],
+  }),
+);
+
 const values = { at: t.dateTime, large: t.bigInt, price: t.decimal, level: t.enum('Level', ['LOW']) };
 export const echo = query({ args: values, returns: t.object('Echo', values) }, (args) => args);
 
@@ -71,4 +79,10 @@ export const append = mutation(
     else db.options.update(row.id, { value: [...row.value, item] }, { expected: { value: row.value } });
   },
   ({ options }) => options[0],
+);
+
+export const removeTeams = mutation(
+  { returns: t.object('RemoveTeamsPayload', { isOwn: t.boolean }), writes: ['employees'] },
+  () => {},
+  () => ({ isOwn: true }),
 );
