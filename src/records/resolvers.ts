@@ -1,11 +1,10 @@
 import type { GraphQLFieldMap, GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from './context.js';
-import { InvalidStoredValueError } from './errors.js';
 import { parseId } from './ids.js';
 import { parsePageRequest, readPage, type PageArgs } from './page.js';
 import { parseReadMode, type ReadMode, type ReadOptions } from './read-mode.js';
 import { isSentAsStored, outputOf, Row } from './row.js';
-import { alwaysHasTarget, findSpace, relationNameOf, type Space, type SpaceField } from './space.js';
+import { findSpace, relationNameOf, type Space, type SpaceField } from './space.js';
 
 type Resolver = NonNullable<GraphQLFieldMap<Row, RecordContext>[string]['resolve']>;
 type Resolvers = Readonly<Record<string, Resolver>>;
@@ -60,17 +59,9 @@ function relationsOf(space: Space, spaces: readonly Space[]): Resolvers {
 }
 
 function referenceTo(target: Space, field: SpaceField): Resolver {
-  const isPromised = alwaysHasTarget(field, target);
-  // The row can be older than its reference, or both rows were removed after it was read.
-  const required = (found: Row | null): Row => {
-    if (found === null) throw new InvalidStoredValueError(field, `refers to no row of ${target.name}`);
-    return found;
-  };
   return (row, _args, context, info) => {
     const id = Row.idPart(row, field);
-    if (id === null) return null;
-    const found = context.reader.find(target, id, rootModeOf(context, info), context);
-    return isPromised ? found.then(required) : found;
+    return id === null ? null : context.reader.find(target, id, rootModeOf(context, info), context);
   };
 }
 

@@ -145,10 +145,9 @@ test('own operations write the stored texts, and no others', async () => {
   );
 });
 
-test('a required relation is null only with an error', async () => {
+test('a required reference that finds no row is null without an error, as in version 0.3.0', async () => {
   await cluster().evaluate(await cluster().waitForLeader(), "box.space.tasks:update(3, {{'=', 4, 99}})");
-  expect(await respond(gateway, '{ tasks(last: 2) { nodes { parent { id } } } }')).toMatchObject({
+  expect(await respond(gateway, '{ tasks(last: 2) { nodes { parent { id } } } }')).toEqual({
     data: { tasks: { nodes: [{ parent: { id: '1' } }, { parent: null }] } },
-    errors: [invalidAt('tasks', 'nodes', 1, 'parent')],
   });
 });
