@@ -13,7 +13,7 @@ const spaces = declare({
       { name: 'age', type: 'unsigned' },
       { name: 'badge', type: 'uuid', is_nullable: true },
       { name: 'name', type: 'string', max: 5 },
-      { name: 'role', type: 'string', values: ['guest', 'admin'], default: 'guest' },
+      { name: 'role', type: 'string', values: ['GUEST', 'ADMIN'], default: 'GUEST' },
       { name: 'photo', type: 'varbinary', is_nullable: true },
       { name: 'seen_at', type: 'datetime', is_nullable: true },
     ],

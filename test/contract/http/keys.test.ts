@@ -115,7 +115,14 @@ test('the schema has only mutations that can work, and says what is weaker', asy
   const namesWith = (pattern: RegExp) =>
     [fields].flat().flatMap(({ name, description }) => (pattern.test(name + description) ? name : []));
   expect(namesWith(/Rule|Tag/)).toEqual(['addTag', 'addTags', 'removeTag', 'removeTags']);
-  expect(namesWith(/asynchronous/)).toEqual(['addBook', 'addBooks', 'updateBook', 'removeBook']);
+  expect(namesWith(/asynchronous/)).toEqual([
+    'addBook',
+    'addBooks',
+    'updateBook',
+    'removeBook',
+    'updateBooks',
+    'removeBooks',
+  ]);
 });
 
 test('what the cluster lacks fails only the requests that need it', async () => {
