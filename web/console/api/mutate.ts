@@ -1,24 +1,19 @@
-import type { Operation } from './operations.js';
 import { query } from './query.js';
-import type { Written } from './records.js';
+import type { Mutation } from './records.js';
 import { ApiError, noResponse } from './response.js';
 
 const retryForMs = 60_000;
 const retryDelayMs = 400;
 
-interface Keyed {
-  readonly input: { readonly idempotencyKey: string };
-}
-
 /**
  * Sends an operation with one mutation. Retryable errors and missing responses are retried with the same idempotency key,
  * so that it is applied once. Rejects with ApiError, or with the signal's reason.
  */
-export async function mutate(
-  operation: Operation<{ readonly written: Written | null }, Keyed>,
-  input: Keyed['input'],
+export async function mutate<Payload>(
+  operation: Mutation<Payload>,
+  input: { readonly idempotencyKey: string },
   signal: AbortSignal,
-): Promise<Written> {
+): Promise<Payload> {
   const retryUntil = performance.now() + retryForMs;
   for (;;) {
     try {
@@ -33,6 +28,16 @@ export async function mutate(
     }
   }
 }
+
+/** The problems that a form has found itself wait this long for those that the gateway finds. */
+const inputErrorWaitMs = 3_000;
+
+/** Sends an input that is known to be invalid. Resolves to its errors; to null if the gateway does not report them. */
+export const inputErrorOf = (operation: Mutation<unknown>, input: object): Promise<ApiError | null> =>
+  query(operation, { input }, AbortSignal.timeout(inputErrorWaitMs)).then(
+    () => null,
+    (error: unknown) => (error instanceof ApiError && error.code === 'BAD_USER_INPUT' ? error : null),
+  );
 
 /** True if the mutation was refused. After other errors, this attempt or an earlier one may have been applied. */
 export const isRefusal = ({ retryable, code }: ApiError): boolean =>

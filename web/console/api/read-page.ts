@@ -1,22 +1,17 @@
-import type { SpaceDescription } from '../../spaces.js';
-import { type Address, fromAddress } from '../state/address.js';
-import { readOptionsOf, variablesOf } from '../state/list-request.js';
+import { fromAddress } from '../state/address.js';
+import { type ListRequest, readOptionsOf, searchesOf, variablesOf } from '../state/list-request.js';
 import type { Subscription } from './operations.js';
 import { query } from './query.js';
 import { changesSubscription, listOperation, type Page, rowOperation } from './records.js';
 import { ApiError } from './response.js';
 
-export interface PageRequest {
-  /** All that the user may read. */
-  readonly spaces: readonly SpaceDescription[];
-  readonly space: SpaceDescription;
-  readonly address: Address;
+export interface PageRequest extends ListRequest {
   readonly bookmark: string | null;
 }
 
 export interface PageRead {
   readonly page: Page;
-  /** To the changes since this read: of the listed space, then of the spaces whose labels it shows. */
+  /** To the changes since this read: of the listed space, then of the spaces that it refers to. */
   readonly subscriptions: readonly Subscription[];
 }
 
@@ -24,13 +19,13 @@ export interface PageRead {
 export async function readPage(request: PageRequest, signal: AbortSignal): Promise<PageRead> {
   const { spaces, space, address, bookmark } = request;
   const read = readOptionsOf(address, bookmark);
-  // For a single row, the list only gives the cursors.
-  const variables = address.id === '' ? variablesOf(space, address) : { first: 1, filter: {} };
-  const result = await readList(space, { ...variables, read }, signal);
-  const { page } = result;
+  const { result, filter, search } = await readList(request, read, signal);
+  const page = { ...result.page, search };
+  // A subscription cannot filter by related rows. Any change then leads to a read.
+  const isRelated = address.filter.some(({ path }) => path.includes('.'));
   const subscriptions = [
     // Without a cursor, too: the error then says why there is none.
-    changesSubscription(space, { after: page.changesCursor, filter: variables.filter }),
+    changesSubscription(space, { after: page.changesCursor, filter: isRelated ? {} : filter }),
     ...spaces.flatMap((target) => {
       const after = result[`related_${target.many}`]?.changesCursor;
       return after == null ? [] : changesSubscription(target, { after });
@@ -42,9 +37,29 @@ export async function readPage(request: PageRequest, signal: AbortSignal): Promi
   return { page: { nodes, totalCount: nodes.length, answeredBy: null }, subscriptions };
 }
 
-/** A cluster without the role of the gateway can list rows that it cannot count. */
-const readList = (space: SpaceDescription, variables: object, signal: AbortSignal) =>
-  query(listOperation(space), variables, signal).catch((error: unknown) => {
-    if (!(error instanceof ApiError && error.code === 'NOT_AVAILABLE')) throw error;
-    return query(listOperation(space, { isCounted: false }), variables, signal);
-  });
+/** After a refusal it asks for less: for a search that indexes serve, then for no count. */
+async function readList(request: ListRequest, read: object, signal: AbortSignal) {
+  const { space, address } = request;
+  const searches = searchesOf(space).slice(0, address.search.trim() === '' ? 1 : undefined);
+  const attempts = [
+    ...searches.map((search) => ({ search, isCounted: true })),
+    ...searches.toReversed().map((search) => ({ search, isCounted: false })),
+  ];
+  let refusal: unknown;
+  for (const { search, isCounted } of attempts) {
+    // For a single row, the list only gives the cursors.
+    const variables = address.id === '' ? variablesOf(request, search) : { first: 1, filter: {} };
+    try {
+      const result = await query(listOperation(space, { isCounted }), { ...variables, read }, signal);
+      return { result, search, filter: variables.filter };
+    } catch (error) {
+      if (!(error instanceof ApiError && allowsNextAttempt(error))) throw error;
+      refusal = error;
+    }
+  }
+  throw refusal;
+}
+
+/** A cursor is valid only for the search that has returned it. */
+const allowsNextAttempt = ({ code, field }: ApiError): boolean =>
+  ['FILTER_TOO_EXPENSIVE', 'NOT_AVAILABLE'].includes(code) || field === 'after' || field === 'before';

@@ -1,4 +1,5 @@
 import type { FieldDescription, RelationDescription, SpaceDescription } from '../../spaces.js';
+import type { Search } from '../state/list-request.js';
 import type { Operation, Subscription } from './operations.js';
 import { invalidMarkOf } from './response.js';
 
@@ -35,13 +36,14 @@ export interface Page {
   /** Missing if the cluster cannot count these rows. */
   readonly totalCount?: number;
   readonly answeredBy: string | null;
+  readonly search?: Search;
 }
 
 interface Followable {
   readonly changesCursor: string | null;
 }
 
-/** A page, and a cursor of each space whose labels it shows. */
+/** A page, and a cursor of each space that it refers to. */
 interface Listed {
   readonly page: Page & Followable;
   readonly [space: `related_${string}`]: Followable;
@@ -49,8 +51,9 @@ interface Listed {
 
 export interface Written {
   readonly bookmark: string;
-  readonly row: Row;
 }
+
+export type Mutation<Payload> = Operation<{ readonly written: Payload | null }, { readonly input: object }>;
 
 /** The fields that the user may read. */
 const selectionOf = ({ fields }: SpaceDescription): string =>
@@ -74,9 +77,7 @@ export function listOperation(space: SpaceDescription, { isCounted = true } = {}
   ];
   const declared = variables.map(([name, inputType]) => `$${name}: ${inputType}`).join(', ');
   const passed = variables.map(([name]) => `${name}: $${name}`).join(', ');
-  const targets = new Set(
-    space.fields.flatMap(({ relation }) => (relation?.label == null ? [] : relation.many)),
-  );
+  const targets = new Set(space.fields.flatMap(({ relation }) => relation?.many ?? []));
   const cursors = [...targets].map(
     (each) => `related_${each}: ${each}(first: 1, read: $read) { changesCursor }`,
   );
@@ -107,7 +108,7 @@ export function rowOperation(
 export function writeOperation(
   kind: 'add' | 'update' | 'remove',
   space: SpaceDescription,
-): Operation<{ readonly written: Written | null }, { readonly input: object }> {
+): Mutation<Written & { readonly row: Row }> {
   const field = `${kind}${space.type}`;
   const name = `${field.charAt(0).toUpperCase()}${field.slice(1)}`;
   return {
@@ -115,6 +116,12 @@ export function writeOperation(
     text: `mutation ${name}($input: ${name}Input!) { written: ${field}(input: $input) { bookmark row: ${space.one} { ${selectionOf(space)} } } }`,
   };
 }
+
+/** Removes all rows of its input, or none. */
+export const removeManyOperation = ({ types, removeMany }: SpaceDescription): Mutation<Written> => ({
+  name: `Remove${types}`,
+  text: `mutation Remove${types}($input: ${removeMany.input}!) { written: ${removeMany.name}(input: $input) { bookmark } }`,
+});
 
 type LabelFilter = { readonly contains: string } | { readonly eq: string };
 

@@ -9,13 +9,19 @@ export class ApiError extends Error {
   readonly reason: string | null;
   /** True if the same request can be sent again. */
   readonly retryable: boolean;
+  /** One for each invalid argument; otherwise only this one. */
+  readonly errors: readonly ApiError[];
 
-  constructor(message: string, facts: Pick<ApiError, 'code' | 'field' | 'reason' | 'retryable'>) {
+  constructor(
+    message: string,
+    facts: Pick<ApiError, 'code' | 'field' | 'reason' | 'retryable'> & Partial<Pick<ApiError, 'errors'>>,
+  ) {
     super(message);
     this.code = facts.code;
     this.field = facts.field;
     this.reason = facts.reason;
     this.retryable = facts.retryable;
+    this.errors = facts.errors ?? [this];
   }
 }
 
@@ -48,11 +54,13 @@ export function readResponse<Result>({ data, errors = [] }: GraphQLResponse<Resu
 const asString = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 
 function toApiError({ message, extensions = {} }: ResponseError): ApiError {
+  const { errors } = extensions;
   return new ApiError(message, {
     code: asString(extensions['code']) ?? 'INTERNAL_SERVER_ERROR',
     field: asString(extensions['field']),
     reason: asString(extensions['reason']),
     retryable: extensions['retryable'] === true,
+    ...(Array.isArray(errors) && { errors: errors.map((each) => toApiError({ message, extensions: each })) }),
   });
 }
 

@@ -3,8 +3,15 @@
  * `#space=employees&name-contains=Ada&order=SALARY&edit=7`. All functions are pure.
  */
 
-/** The typed filter values, by the key of their input. */
-export type FilterText = Readonly<Record<string, string>>;
+/** `department.title-eq=Sales`, with the value as it was typed. */
+export interface Condition {
+  readonly path: string;
+  readonly operator: string;
+  readonly text: string;
+}
+
+export const conditionKey = ({ path, operator }: Condition): string =>
+  operator === '' ? path : `${path}-${operator}`;
 
 /** An empty text means that nothing is chosen. */
 const defaults = {
@@ -14,8 +21,13 @@ const defaults = {
   node: '',
   /** The only row of the list. */
   id: '',
+  search: '',
+  /** `any` if one of the conditions is enough. */
+  match: 'all',
   order: 'ID',
   direction: 'ASC',
+  /** The second order: `NAME` or `NAME-DESC`. */
+  thenBy: '',
   /** Cursors. */
   after: '',
   before: '',
@@ -24,33 +36,43 @@ const defaults = {
   remove: '',
 };
 
-export type Address = Readonly<typeof defaults> & { readonly filter: FilterText };
+export type Address = Readonly<typeof defaults> & { readonly filter: readonly Condition[] };
 
 export const firstPage = { after: '', before: '' };
-export const allRows = { ...firstPage, id: '', filter: {} };
+export const newList = { ...firstPage, id: '' };
+export const allRows = { ...newList, search: '', match: 'all', filter: [] };
 
 /** Every unknown key counts as a filter, so that none is dropped without a message. */
 export function parseAddress(fragment: string): Address {
-  const entries = [...new URLSearchParams(fragment.slice(1))].filter(([, value]) => value !== '');
+  const entries = [...new URLSearchParams(fragment.slice(1))];
   return {
     ...defaults,
-    ...Object.fromEntries(entries.filter(([key]) => Object.hasOwn(defaults, key))),
-    filter: Object.fromEntries(entries.filter(([key]) => !Object.hasOwn(defaults, key))),
+    ...Object.fromEntries(entries.filter(([key, value]) => Object.hasOwn(defaults, key) && value !== '')),
+    filter: entries
+      .filter(([key]) => !Object.hasOwn(defaults, key))
+      .map(([key, text]) => {
+        const [path = '', ...rest] = key.split('-');
+        return { path, operator: rest.join('-'), text };
+      }),
   };
 }
 
 export function formatAddress({ filter, ...choices }: Address): string {
   const omitted = new Map(Object.entries(defaults));
-  const entries = Object.entries({ ...choices, ...filter }).filter(
-    ([key, value]) => value !== (omitted.get(key) ?? ''),
-  );
+  const entries = [
+    ...Object.entries(choices).filter(([key, value]) => value !== omitted.get(key)),
+    ...filter.map((condition) => [conditionKey(condition), condition.text]),
+  ];
   return `#${new URLSearchParams(entries).toString()}`;
 }
+
+/** Changes while the user types. */
+export const typedIn = ({ search, filter }: Address): string => JSON.stringify([search, filter]);
 
 /** The first page of a space, read from the same source. */
 export const inSpace = ({ read, node }: Address, space: string): Address => ({
   ...defaults,
-  filter: {},
+  filter: [],
   read,
   node,
   space,

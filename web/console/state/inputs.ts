@@ -6,8 +6,8 @@ import { readNumber } from './number-text.js';
 
 interface InputKind {
   readonly control: 'choice' | 'lines' | 'number' | 'text' | 'time';
-  /** A filter asks for a part of the text, for a range, or for one value. */
-  readonly filter: 'part' | 'range' | 'value';
+  /** That of a new condition. */
+  readonly operator: 'contains' | 'eq' | 'gte';
   /** Returns null if the text is no such value. The gateway checks the limits. */
   readonly parse: (text: string) => Value;
   /** Says why `parse` returned null. */
@@ -20,7 +20,7 @@ const numberInput = (
   explain: (meanings: readonly string[]) => string,
 ): InputKind => ({
   control: 'number',
-  filter: 'range',
+  operator: 'gte',
   parse: (text) => {
     const read = readNumber(text);
     return read.kind === 'number' ? convert(read.text) : null;
@@ -65,18 +65,18 @@ function compactJson(text: string): string | null {
 }
 
 const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
-  text: { control: 'text', filter: 'part', parse: (text) => text },
-  code: { control: 'text', filter: 'value', parse: (text) => text.trim() },
-  key: { control: 'text', filter: 'value', parse: (text) => text },
+  text: { control: 'text', operator: 'contains', parse: (text) => text },
+  code: { control: 'text', operator: 'eq', parse: (text) => text.trim() },
+  key: { control: 'text', operator: 'eq', parse: (text) => text },
   json: {
     control: 'lines',
-    filter: 'value',
+    operator: 'eq',
     parse: compactJson,
     problem: () => 'Must be JSON, such as {"size": 2} or "a text".',
   },
   boolean: {
     control: 'choice',
-    filter: 'value',
+    operator: 'eq',
     parse: (text) => (['true', 'false'].includes(text) ? text === 'true' : null),
   },
   integer: numberInput((text) => (Number.isSafeInteger(Number(text)) ? Number(text) : null), explainInteger),
@@ -85,13 +85,13 @@ const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
   decimal: numberInput((text) => text, explainFraction),
   time: {
     control: 'time',
-    filter: 'range',
+    operator: 'gte',
     parse: parseTime,
     problem: () => 'Must be a date with a time, such as 2026-01-31 12:00.',
   },
   id: {
     control: 'text',
-    filter: 'value',
+    operator: 'eq',
     parse: (text) => /^(\d+)(?: · |$)/.exec(text.trim())?.[1] ?? null,
     problem: () => 'Choose one from the list, or enter its id.',
   },

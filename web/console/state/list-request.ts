@@ -1,16 +1,44 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import type { Address, FilterText } from './address.js';
-import { inputOf } from './inputs.js';
-import { fieldTitle, parseValue, problemOf } from './values.js';
+import type { Address } from './address.js';
+import { type Filter, filterFieldsOf, filterOfCondition } from './conditions.js';
 
 const pageSize = 10;
 
+export interface ListRequest {
+  /** All that the user may read. */
+  readonly spaces: readonly SpaceDescription[];
+  readonly space: SpaceDescription;
+  readonly address: Address;
+}
+
+/** Where and how the text of the search box is looked for. */
+export interface Search {
+  readonly operator: 'contains' | 'startsWith';
+  readonly fields: readonly FieldDescription[];
+}
+
+/** The search inside all texts; then the one that indexes serve, if there are any. Pure. */
+export function searchesOf(space: SpaceDescription): readonly [Search, ...Search[]] {
+  const fields = space.fields.filter(
+    ({ isReadable, operators }) => isReadable && operators.includes('contains'),
+  );
+  const indexed = fields.filter(({ order }) => order !== null);
+  const inside: Search = { operator: 'contains', fields };
+  return indexed.length === 0 ? [inside] : [inside, { operator: 'startsWith', fields: indexed }];
+}
+
 /** The variables of the query for a page, without `read`. Pure. */
-export function variablesOf(space: SpaceDescription, { filter, order, direction, after, before }: Address) {
+export function variablesOf(request: ListRequest, search: Search) {
+  const { order, direction, thenBy, after, before } = request.address;
+  const [field, thenDirection = 'ASC'] = thenBy.split('-');
   return {
     ...(before === '' ? { first: pageSize, ...(after !== '' && { after }) } : { last: pageSize, before }),
-    filter: filterOf(space, filter),
-    orderBy: { field: order, direction },
+    filter: filterOf(request, search),
+    orderBy: {
+      field: order,
+      direction,
+      ...(thenBy !== '' && { thenBy: { field, direction: thenDirection } }),
+    },
   };
 }
 
@@ -23,52 +51,27 @@ export function readOptionsOf({ read, node }: Address, bookmark: string | null) 
   };
 }
 
-/** An input of the filter form. */
-export interface FilterInput {
-  readonly key: string;
-  readonly label: string;
-  readonly field: FieldDescription;
-  /** The operator in GraphQL. */
-  readonly operator: 'contains' | 'eq' | 'gte' | 'lte';
+function filterOf({ spaces, space, address }: ListRequest, search: Search): Filter {
+  const { and, or } = space.filterKeys;
+  const fields = filterFieldsOf(space, spaces);
+  const conditions = address.filter.flatMap((condition) => filterOfCondition(fields, condition) ?? []);
+  const text = address.search.trim();
+  const parts = [
+    ...(address.match === 'any' && conditions.length > 1 ? [{ [or]: conditions }] : conditions),
+    ...(text === ''
+      ? []
+      : [{ [or]: search.fields.map(({ name }) => ({ [name]: { [search.operator]: text } })) }]),
+  ];
+  return merge(parts) ?? { [and]: parts };
 }
 
-/** Texts by a part, numbers and times by a range, others by their value. Pure. */
-export const filterInputsOf = ({ fields }: SpaceDescription): readonly FilterInput[] =>
-  fields
-    .filter(({ isReadable, isFilterable }) => isReadable && isFilterable)
-    .flatMap((field): readonly FilterInput[] => {
-      const { filter } = inputOf(field);
-      const title = fieldTitle(field);
-      const input = (operator: FilterInput['operator'], label: string) => ({
-        key: filterKey(field.name, operator),
-        label,
-        field,
-        operator,
-      });
-      if (filter === 'part') return [input('contains', `${title} contains`)];
-      if (filter === 'range') return [input('gte', `${title} from`), input('lte', `${title} to`)];
-      return [input('eq', title)];
-    });
-
-export const filterKey = (field: string, operator: FilterInput['operator']): string => `${field}-${operator}`;
-
-/** Why typed values cannot be sent, by the key of their input. Pure. */
-export const filterProblemsOf = (space: SpaceDescription, text: FilterText): FilterText =>
-  Object.fromEntries(
-    Object.entries(text).flatMap(([key, typed]) => {
-      const field = filterInputsOf(space).find((input) => input.key === key)?.field;
-      if (field === undefined) return [[key, `The filter ${key} does not exist, or needs a permission.`]];
-      const isValid = typed === '' || parseValue(typed, field) !== null;
-      return isValid ? [] : [[key, `${fieldTitle(field)}: ${problemOf(field, typed)}`]];
-    }),
-  );
-
-function filterOf(space: SpaceDescription, text: FilterText): object {
-  const filter: Record<string, Record<string, unknown>> = {};
-  for (const { key, field, operator } of filterInputsOf(space)) {
-    const typed = text[key] ?? '';
-    const value = typed === '' ? null : parseValue(typed, field);
-    if (value !== null) filter[field.name] = { ...filter[field.name], [operator]: value };
+/** One object is preferred to `and`, which a large space can refuse. Null if a part would overwrite another. */
+function merge(parts: readonly Filter[]): Filter | null {
+  const merged = new Map<string, object>();
+  for (const [key, part] of parts.flatMap((each) => Object.entries(each))) {
+    const known = merged.get(key);
+    if (known !== undefined && Object.keys(part).some((name) => Object.hasOwn(known, name))) return null;
+    merged.set(key, known === undefined ? part : { ...known, ...part });
   }
-  return filter;
+  return Object.fromEntries(merged);
 }

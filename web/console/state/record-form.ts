@@ -71,9 +71,27 @@ export function parseForm(
   return { input: row === null ? values : { id: row.id, ...values, expected }, problems };
 }
 
-/** Assigns an error of the gateway to its field: `input.title` belongs to `title`. Pure. */
-export function problemsOf(space: SpaceDescription, error: ApiError): FormProblems {
-  const field = inputsOf(space, null).find(({ name }) => error.field === `input.${name}`);
-  if (field === undefined) return { '': describeError(error) };
-  return { [field.name]: error.reason === null ? describeError(error) : sentence(error.reason) };
+/**
+ * The input of a form with problems, for the gateway to report those of the other fields. It cannot be applied: a list
+ * stands for each text that is no value. Null if only JSON fields have problems, since these accept a list.
+ */
+export function invalidInputOf(
+  { fields }: SpaceDescription,
+  { input, problems }: ReturnType<typeof parseForm>,
+): object | null {
+  const invalid = fields.filter((field) => Object.hasOwn(problems, field.name) && field.input !== 'json');
+  return invalid.length === 0
+    ? null
+    : { ...input, ...Object.fromEntries(invalid.map(({ name }) => [name, []])) };
+}
+
+/** Assigns the errors of the gateway to the inputs of a form: `input.title` belongs to `title`. */
+export function problemsOf(inputs: readonly FieldDescription[], { errors }: ApiError): FormProblems {
+  return Object.fromEntries(
+    errors.toReversed().map((error) => {
+      const field = inputs.find(({ name }) => error.field === `input.${name}`);
+      if (field === undefined) return ['', describeError(error)];
+      return [field.name, error.reason === null ? describeError(error) : sentence(error.reason)];
+    }),
+  );
 }

@@ -22,6 +22,10 @@ export function navigate(changes: Partial<Address>, entry: 'new' | 'same' = 'new
   dispatchEvent(new PopStateEvent('popstate'));
 }
 
+/** Back undoes a whole text, not a letter. */
+export const entryOfTyping = (before: string, after: string) =>
+  before === '' || after === '' ? 'new' : 'same';
+
 /** Returns to the history entry of the list if the dialog was opened from it: otherwise Back would find the list twice. */
 export function closeDialog(): void {
   const closed = { edit: '', remove: '' };

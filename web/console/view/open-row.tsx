@@ -47,7 +47,7 @@ export function OpenRow({ address: { edit, remove }, records, ...shared }: Props
     if (!isReady || (row !== null && space !== openedIn.current)) void load();
   }, [space]);
 
-  if (row !== null && edit === '') return <RemoveDialog {...shared} row={row} />;
+  if (row !== null && edit === '') return <RemoveDialog {...shared} rows={[row]} onCancel={closeDialog} />;
   if (isReady && problem === null) return <RecordDialog {...shared} row={row} reloadRow={load} />;
   return (
     <Dialog title={`${titleOf(space.one)} ${id}`} onClose={closeDialog}>

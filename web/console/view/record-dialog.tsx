@@ -1,11 +1,13 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { wordsOf } from '../../spaces.js';
+import { inputErrorOf } from '../api/mutate.js';
 import { type Row, writeOperation } from '../api/records.js';
 import { toAddress } from '../state/address.js';
 import {
   type Edits,
   type FormProblems,
   inputsOf,
+  invalidInputOf,
   parseForm,
   problemsOf,
   rebase,
@@ -36,11 +38,9 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
   const [notice, setNotice] = useState<'restored' | 'conflict' | null>(edited.length > 0 ? 'restored' : null);
   /** Replace the error of the last mutation. */
   const [ownProblems, setOwnProblems] = useState<FormProblems | null>(null);
-  const { isPending, error, submit } = useMutation(
-    writeOperation(row === null ? 'add' : 'update', space),
-    draftName,
-  );
-  const problems = ownProblems ?? (error === null ? {} : problemsOf(space, error));
+  const operation = writeOperation(row === null ? 'add' : 'update', space);
+  const { isPending, error, submit } = useMutation(operation, draftName);
+  const problems = ownProblems ?? (error === null ? {} : problemsOf(inputsOf(space, row), error));
 
   // Focuses the first invalid field before the error is painted.
   useLayoutEffect(() => {
@@ -70,7 +70,9 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
     }
     const parsed = parseForm(space, { row, edits: completed });
     if (Object.keys(parsed.problems).length === 0) return parsed.input;
-    setOwnProblems(parsed.problems);
+    const invalid = invalidInputOf(space, parsed);
+    const refusal = invalid && (await inputErrorOf(operation, invalid));
+    setOwnProblems({ ...(refusal && problemsOf(inputsOf(space, row), refusal)), ...parsed.problems });
     return null;
   }
 

@@ -1,28 +1,42 @@
-import { wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { allRows, type FilterText, parseAddress } from '../state/address.js';
-import { filterInputsOf, filterProblemsOf } from '../state/list-request.js';
-import { isNumber } from '../state/values.js';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { wordsOf, type SpaceDescription } from '../../spaces.js';
+import { type Address, type Condition, firstPage, newList } from '../state/address.js';
+import { filterFieldsOf, newCondition } from '../state/conditions.js';
+import { searchesOf } from '../state/list-request.js';
+import { fieldTitle } from '../state/values.js';
 import { Button } from './button.js';
-import { navigate } from './navigation.js';
-import { completeReference, ValueInput } from './value-input.js';
+import { ConditionRow } from './condition-row.js';
+import { entryOfTyping, navigate } from './navigation.js';
+import { Select } from './select.js';
 
-interface Props {
+interface List {
   readonly space: SpaceDescription;
-  readonly filter: FilterText;
+  readonly address: Address;
+}
+
+interface Props extends List {
+  readonly spaces: readonly SpaceDescription[];
   readonly onReload: () => void;
 }
 
-export function RecordFilterForm({ space, filter, onReload }: Props) {
-  const problems = filterProblemsOf(space, filter);
-  const problem = Object.values(problems).join(' ');
-  // Back undoes a whole text, not a letter.
-  const type = (key: string, text: string) =>
-    navigate(
-      { ...allRows, filter: { ...filter, [key]: text } },
-      key in filter && text !== '' ? 'same' : 'new',
-    );
+/** The search, the conditions and the second order of a list. */
+export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
+  const { filter } = address;
+  const fields = filterFieldsOf(space, spaces);
+  const usual = fields.find(({ path }) => path === space.label) ?? fields[0];
+  const form = useRef<HTMLFormElement>(null);
+  const isAdding = useRef(false);
+  useLayoutEffect(() => {
+    if (isAdding.current) form.current?.querySelector<HTMLElement>('.condition:last-child select')?.focus();
+    isAdding.current = false;
+  }, [filter.length]);
+  function add(condition: Condition): void {
+    isAdding.current = true;
+    navigate({ filter: [...filter, condition] });
+  }
   return (
     <form
+      ref={form}
       class="filter"
       role="search"
       aria-label={`Filter ${wordsOf(space.many)}`}
@@ -32,37 +46,65 @@ export function RecordFilterForm({ space, filter, onReload }: Props) {
       }}
       noValidate
     >
-      {filterInputsOf(space).map(({ key, label, field }) => (
-        <label key={key} class={isNumber(field) ? 'narrow' : ''} onChange={() => void complete(key, field)}>
-          <span>{label}</span>
-          <ValueInput
-            name={key}
-            field={field}
-            type="search"
-            value={filter[key] ?? ''}
-            aria-invalid={problems[key] !== undefined}
-            aria-describedby={problems[key] === undefined ? undefined : 'filter-problem'}
-            onInput={(text) => type(key, text)}
-          />
-        </label>
-      ))}
-      <button type="submit">Refresh</button>
-      {problem !== '' && (
-        <p class="field-problem" id="filter-problem" role="alert">
-          {problem}{' '}
-          <Button kind="small" onPress={() => navigate(allRows)}>
-            Clear filter
-          </Button>
-        </p>
+      <div class="tools">
+        <SearchBox space={space} address={address} />
+        {usual !== undefined && <Button onPress={() => add(newCondition(usual))}>Add filter</Button>}
+        <button type="submit">Refresh</button>
+        <SecondOrder space={space} address={address} />
+      </div>
+      {filter.length > 1 && (
+        <Select
+          aria-label="Match"
+          value={address.match}
+          options={[
+            ['all', 'Match all filters'],
+            ['any', 'Match any filter'],
+          ]}
+          onInput={(match) => navigate({ ...newList, match })}
+        />
       )}
+      {filter.map((condition, index) => (
+        <ConditionRow key={index} fields={fields} condition={condition} index={index} />
+      ))}
     </form>
   );
 }
 
-/** Applies a reference that was typed by its label. If the lookup fails, the input stays marked as invalid. */
-async function complete(key: string, field: FieldDescription): Promise<void> {
-  const typed = parseAddress(location.hash).filter[key] ?? '';
-  const text = await completeReference(field, typed).catch(() => typed);
-  const { filter } = parseAddress(location.hash);
-  if (text !== typed && filter[key] === typed) navigate({ filter: { ...filter, [key]: text } }, 'same');
+function SearchBox({ space, address: { search } }: List) {
+  const [{ fields }] = searchesOf(space);
+  if (fields.length === 0) return null;
+  return (
+    <input
+      type="search"
+      name="search"
+      aria-label="Search"
+      placeholder={`Search ${fields.map(fieldTitle).join(', ').toLowerCase()}`}
+      autocomplete="off"
+      value={search}
+      onInput={({ currentTarget: { value } }) =>
+        navigate({ ...newList, search: value }, entryOfTyping(search, value))
+      }
+    />
+  );
+}
+
+/** Ids have no ties, so their order needs no second one. */
+function SecondOrder({ space, address }: List) {
+  const options = space.fields.flatMap((field) =>
+    field.order === null || ['ID', address.order].includes(field.order)
+      ? []
+      : ([
+          [field.order, `Then by ${fieldTitle(field)}`],
+          [`${field.order}-DESC`, `Then by ${fieldTitle(field)}, descending`],
+        ] as const),
+  );
+  if (address.order === 'ID' || options.length === 0) return null;
+  return (
+    <Select
+      aria-label="Second order"
+      value={address.thenBy}
+      options={[['', 'Then by Id'], ...options]}
+      onInput={(thenBy) => navigate({ ...firstPage, thenBy })}
+    />
+  );
 }

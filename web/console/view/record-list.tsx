@@ -1,7 +1,8 @@
 import { wordsOf, type SpaceDescription } from '../../spaces.js';
-import { type Address, allRows, firstPage, fromAddress, inSpace } from '../state/address.js';
+import { type Address, allRows, firstPage, fromAddress, inSpace, typedIn } from '../state/address.js';
 import type { LiveState } from '../state/live-state.js';
 import { describeError } from '../state/messages.js';
+import { fieldTitle } from '../state/values.js';
 import { Button } from './button.js';
 import { navigate } from './navigation.js';
 import { PendingNotice } from './pending-notice.js';
@@ -9,17 +10,25 @@ import { ReadSourceSelect } from './read-source-select.js';
 import { RecordFilterForm } from './record-filter.js';
 import { RecordTable } from './record-table.js';
 import type { RecordsState } from './use-records.js';
+import type { Selection } from './use-selection.js';
 import { useSteadyLayout } from './use-steady-layout.js';
 
 interface List {
   readonly space: SpaceDescription;
   readonly address: Address;
   readonly records: RecordsState;
+  readonly selection: Selection;
+}
+
+interface Props extends List {
+  readonly spaces: readonly SpaceDescription[];
+  readonly live: LiveState;
+  readonly onReload: () => void;
 }
 
 /** A page of rows, with the controls that choose it. */
-export function RecordList({ live, onReload, ...list }: List & { live: LiveState; onReload: () => void }) {
-  const { space, address } = list;
+export function RecordList({ spaces, live, onReload, ...list }: Props) {
+  const { space, address, selection } = list;
   const { page, isLoading, error } = list.records;
   const steady = useSteadyLayout(list.records);
   return (
@@ -29,8 +38,9 @@ export function RecordList({ live, onReload, ...list }: List & { live: LiveState
         nodes={live.snapshot?.topology.nodes ?? []}
         answeredBy={page?.answeredBy ?? null}
       />
-      <RecordFilterForm space={space} filter={address.filter} onReload={onReload} />
-      {isLoading && <PendingNotice key={JSON.stringify(address.filter)} live={live} action="Loading" />}
+      <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
+      <SearchNotice {...list} />
+      {isLoading && <PendingNotice key={typedIn(address)} live={live} action="Loading" />}
       {error !== null && (
         <p class="problem" role="alert">
           {describeError(error)}{' '}
@@ -47,9 +57,26 @@ export function RecordList({ live, onReload, ...list }: List & { live: LiveState
       <div ref={steady}>
         <RecordTable {...list} />
         <Explanation {...list} />
-        <Pager {...list} />
+        <div class="list-end">
+          {selection.rows.length > 0 && (
+            <Button kind="danger" onPress={() => selection.setRemoving(selection.rows)}>
+              Remove {selection.rows.length} selected
+            </Button>
+          )}
+          <Pager {...list} />
+        </div>
       </div>
     </>
+  );
+}
+
+function SearchNotice({ space, records: { page } }: List) {
+  if (page?.search?.operator !== 'startsWith') return null;
+  return (
+    <p class="notice" role="status">
+      Searching inside the texts of all {wordsOf(space.many)} is refused. Listed are those whose{' '}
+      {page.search.fields.map(fieldTitle).join(' or ').toLowerCase()} starts with this text.
+    </p>
   );
 }
 
@@ -60,7 +87,7 @@ const showAll = (label: string) => (
 );
 
 /** Says why the list has one row, or none. */
-function Explanation({ space, address: { id, filter }, records: { page, rows, isLoading } }: List) {
+function Explanation({ space, address: { id, filter, search }, records: { page, rows, isLoading } }: List) {
   if (page === null || isLoading) return null;
   const [one, many] = [wordsOf(space.one), wordsOf(space.many)];
   if (id !== '') {
@@ -76,7 +103,7 @@ function Explanation({ space, address: { id, filter }, records: { page, rows, is
   }
   if (rows.length > 0) return null;
   if ((page.totalCount ?? 0) > 0) return <p class="empty">No {many} are left on this page.</p>;
-  if (Object.keys(filter).length === 0)
+  if (filter.length === 0 && search === '')
     return (
       <p class="empty">
         No {many} yet.{!space.isReadOnly && ' Add the first one.'}

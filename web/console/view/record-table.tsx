@@ -1,16 +1,17 @@
 import { isSerialId, titleOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import { fieldValueOf, type Row } from '../api/records.js';
 import { type Address, firstPage, formatAddress, inSpace, toAddress } from '../state/address.js';
-import { filterKey } from '../state/list-request.js';
 import type { MarkedRow } from '../state/marked-rows.js';
 import { fieldTitle, formatValue, isNumber, nameOf, referenceText } from '../state/values.js';
 import { navigate } from './navigation.js';
 import type { RecordsState } from './use-records.js';
+import type { Selection } from './use-selection.js';
 
 interface Props {
   readonly space: SpaceDescription;
   readonly address: Address;
   readonly records: RecordsState;
+  readonly selection: Selection;
 }
 
 function classOf(field: FieldDescription): string {
@@ -18,10 +19,15 @@ function classOf(field: FieldDescription): string {
   return isNumber(field) ? 'number' : '';
 }
 
-export function RecordTable({ space, address, records: { page, rows, isLoading } }: Props) {
+export function RecordTable({ space, address, selection, records: { page, rows, isLoading } }: Props) {
   const { order: orderedBy, direction } = address;
   const orderBy = (order: string) =>
-    navigate({ ...firstPage, order, direction: order === orderedBy && direction === 'ASC' ? 'DESC' : 'ASC' });
+    navigate({
+      ...firstPage,
+      order,
+      direction: order === orderedBy && direction === 'ASC' ? 'DESC' : 'ASC',
+      ...(order !== orderedBy && { thenBy: '' }),
+    });
   if (page === null) return isLoading ? <div class="placeholder rows" aria-hidden="true" /> : null;
   return (
     <div class="scroll">
@@ -37,6 +43,11 @@ export function RecordTable({ space, address, records: { page, rows, isLoading }
         <caption class="visually-hidden">{titleOf(space.many)}</caption>
         <thead>
           <tr>
+            {!space.isReadOnly && (
+              <th scope="col" class="select">
+                <Checkbox label="Select all on this page" rows={page.nodes} selection={selection} />
+              </th>
+            )}
             {space.fields.map((field) => {
               const { name, order } = field;
               const sort = order !== orderedBy ? 'none' : direction === 'ASC' ? 'ascending' : 'descending';
@@ -62,7 +73,7 @@ export function RecordTable({ space, address, records: { page, rows, isLoading }
         </thead>
         <tbody>
           {rows.map((each) => (
-            <RecordRow key={each.row.id} {...each} space={space} address={address} />
+            <RecordRow key={each.row.id} {...each} space={space} address={address} selection={selection} />
           ))}
         </tbody>
       </table>
@@ -70,11 +81,16 @@ export function RecordTable({ space, address, records: { page, rows, isLoading }
   );
 }
 
-function RecordRow({ space, address, row, mark }: Omit<Props, 'records'> & MarkedRow) {
+function RecordRow({ space, address, selection, row, mark }: Omit<Props, 'records'> & MarkedRow) {
   const reference = space.fields.some(isSerialId) ? referenceText(row.id, nameOf(space, row)) : row.id;
   const hiddenName = <span class="visually-hidden"> {nameOf(space, row)}</span>;
   return (
     <tr data-mark={mark}>
+      {!space.isReadOnly && (
+        <td class="select">
+          <Checkbox label={`Select ${nameOf(space, row)}`} rows={[row]} selection={selection} />
+        </td>
+      )}
       {space.fields.map((field) => (
         <Cell
           key={field.name}
@@ -94,7 +110,7 @@ function RecordRow({ space, address, row, mark }: Omit<Props, 'records'> & Marke
             onClick={() =>
               navigate({
                 ...inSpace(address, many),
-                filter: { [filterKey(field, 'eq')]: reference },
+                filter: [{ path: field, operator: 'eq', text: reference }],
               })
             }
           >
@@ -115,6 +131,20 @@ function RecordRow({ space, address, row, mark }: Omit<Props, 'records'> & Marke
         ))}
       </td>
     </tr>
+  );
+}
+
+function Checkbox({ label, rows, selection }: { label: string; rows: readonly Row[]; selection: Selection }) {
+  const others = selection.rows.filter(({ id }) => !rows.some((row) => row.id === id));
+  const count = selection.rows.length - others.length;
+  return (
+    <input
+      type="checkbox"
+      aria-label={label}
+      checked={count > 0 && count === rows.length}
+      indeterminate={count > 0 && count < rows.length}
+      onChange={() => selection.select(count === rows.length ? others : [...others, ...rows])}
+    />
   );
 }
 

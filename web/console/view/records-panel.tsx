@@ -11,7 +11,9 @@ import { FeedStatus } from './feed-status.js';
 import { closeDialog, navigate, useAddress } from './navigation.js';
 import { OpenRow } from './open-row.js';
 import { RecordList } from './record-list.js';
+import { RemoveDialog } from './remove-dialog.js';
 import { useRecords } from './use-records.js';
+import { useSelection } from './use-selection.js';
 
 interface Props {
   /** At least one. */
@@ -36,19 +38,22 @@ export function RecordsPanel({ spaces, live }: Props) {
   const [reloads, setReloads] = useState(0);
   const reload = () => setReloads((before) => before + 1);
   const records = useRecords({ spaces, space, address, bookmark, revision: reloads }, useWatcher(live));
+  const selection = useSelection(address, records.page?.nodes ?? []);
+  const isRemoving = selection.removing.length > 0;
+  const close = isRemoving ? () => selection.setRemoving([]) : closeDialog;
 
   function finish(message: string, written?: Written): void {
     if (written !== undefined) setBookmark(written.bookmark);
     setStatus(message);
     reload();
-    closeDialog();
+    close();
   }
 
   const isOpen = !space.isReadOnly && (address.edit !== '' || address.remove !== '');
   // Screen readers announce the next status only if it is a change.
   useLayoutEffect(() => {
-    if (isOpen) setStatus('');
-  }, [isOpen]);
+    if (isOpen || isRemoving) setStatus('');
+  }, [isOpen, isRemoving]);
   // A link to certain rows opens at these rows, once they and the cluster above them have their height.
   const mustScroll = useRef(formatAddress(address) !== formatAddress(inSpace(address, space.many)));
   useLayoutEffect(() => {
@@ -99,7 +104,24 @@ export function RecordsPanel({ spaces, live }: Props) {
           </Button>
         )}
       </div>
-      <RecordList space={space} address={address} records={records} live={live} onReload={reload} />
+      <RecordList
+        spaces={spaces}
+        selection={selection}
+        space={space}
+        address={address}
+        records={records}
+        live={live}
+        onReload={reload}
+      />
+      {isRemoving && (
+        <RemoveDialog
+          space={space}
+          rows={selection.removing}
+          live={live}
+          onFinish={finish}
+          onCancel={close}
+        />
+      )}
       {isOpen && (
         <OpenRow
           key={`${space.many} ${address.edit} ${address.remove}`}

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { isRefusal, mutate, newIdempotencyKey } from '../api/mutate.js';
-import type { writeOperation, Written } from '../api/records.js';
+import type { Mutation } from '../api/records.js';
 import { ApiError } from '../api/response.js';
 import { readDraft, writeDraft } from './drafts.js';
 
@@ -8,13 +8,13 @@ import { readDraft, writeDraft } from './drafts.js';
  * The mutation of a dialog. `submit` resolves to null if it fails. While the outcome is unknown, the same input is sent
  * with the same idempotency key, also after a reload. A refusal ends the key: the cluster would repeat its stored result.
  */
-export function useMutation(operation: ReturnType<typeof writeOperation>, draftName: string) {
+export function useMutation<Payload>(operation: Mutation<Payload>, draftName: string) {
   const [state, setState] = useState<'idle' | 'pending' | ApiError>('idle');
   const [unmounted] = useState(() => new AbortController());
   useEffect(() => () => unmounted.abort(), []);
 
   /** `prepare` gives the input, or null to send nothing. */
-  async function submit(prepare: () => Promise<object | null>): Promise<Written | null> {
+  async function submit(prepare: () => Promise<object | null>): Promise<Payload | null> {
     setState('pending');
     try {
       const values = await prepare();

@@ -4,8 +4,8 @@ import { followPage } from '../api/follow-page.js';
 import type { PageRequest } from '../api/read-page.js';
 import type { Page } from '../api/records.js';
 import { ApiError } from '../api/response.js';
-import { formatAddress } from '../state/address.js';
-import { filterProblemsOf } from '../state/list-request.js';
+import { formatAddress, typedIn } from '../state/address.js';
+import { filterFieldsOf, problemOfCondition } from '../state/conditions.js';
 import { expireMarks, type MarkedRow, markRows } from '../state/marked-rows.js';
 import { typingPauseMs } from './value-input.js';
 
@@ -36,7 +36,7 @@ const keyOf = ({ address, revision }: Request): string =>
 
 /** Loads the rows of an address, and keeps them current. */
 export function useRecords(request: Request, watcher: ChangeWatcher): RecordsState {
-  const { space, address } = request;
+  const { spaces, space, address } = request;
   const [last, setLast] = useLoaded();
   const [interruption, onInterruption] = useState<string | null>(null);
   useEffect(() => onInterruption(null), [space]);
@@ -44,12 +44,12 @@ export function useRecords(request: Request, watcher: ChangeWatcher): RecordsSta
     const replaced = new AbortController();
     const onRead = (result: Page | ApiError) => setLast((before) => withRead(before, request, result));
     function start(): void {
-      if (Object.keys(filterProblemsOf(space, address.filter)).length > 0) setLast({ ...nothing, request });
+      const fields = filterFieldsOf(space, spaces);
+      if (address.filter.some((each) => problemOfCondition(fields, each) !== null))
+        setLast({ ...nothing, request });
       else void followPage(request, { watcher, signal: replaced.signal, onRead, onInterruption });
     }
-    const isTyping =
-      last.request?.space === space &&
-      JSON.stringify(last.request.address.filter) !== JSON.stringify(address.filter);
+    const isTyping = last.request?.space === space && typedIn(last.request.address) !== typedIn(address);
     const timer = setTimeout(start, isTyping ? typingPauseMs : 0);
     return () => {
       clearTimeout(timer);

@@ -4,6 +4,7 @@ import { query } from '../api/query.js';
 import { searchOperation, valueOf } from '../api/records.js';
 import { inputOf } from '../state/inputs.js';
 import { parseValue, referenceText } from '../state/values.js';
+import { type Options, Select } from './select.js';
 
 interface Props {
   readonly id?: string;
@@ -15,12 +16,18 @@ interface Props {
   readonly title?: string | undefined;
   readonly placeholder?: string | undefined;
   readonly required?: boolean;
+  readonly 'aria-label'?: string;
   readonly 'aria-invalid': boolean;
   readonly 'aria-describedby'?: string | undefined;
 }
 
 /** Sends one query per word, not one per letter. */
 export const typingPauseMs = 250;
+
+const yesOrNo: Options = [
+  ['true', 'Yes'],
+  ['false', 'No'],
+];
 
 /** The input for values of a field. For a reference it suggests rows whose label contains the text. */
 export function ValueInput({ field, value, onInput, type = 'text', ...attributes }: Props) {
@@ -30,18 +37,17 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   // Texts of other programs can have line breaks, which an `input` would drop.
   const [hadLines] = useState(value.includes('\n'));
   const suggestions = useSuggestions(isUsed ? relation : null, value);
-  const input = ({
-    currentTarget,
-  }: {
-    currentTarget: HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement;
-  }) => onInput(currentTarget.value);
+  const input = ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLTextAreaElement }) =>
+    onInput(currentTarget.value);
   if (control === 'choice') {
+    const options = field.values?.map((each) => [each, each] as const) ?? yesOrNo;
     return (
-      <select {...attributes} value={value} onInput={input}>
-        <option value="" />
-        <option value="true">Yes</option>
-        <option value="false">No</option>
-      </select>
+      <Select
+        {...attributes}
+        value={value}
+        options={[['', attributes.placeholder ?? ''], ...options]}
+        onInput={onInput}
+      />
     );
   }
   // Filters look for a part of a line.
