@@ -105,6 +105,7 @@ export async function createGateway(
       maxConnectionsPerSubject: maxConnectionsOf(settings),
       trustedManifest: configuration.trustedManifest,
       projectName: await readProjectName(cluster.path),
+      isReadOnly: cluster.isPlain,
       hostNames: isLocal ? 'loopback' : 'any',
       ...webFeaturesOf(settings),
     },

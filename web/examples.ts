@@ -92,7 +92,8 @@ const selectionOf = ({ fields }: SpaceDescription): string =>
     .join('\n');
 
 /** A literal within the limits of the field. */
-function exampleValue({ name, input, example, min, max }: FieldDescription): string {
+function exampleValue({ name, input, example, values, min, max }: FieldDescription): string {
+  if (values?.[0] !== undefined) return values[0];
   if (input === 'text') {
     return JSON.stringify(`New ${wordsOf(name)}`.slice(0, max ?? undefined).padEnd(min ?? 0, '.'));
   }

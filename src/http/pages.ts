@@ -33,6 +33,8 @@ interface PagesOptions {
   readonly api: ServedApi;
   /** True if the schema can change: open pages then poll the header `x-schema-id`. */
   readonly isReloadable: boolean;
+  /** True if the pages must offer no mutation. */
+  readonly isReadOnly: boolean;
 }
 
 const knownPages: readonly Page[] = [
@@ -116,11 +118,17 @@ function addRoutes(app: FastifyInstance, options: PagesOptions): void {
       // The script of the page shows these.
       void reply.headers({ 'x-pages': links.join(' '), 'x-project': encodeURIComponent(projectName) });
       if (options.isReloadable) void reply.header('x-schema-id', api.current.id);
+      if (options.isReadOnly) void reply.header('x-read-only', '1');
       return sendPage(page, { directory, links, projectName, reply });
     });
   }
   if (pages.length > 0) {
-    app.get(spacesPath, async ({ identity }) => describeSpaces(api.current.spaces, identity.permissions));
+    app.get(spacesPath, async ({ identity }) =>
+      describeSpaces(api.current.spaces, identity.permissions).map((space) => ({
+        ...space,
+        isReadOnly: space.isReadOnly || options.isReadOnly,
+      })),
+    );
   }
   if (introspection) {
     app.get(schemaPath, async (_request, reply) => {

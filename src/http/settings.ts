@@ -30,6 +30,8 @@ export interface HttpSettings {
   readonly pages?: readonly PageName[];
   /** The name that the pages show. */
   readonly projectName?: string;
+  /** True for a cluster without the role, which refuses all mutations. */
+  readonly isReadOnly?: boolean;
   /** Other origins whose pages may use the API. */
   readonly corsOrigins?: readonly string[];
   /** Limits of an operation that differ from `defaultLimits`. */
@@ -53,6 +55,7 @@ export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'req
   trustedManifest: null,
   pages: pageNames,
   projectName: 'Gateway',
+  isReadOnly: false,
   corsOrigins: [],
   limits: {},
   stopDelayMs: 0,

@@ -1,4 +1,4 @@
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 
 /** The writable leader in the drawing; null if there is none. */
 export async function leaderInDrawing(page: Page): Promise<string | null> {
@@ -10,7 +10,9 @@ export async function leaderInDrawing(page: Page): Promise<string | null> {
 export async function employeeRows(page: Page): Promise<readonly string[]> {
   const rows = await page.locator('[data-testid=employees] tbody tr').all();
   return Promise.all(
-    rows.map(async (row) => (await row.locator('td, th').allTextContents()).slice(0, 4).join(' | ')),
+    rows.map(async (row) =>
+      (await row.locator('td:not(.select), th').allTextContents()).slice(0, 4).join(' | '),
+    ),
   );
 }
 
@@ -22,4 +24,13 @@ export async function untilLoaded(page: Page): Promise<void> {
 /** Waits until the list says this about its changes. */
 export async function untilFeed(page: Page, status: string): Promise<void> {
   await page.getByTestId('feed').getByText(status, { exact: true }).waitFor();
+}
+
+/** Adds a condition by the labels of its field and operator. Resolves to the input of its value. */
+export async function addFilter(page: Page, field: string, operator: string): Promise<Locator> {
+  const condition = page.locator('.condition').nth(await page.locator('.condition').count());
+  await page.getByRole('button', { name: 'Add filter' }).click();
+  await condition.getByLabel('Field').selectOption({ label: field });
+  await condition.getByLabel('Operator').selectOption({ label: operator });
+  return condition.getByLabel(`${field} ${operator}`);
 }

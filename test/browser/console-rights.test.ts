@@ -29,7 +29,12 @@ test('without salaries:read, salaries are hidden and employees can be edited', a
     '2 | Jane Smith | Developer | hidden',
   ]);
   expect(await page.getByRole('button', { name: 'Salary' }).count()).toBe(0);
-  expect(await page.getByLabel('Salary from').count()).toBe(0);
+  await page.getByRole('button', { name: 'Add filter' }).click();
+  expect(await page.getByLabel('Field').locator('option').allTextContents()).toEqual([
+    'Id',
+    'Name',
+    'Position',
+  ]);
 
   await page.getByRole('button', { name: 'Edit John Doe' }).click();
   expect(await page.locator('dialog [name=salary]').inputValue()).toBe('');

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
+import { addFilter } from './console-page.js';
 
 /* A declaration with two spaces: employees refer to departments. */
 
@@ -61,7 +62,7 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   await save(page);
   await rowsOf(page, 'employees').filter({ hasText: title }).waitFor();
 
-  await page.getByLabel('Department', { exact: true }).fill(chosen);
+  await (await addFilter(page, 'Department', 'is')).fill(chosen);
   await rowsOf(page, 'employees').filter({ hasText: 'John Doe' }).waitFor({ state: 'detached' });
   expect(await rowsOf(page, 'employees').count()).toBe(1);
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);

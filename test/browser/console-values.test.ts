@@ -3,6 +3,7 @@ import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-un
 import { savePicture, useBrowser } from '../support/browser.js';
 import { FakeRecords } from '../support/fake-records.js';
 import { declare } from '../support/spaces.js';
+import { addFilter } from './console-page.js';
 
 /* What is typed into the form of a row is what is stored, and what was not edited stays. */
 
@@ -75,18 +76,18 @@ test('a date without its time gets a message, and nothing is sent', async () => 
   await page.keyboard.press('Escape');
   expect(rows).toEqual(before);
 
-  const from = page.getByLabel('Made at (UTC) from');
+  const from = await addFilter(page, 'Made at (UTC)', 'from');
   await from.click({ position: { x: 15, y: 15 } });
   await page.keyboard.type('01012030');
-  await page.getByLabel('Title contains').fill('nothing');
-  await page.locator('#filter-problem', { hasText: 'Must be a date with a time' }).waitFor();
+  await page.getByLabel('Search').fill('nothing');
+  await page.locator('#filter-0-problem', { hasText: 'Must be a date with a time' }).waitFor();
   expect(await from.getAttribute('aria-invalid')).toBe('true');
   await savePicture(page, 'incomplete-filter');
   await from.fill('2030-01-01T12:00');
   await page.getByText('No parts match this filter.').waitFor();
   await page.getByRole('button', { name: 'Clear filter' }).click();
   await page.getByRole('button', { name: 'Edit Lamp' }).waitFor();
-  expect(await from.inputValue()).toBe('');
+  expect(await from.count()).toBe(0);
 });
 
 test.each([1280, 700, 375])('a time filter has room for its whole value (%s px)', async (width) => {

@@ -200,7 +200,7 @@ describe('employees', () => {
     await page.getByRole('button', { name: 'Save' }).click();
     await dialog(page).waitFor({ state: 'detached' });
 
-    await page.getByLabel('Name contains').fill('Grace');
+    await page.getByLabel('Search').fill('Grace');
     const row = page.locator('[data-testid=employees] tbody tr');
     await row.filter({ hasText: 'Grace Hopper' }).getByRole('button', { name: 'Edit' }).click();
     await fillIn(page, { position: 'Rear admiral' });
@@ -234,7 +234,7 @@ describe('employees', () => {
     const { page } = await openLoaded();
     await page.getByRole('button', { name: 'Salary' }).click();
     await page.locator('th[aria-sort=ascending]', { hasText: 'Salary' }).waitFor();
-    await page.getByLabel('Position contains').fill('Tester');
+    await page.getByLabel('Search').fill('Tester');
     await page.locator('[data-testid=count]', { hasText: '23' }).waitFor();
     const pages: (readonly string[])[] = [];
     for (;;) {

@@ -37,7 +37,7 @@ const focused = (): Promise<string> =>
   page.evaluate(`(() => {
     const { activeElement: element } = document;
     if (element === document.body) return 'nothing';
-    return (element.labels?.[0] ?? element).textContent.trim();
+    return element.ariaLabel ?? (element.labels?.[0] ?? element).textContent.trim();
   })()`);
 
 /** Presses Tab until the element with this name has the focus. */
@@ -75,16 +75,15 @@ test('Tab reaches all controls in page order, each with a visible focus outline'
     'Replication details',
     'Add employee',
     'Leader',
-    'Name contains',
-    'Position contains',
-    'Salary from',
-    'Salary to',
+    'Search',
+    'Add filter',
     'Refresh',
+    'Select all on this page',
     'Id↑',
     'Name',
     'Position',
     'Salary',
-    ...rows.flatMap((name) => [`Edit ${name}`, `Remove ${name}`]),
+    ...rows.flatMap((name) => [`Select ${name}`, `Edit ${name}`, `Remove ${name}`]),
     'First',
     'Previous',
     'Next',
@@ -124,14 +123,14 @@ test('arrow keys select the source of reads', async () => {
   expect(await focused()).toBe(node);
   await page.locator('[data-testid=answered-by]', { hasText: `Answered by ${node}` }).waitFor();
   await press('Tab');
-  expect(await focused()).toBe('Name contains');
+  expect(await focused()).toBe('Search');
 });
 
 test('the employees are filtered, sorted and paged', async () => {
-  await tabTo('Name contains');
+  await tabTo('Search');
   await page.keyboard.type('Person');
   await page.locator('[data-testid=count]', { hasText: '12 employees' }).waitFor();
-  expect(await focused()).toBe('Name contains');
+  expect(await focused()).toBe('Search');
   await tabTo('Salary');
   await press('Enter');
   await page.locator('th[aria-sort=ascending]', { hasText: 'Salary' }).waitFor();
@@ -172,7 +171,7 @@ test('an employee is added, changed and removed; each closed dialog restores the
   await page.locator('[role=status]', { hasText: 'Ada Lovelace was added' }).waitFor();
   expect(await focused()).toBe('Add employee');
 
-  await tabTo('Name contains');
+  await tabTo('Search');
   await page.keyboard.type('Ada');
   await page.locator('[data-testid=count]', { hasText: '1 employee' }).waitFor();
   await tabTo('Edit Ada Lovelace');
@@ -213,4 +212,26 @@ test('the focus stays inside an open dialog', async () => {
   }
   // After the last control, the focus leaves the page for the browser toolbar.
   expect([...seen]).toEqual(['Name', 'Position', 'Salary', 'Cancel', 'Save', 'nothing']);
+});
+
+test('a condition is added, its rows are selected and removed, and the condition is dropped', async () => {
+  await tabTo('Add filter');
+  await press('Enter');
+  expect(await focused()).toBe('Field');
+  await press('ArrowDown', 'ArrowDown', 'Tab', 'ArrowDown', 'Tab');
+  expect(await focused()).toBe('Salary up to');
+  await page.keyboard.type('3001');
+  await page.getByText('2 employees', { exact: true }).waitFor();
+  await tabTo('Select all on this page');
+  await press('Space');
+  await tabTo('Remove 2 selected');
+  await press('Enter', 'Escape');
+  await dialogIsGone();
+  expect(await focused()).toBe('Remove 2 selected');
+  await press('Enter', 'Tab', 'Enter');
+  await page.getByText('No employees match this filter.').waitFor();
+  expect(await focused()).toBe('Employees');
+  await tabTo('Remove filter 1');
+  await press('Enter');
+  expect(await focused()).toBe('Search');
 });

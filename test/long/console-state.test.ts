@@ -5,7 +5,7 @@ import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-un
 import { savePicture, useBrowser } from '../support/browser.js';
 import { FakeRecords } from '../support/fake-records.js';
 import { declare } from '../support/spaces.js';
-import { employeeRows, untilLoaded } from '../browser/console-page.js';
+import { addFilter, employeeRows, untilLoaded } from '../browser/console-page.js';
 
 /* The address has what a user has chosen, and drafts have what was typed. */
 
@@ -45,7 +45,7 @@ const untilClosed = (page: Page) => page.locator('dialog').waitFor({ state: 'det
 test('a filter that cannot be applied is marked, and lists no rows', async () => {
   const page = await open('employees');
   await untilLoaded(page);
-  const department = page.getByLabel('Department', { exact: true });
+  const department = await addFilter(page, 'Department', 'is');
   await department.pressSequentially('Sal');
   await see(page, 'Choose one from the list');
   await page.getByTestId('employees').waitFor({ state: 'detached' });
@@ -77,7 +77,7 @@ test('the exact title of a reference is enough, without suggestions', async () =
   await untilClosed(page);
   expect(rowsOf('employees').get(10)).toEqual([10, 'Person 10', 100, 30]);
 
-  await page.getByLabel('Department', { exact: true }).fill('Sales');
+  await (await addFilter(page, 'Department', 'is')).fill('Sales');
   await page.keyboard.press('Enter');
   await see(page, '2 employees');
 });
@@ -95,7 +95,7 @@ test.each([1280, 375])('a link opens at its rows (%s px)', async (width) => {
 test('the address has space, filter, order, page and open row; Back undoes one at a time', async () => {
   const page = await open('departments');
   await page.getByRole('radio', { name: 'Employees' }).check();
-  await page.getByLabel('Name contains').pressSequentially('Person');
+  await page.getByLabel('Search').pressSequentially('Person');
   await press(page, 'Id');
   await untilLoaded(page);
   await press(page, 'Next');
@@ -109,7 +109,7 @@ test('the address has space, filter, order, page and open row; Back undoes one a
   await page.reload();
   await press(page, 'Cancel');
   await untilClosed(page);
-  for (const rest of ['&direction=DESC&name-contains=Person', '&name-contains=Person', '']) {
+  for (const rest of ['&search=Person&direction=DESC', '&search=Person', '']) {
     await page.goBack();
     expect(new URL(page.url()).hash).toBe(`#space=employees${rest}`);
   }

@@ -1,24 +1,22 @@
 import { describe, expect, test } from 'vitest';
 import { type Address, formatAddress, parseAddress } from '../../../web/console/state/address.js';
-import {
-  filterInputsOf,
-  filterProblemsOf,
-  readOptionsOf,
-  variablesOf,
-} from '../../../web/console/state/list-request.js';
-import { personSpace } from './console-spaces.js';
+import { filterFieldsOf, problemOfCondition } from '../../../web/console/state/conditions.js';
+import { readOptionsOf, searchesOf, variablesOf } from '../../../web/console/state/list-request.js';
+import { describeWithout, personSpace } from './console-spaces.js';
 
-const space = personSpace();
+const [space, spaces] = [personSpace(), describeWithout()];
 const first = parseAddress('');
+const variablesAt = (fragment: string) =>
+  variablesOf({ space, spaces, address: parseAddress(fragment) }, searchesOf(space)[0]);
 
-test('an address keeps any text, and omits defaults', () => {
-  const address = { ...first, space: 'people', filter: { 'name-contains': ' R&D + 5% #ü=' } };
-  expect(parseAddress(formatAddress(address))).toEqual(address);
-  expect(formatAddress({ ...address, filter: { 'name-contains': '' } })).toBe('#space=people');
+test('an address keeps any text and repeated conditions, and omits defaults', () => {
+  const filter = [' R&D + 5% #ü=', ''].map((text) => ({ path: 'name', operator: 'ne', text }));
+  expect(parseAddress(formatAddress({ ...first, filter }))).toEqual({ ...first, filter });
+  expect(formatAddress({ ...first, space: 'people' })).toBe('#space=people');
 });
 
 test('the first request reads the first page, ordered by id', () => {
-  expect(variablesOf(space, first)).toEqual({
+  expect(variablesAt('')).toEqual({
     first: 10,
     filter: {},
     orderBy: { field: 'ID', direction: 'ASC' },
@@ -26,8 +24,8 @@ test('the first request reads the first page, ordered by id', () => {
 });
 
 test('further pages start at a cursor', () => {
-  expect(variablesOf(space, { ...first, after: 'c' })).toMatchObject({ first: 10, after: 'c' });
-  expect(variablesOf(space, { ...first, before: 'c' })).toMatchObject({ last: 10, before: 'c' });
+  expect(variablesAt('#after=c')).toMatchObject({ first: 10, after: 'c' });
+  expect(variablesAt('#before=c')).toMatchObject({ last: 10, before: 'c' });
 });
 
 const readFrom = (source: Partial<Address>) => readOptionsOf({ ...first, ...source }, 'bookmark');
@@ -44,40 +42,41 @@ describe('the bookmark of the last mutation', () => {
   });
 });
 
-test('the inputs of a filter depend on the types and permissions of the fields', () => {
-  expect(filterInputsOf(personSpace('salaries:read')).map(({ key, label }) => `${key}: ${label}`)).toEqual([
-    'name-contains: Name contains',
-    'isActive-eq: Is active',
-    'account-gte: Account from',
-    'account-lte: Account to',
-    'hiredAt-gte: Hired at (UTC) from',
-    'hiredAt-lte: Hired at (UTC) to',
-    'departmentId-eq: Department',
+const pathsWithout = (permission: string) =>
+  filterFieldsOf(personSpace(permission), describeWithout(permission))
+    .map(({ path }) => path)
+    .join(' ');
+
+test('conditions are offered for the fields and relations that the user may read', () => {
+  expect(pathsWithout('salaries:read')).toBe(
+    'id name isActive account hiredAt departmentId department.title',
+  );
+  expect(pathsWithout('departments:read')).toBe('id name salary isActive account hiredAt departmentId');
+});
+
+test.each([
+  ['#salary-gte=4 000&salary-lte=5000&name-contains=', { salary: { gte: 4000, lte: 5000 } }],
+  ['#isActive-eq=false&departmentId-eq=7 · R', { isActive: { eq: false }, departmentId: { eq: '7' } }],
+  ['#department.title-notEmpty', { department: { title: { isNull: false } } }],
+  ['#id-ne=1&id-ne=2', { and: [{ id: { ne: '1' } }, { id: { ne: '2' } }] }],
+  [
+    '#search= Ada&match=any&id-eq=1&account-empty',
+    {
+      and: [
+        { or: [{ id: { eq: '1' } }, { account: { isNull: true } }] },
+        { or: [{ name: { contains: 'Ada' } }] },
+      ],
+    },
+  ],
+])('the filter of %s', (fragment, filter) => {
+  expect(variablesAt(fragment).filter).toEqual(filter);
+});
+
+test('a condition that cannot be sent has a message', () => {
+  const { filter } = parseAddress('#salary-lte=abc&departmentId-eq=Research&name-empty');
+  expect(filter.map((each) => problemOfCondition(filterFieldsOf(space, spaces), each))).toEqual([
+    'Must be an integer.',
+    'Choose one from the list, or enter its id.',
+    'The filter name-empty does not exist, or needs a permission.',
   ]);
-});
-
-test('typed values of a filter are sent with the types of their fields', () => {
-  const filter = {
-    'name-contains': 'Ada',
-    'salary-gte': '4 000',
-    'salary-lte': '',
-    'isActive-eq': 'false',
-    'departmentId-eq': '7 · Research',
-  };
-  expect(filterProblemsOf(space, filter)).toEqual({});
-  expect(variablesOf(space, { ...first, filter }).filter).toEqual({
-    name: { contains: 'Ada' },
-    salary: { gte: 4000 },
-    isActive: { eq: false },
-    departmentId: { eq: '7' },
-  });
-});
-
-test('a value of a filter that cannot be sent has a message', () => {
-  const filter = { 'salary-lte': 'abc', 'hiredAt-gte': '2030-01-01', 'departmentId-eq': 'Research' };
-  expect(filterProblemsOf(space, filter)).toEqual({
-    'salary-lte': 'Salary: Must be an integer.',
-    'hiredAt-gte': 'Hired at (UTC): Must be a date with a time, such as 2026-01-31 12:00.',
-    'departmentId-eq': 'Department: Choose one from the list, or enter its id.',
-  });
 });

@@ -1,12 +1,15 @@
 import { parse, validate } from 'graphql';
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
+import { fieldScalars } from '../../../src/records/field-types.js';
 import {
   listOperation,
+  removeManyOperation,
   rowOperation,
   searchOperation,
   writeOperation,
 } from '../../../web/console/api/records.js';
+import { invalidInputOf, parseForm } from '../../../web/console/state/record-form.js';
 import { describeWithout, personSpace, spaces } from './console-spaces.js';
 
 const schema = buildGatewaySchema(spaces);
@@ -16,10 +19,11 @@ test('the operations of every space are valid for the schema', () => {
   const operations = described.flatMap((space) => [
     listOperation(space),
     rowOperation(space),
+    removeManyOperation(space),
     ...(['add', 'update', 'remove'] as const).map((kind) => writeOperation(kind, space)),
     ...space.fields.flatMap(({ relation }) => (relation === null ? [] : searchOperation(relation))),
   ]);
-  expect(operations).toHaveLength(11);
+  expect(operations).toHaveLength(13);
   for (const { text } of operations) expect(validate(schema, parse(text))).toEqual([]);
 });
 
@@ -27,4 +31,11 @@ test('fields and relations without permission are not selected', () => {
   expect(rowOperation(personSpace('salaries:read', 'departments:read')).text).toBe(
     'query PersonNow($id: ID!, $read: ReadOptions) { row: person(id: $id, read: $read) { id name isActive account hiredAt departmentId } }',
   );
+});
+
+test('the input of a form with an unreadable value cannot be applied', () => {
+  const form = parseForm(personSpace(), { row: null, edits: { salary: { text: '5.000', seen: null } } });
+  expect(invalidInputOf(personSpace(), form)).toEqual({ name: '', salary: [] });
+  for (const scalar of [...fieldScalars].filter(({ name }) => name !== 'JSON'))
+    expect(() => scalar.parseValue([])).toThrow(Error);
 });

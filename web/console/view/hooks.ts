@@ -38,6 +38,16 @@ export function useToken(): TokenState {
   return state;
 }
 
+/** True if the cluster refuses all mutations. */
+export function useIsReadOnly(): boolean {
+  const [isReadOnly, setIsReadOnly] = useState(false);
+  useEffect(
+    () => void pageHeaders().then((headers) => setIsReadOnly(headers?.has('x-read-only') === true)),
+    [],
+  );
+  return isReadOnly;
+}
+
 /** The node processes under `npm start`, else null. Listed again when the reachability of a node changes. */
 export function useLocalNodes(topology: TopologyState | null) {
   const [nodes, setNodes] = useState<readonly LocalNode[] | null>(null);

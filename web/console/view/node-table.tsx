@@ -13,10 +13,11 @@ interface Actions {
 
 interface Props extends Actions {
   readonly snapshot: Snapshot;
+  readonly isReadOnly: boolean;
   readonly localNodes: readonly LocalNode[] | null;
 }
 
-export function NodeTable({ snapshot: { topology, at }, localNodes, ...actions }: Props) {
+export function NodeTable({ snapshot: { topology, at }, localNodes, isReadOnly, ...actions }: Props) {
   return (
     <div class="scroll">
       <table class="nodes">
@@ -35,7 +36,7 @@ export function NodeTable({ snapshot: { topology, at }, localNodes, ...actions }
         <tbody>
           {topology.nodes.map((node) => {
             const local = localNodes?.find(({ name }) => name === node.name) ?? null;
-            const canLead = topology.leader !== null && node.reachable && !node.writable;
+            const canLead = !isReadOnly && topology.leader !== null && node.reachable && !node.writable;
             return <Row key={node.name} node={node} now={at} local={local} canLead={canLead} {...actions} />;
           })}
         </tbody>

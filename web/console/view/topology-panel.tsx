@@ -8,7 +8,7 @@ import { describeError } from '../state/messages.js';
 import { NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
 import { TopologyDrawing } from './topology-drawing.js';
-import { useLocalNodes } from './hooks.js';
+import { useIsReadOnly, useLocalNodes } from './hooks.js';
 
 interface Props {
   readonly live: LiveState;
@@ -27,6 +27,7 @@ export function TopologyPanel({ live, onAnnounce }: Props) {
   const [busy, setBusy] = useState<string | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   const [localNodes, setLocalNodes] = useLocalNodes(snapshot?.topology ?? null);
+  const isReadOnly = useIsReadOnly();
 
   async function run(name: string, action: () => Promise<string>): Promise<void> {
     setBusy(name);
@@ -73,6 +74,7 @@ export function TopologyPanel({ live, onAnnounce }: Props) {
           <NodeTable
             snapshot={snapshot}
             localNodes={localNodes}
+            isReadOnly={isReadOnly}
             busy={busy}
             onMakeLeader={(to) => void makeLeader(to)}
             onAct={(name, action) => void act(name, action)}

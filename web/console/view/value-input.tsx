@@ -39,16 +39,9 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   const suggestions = useSuggestions(isUsed ? relation : null, value);
   const input = ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLTextAreaElement }) =>
     onInput(currentTarget.value);
-  if (control === 'choice') {
+  if (control === 'choice' || field.values !== null) {
     const options = field.values?.map((each) => [each, each] as const) ?? yesOrNo;
-    return (
-      <Select
-        {...attributes}
-        value={value}
-        options={[['', attributes.placeholder ?? ''], ...options]}
-        onInput={onInput}
-      />
-    );
+    return <Select {...attributes} value={value} options={[['', ''], ...options]} onInput={onInput} />;
   }
   // Filters look for a part of a line.
   if ((field.isMultiline || control === 'lines' || hadLines) && type === 'text')
