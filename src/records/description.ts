@@ -1,8 +1,10 @@
 import type { FieldType } from './field-type.js';
 import { fieldTypeOf } from './field-types.js';
+import { filterKeysOf } from './filter-keys.js';
+import { operatorsOf } from './filter.js';
 import { conditionOf, ordersBy } from './order.js';
 import { requiredPermissionsOf } from './permissions.js';
-import { isId, isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
+import { isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from './space.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
@@ -15,6 +17,10 @@ export interface SpaceDescription {
   /** `employeeChanged`, and the field of its events that has the new row. */
   readonly changed: string;
   readonly changedRow: string;
+  /** `removeEmployees`, `RemoveEmployeesInput` */
+  readonly removeMany: { readonly name: string; readonly input: string };
+  /** These keys of a filter give way to fields of the same name. */
+  readonly filterKeys: { readonly and: string; readonly or: string };
   /** True if it has no mutations. */
   readonly isReadOnly: boolean;
   /** As declared. Every row has an `id`, which is among them only if it is a field. */
@@ -32,7 +38,8 @@ export interface FieldDescription {
   readonly example: string | null;
   /** True if it is in the primary key, which cannot be updated. */
   readonly isKey: boolean;
-  readonly isFilterable: boolean;
+  /** Those of its filter, such as `startsWith`. Empty if it has none. */
+  readonly operators: readonly string[];
   /** True if a new row must have a value. */
   readonly isRequired: boolean;
   readonly isNullable: boolean;
@@ -67,6 +74,9 @@ export interface ReferrerDescription {
   readonly field: string;
 }
 
+const filterKeyOf = (space: Space, kind: 'and' | 'or'): string =>
+  filterKeysOf(space).find((key) => key.kind === kind)?.name ?? kind;
+
 /** Describes the spaces that a client with these permissions may read. */
 export function describeSpaces(
   spaces: readonly Space[],
@@ -100,7 +110,7 @@ export function describeSpaces(
       input,
       example,
       isKey,
-      isFilterable: fieldTypeOf(field).operators.length > 0 && !(isId(field) && field.isSerial),
+      operators: input === 'json' ? [] : operatorsOf(field).map((operator) => operator.graphqlName),
       isRequired: isRequired(space, field),
       isNullable,
       isMultiline,
@@ -126,6 +136,8 @@ export function describeSpaces(
         types,
         changed,
         changedRow,
+        removeMany: { name: space.names.removeMany, input: `Remove${types}Input` },
+        filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
         isReadOnly: space.isReadOnly,
         fields: space.fields.map((field) => describeField(space, field)),
         label: labelOf(space),

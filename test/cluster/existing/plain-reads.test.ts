@@ -56,6 +56,11 @@ test('adopt lists every space, with the reason for those that are not served, an
   expect(printed.stdout + printed.stderr).not.toContain(login.password);
 });
 
+test('the pages are told to offer no mutations', async () => {
+  const spaces = await (await fetch(`${gateway.url}/spaces.json`)).text();
+  expect(new Set(spaces.match(/"isReadOnly":\w+/g))).toEqual(new Set(['"isReadOnly":true']));
+});
+
 test('rows are read by id and through relations, with any name and type', async () => {
   const query = `{
     book(id: 3) { author { fullName books(first: 2) { totalCount nodes { id } } } }

@@ -4,12 +4,22 @@ import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/description.js';
 import { examplesFor } from '../../../web/examples.js';
 import { spaces as library } from '../../support/library.js';
-import { spaces as shipped } from '../../support/spaces.js';
+import { declare, spaces as shipped } from '../../support/spaces.js';
 import { describeWithout, spaces } from './console-spaces.js';
+
+const tasks = declare({
+  tasks: {
+    fields: [
+      { name: 'id', type: 'unsigned' },
+      { name: 'status', type: 'string', values: ['OPEN', 'DONE'] },
+    ],
+  },
+});
 
 test.each([
   ['employees', shipped, ['List employees', 'Add an employee', 'Watch employees', 'Watch the leader']],
   ['people', spaces, ['List people', 'Add a person', 'Watch people', 'Watch the leader']],
+  ['an enum', tasks, ['List tasks', 'Add a task', 'Watch tasks', 'Watch the leader']],
 ])('the examples for %s are valid for the schema', (_name, declared, names) => {
   const schema = buildGatewaySchema(declared);
   const examples = examplesFor(describeSpaces(declared, { has: () => true }));
