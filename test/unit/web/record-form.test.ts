@@ -4,6 +4,7 @@ import type { Row } from '../../../web/console/api/records.js';
 import { ApiError } from '../../../web/console/api/response.js';
 import {
   type Edits,
+  inputsOf,
   parseForm,
   problemsOf,
   textOf,
@@ -32,20 +33,22 @@ const failure = (code: string, facts: { field?: string; reason?: string } = {}) 
 describe('an error of the gateway is displayed', () => {
   test('at its field', () => {
     const error = failure('BAD_USER_INPUT', { field: 'input.salary', reason: 'must be an integer' });
-    expect(problemsOf(space.fields, error)).toEqual({ salary: 'Must be an integer.' });
+    expect(problemsOf(inputsOf(space, null), error)).toEqual({ salary: 'Must be an integer.' });
   });
 
   test('without the options of a declaration, which its user cannot change', () => {
     const reason = problemWithText('a\tb', { min: null, max: null, isMultiline: false }) ?? '';
     const error = failure('BAD_USER_INPUT', { field: 'input.name', reason });
-    expect(problemsOf(space.fields, error)).toEqual({ name: 'Must not contain a tab.' });
+    expect(problemsOf(inputsOf(space, null), error)).toEqual({ name: 'Must not contain a tab.' });
   });
 
   test.each([undefined, 'input.id', 'input.expected', 'input.idempotencyKey', 'first'])(
     'above the buttons if its field is not in the form (%s)',
     (field) => {
       const error = failure('PERSON_CHANGED', field === undefined ? {} : { field });
-      expect(problemsOf(space.fields, error)).toEqual({ '': 'This person was changed in the meantime.' });
+      expect(problemsOf(inputsOf(space, null), error)).toEqual({
+        '': 'This person was changed in the meantime.',
+      });
     },
   );
 });

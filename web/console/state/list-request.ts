@@ -54,7 +54,9 @@ export function readOptionsOf({ read, node }: Address, bookmark: string | null) 
 function filterOf({ spaces, space, address }: ListRequest, search: Search): Filter {
   const { and, or } = space.filterKeys;
   const fields = filterFieldsOf(space, spaces);
-  const conditions = address.filter.flatMap((condition) => filterOfCondition(fields, condition) ?? []);
+  const conditions = address.filter
+    .map((each) => filterOfCondition(fields, each))
+    .filter((each) => each !== null);
   const text = address.search.trim();
   const parts = [
     ...(address.match === 'any' && conditions.length > 1 ? [{ [or]: conditions }] : conditions),
