@@ -30,12 +30,15 @@ export interface NewRow {
   readonly path: string;
 }
 
-export interface RowUpdate {
+export interface RowRemoval {
   readonly id: Id;
-  /** Other fields stay. */
-  readonly changes: FieldValues;
   /** The values that the row must still have; otherwise nothing is changed. */
   readonly expected: FieldValues;
+}
+
+export interface RowUpdate extends RowRemoval {
+  /** Other fields stay. */
+  readonly changes: FieldValues;
 }
 
 /** One write of a transaction. */
@@ -97,9 +100,29 @@ export class RecordWriter {
   }
 
   /** Resolves to the removed row. */
-  remove(space: Space, id: Id, call: WriteCall): Promise<Written<Row>> {
-    const request = { space, operation: 'remove', arguments: { id } };
-    return this.#write(request, call, (rows) => parseOnlyRow(space, rows));
+  remove(space: Space, { id, expected }: RowRemoval, call: WriteCall): Promise<Written<Row>> {
+    // Older nodes refuse `expected`, even an empty one.
+    const given = Object.keys(expected).length > 0 ? { id, expected } : { id };
+    return this.#write({ space, operation: 'remove', arguments: given }, call, (rows) =>
+      parseOnlyRow(space, rows),
+    );
+  }
+
+  /** Updates or removes all rows, or none. The result has the order of the input. */
+  changeMany(
+    space: Space,
+    {
+      verb,
+      items,
+    }: { readonly verb: 'update' | 'remove'; readonly items: readonly (RowUpdate | RowRemoval)[] },
+    call: WriteCall,
+  ): Promise<Written<readonly Row[]>> {
+    return this.#write(
+      { space, operation: `${verb}_many`, arguments: { items } },
+      call,
+      (rows) => parseRows(space, rows),
+      (index) => `input.${space.names.many}[${index}]`,
+    );
   }
 
   /**
@@ -179,9 +202,8 @@ export class RecordWriter {
       throw new MutationOutcomeUnknownError(idempotencyKey, { cause: error });
     }
     if (reply.status === 'rejected') {
-      const path = pathAt(Number(reply['place']));
       const idField = (request.operation === 'add' ? request.space?.key[0].graphqlName : null) ?? 'id';
-      throw errorOf(reply, { idempotencyKey, path, idField, maxUpdates });
+      throw errorOf(reply, { idempotencyKey, pathAt, idField, maxUpdates });
     }
     const { rows, applied_at: appliedAt } = reply;
     if (typeof appliedAt !== 'number') throw new TypeError('A written reply without its place in the order');

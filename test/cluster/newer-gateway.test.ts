@@ -55,7 +55,7 @@ describe('a node rejects unknown fields', () => {
       'a field that is expected',
       writeRequest('update', { id: 100, changes: { salary: 11 }, expected: { email: 'ada@example.org' } }),
     ],
-    ['an argument of another operation', writeRequest('remove', { id: 100, expected: { salary: 11 } })],
+    ['an argument of another operation', writeRequest('remove', { id: 100, changes: { salary: 11 } })],
     ['a key of the request', { ...writeRequest('remove', { id: 100 }), only_if: 'retired' }],
     ['an operation', { ...writeRequest('remove', { id: 100 }), operation: 'retire' }],
     ['a space', { ...writeRequest('remove', { id: 100 }), space: 'offices' }],
