@@ -123,12 +123,11 @@ function addRoutes(app: FastifyInstance, options: PagesOptions): void {
     });
   }
   if (pages.length > 0) {
-    app.get(spacesPath, async ({ identity }) =>
-      describeSpaces(api.current.spaces, identity.permissions).map((space) => ({
-        ...space,
-        isReadOnly: space.isReadOnly || options.isReadOnly,
-      })),
-    );
+    app.get(spacesPath, async ({ identity }) => {
+      const { spaces, pipeline } = api.current;
+      const described = describeSpaces({ spaces, schema: pipeline.schema }, identity.permissions);
+      return options.isReadOnly ? described.map((space) => ({ ...space, isReadOnly: true })) : described;
+    });
   }
   if (introspection) {
     app.get(schemaPath, async (_request, reply) => {

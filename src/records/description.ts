@@ -1,4 +1,6 @@
 import { nameOfValue } from './enum-type.js';
+import { getNamedType, type GraphQLSchema } from 'graphql';
+import { batchMutationOf } from './batch-mutations.js';
 import type { FieldType } from './field-type.js';
 import { fieldTypeOf } from './field-types.js';
 import { filterKeysOf } from './filter-keys.js';
@@ -18,7 +20,7 @@ export interface SpaceDescription {
   /** `employeeChanged`, and the field of its events that has the new row. */
   readonly changed: string;
   readonly changedRow: string;
-  /** `removeEmployees`, `RemoveEmployeesInput` */
+  /** `removeEmployees`, `RemoveEmployeesInput`; empty if there is no such mutation. */
   readonly removeMany: { readonly name: string; readonly input: string };
   /** These keys of a filter give way to fields of the same name. */
   readonly filterKeys: { readonly and: string; readonly or: string };
@@ -78,9 +80,14 @@ export interface ReferrerDescription {
 const filterKeyOf = (space: Space, kind: 'and' | 'or'): string =>
   filterKeysOf(space).find((key) => key.kind === kind)?.name ?? kind;
 
+function describeRemoveMany(schema: GraphQLSchema, { names }: Space): SpaceDescription['removeMany'] {
+  const mutation = batchMutationOf(schema, `remove${names.type}`);
+  return { name: mutation?.name ?? '', input: getNamedType(mutation?.args[0]?.type)?.name ?? '' };
+}
+
 /** Describes the spaces that a client with these permissions may read. */
 export function describeSpaces(
-  spaces: readonly Space[],
+  { spaces, schema }: { readonly spaces: readonly Space[]; readonly schema: GraphQLSchema },
   permissions: { has(permission: string): boolean },
 ): readonly SpaceDescription[] {
   const required = requiredPermissionsOf(spaces);
@@ -137,7 +144,7 @@ export function describeSpaces(
         types,
         changed,
         changedRow,
-        removeMany: { name: space.names.removeMany, input: `Remove${types}Input` },
+        removeMany: describeRemoveMany(schema, space),
         filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
         isReadOnly: space.isReadOnly,
         fields: space.fields.map((field) => describeField(space, field)),

@@ -1,3 +1,4 @@
+import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/description.js';
 import type { SpaceDescription } from '../../../web/spaces.js';
 import { declare } from '../../support/spaces.js';
@@ -24,9 +25,11 @@ export const spaces = declare({
   },
 });
 
+export const schema = buildGatewaySchema(spaces);
+
 /** What a client without these permissions gets. */
 export const describeWithout = (...missing: readonly string[]): readonly SpaceDescription[] =>
-  describeSpaces(spaces, { has: (permission) => !missing.includes(permission) });
+  describeSpaces({ spaces, schema }, { has: (permission) => !missing.includes(permission) });
 
 export function personSpace(...missing: readonly string[]): SpaceDescription {
   const space = describeWithout(...missing).find(({ many }) => many === 'people');

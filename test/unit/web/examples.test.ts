@@ -22,7 +22,7 @@ test.each([
   ['an enum', tasks, ['List tasks', 'Add a task', 'Watch tasks', 'Watch the leader']],
 ])('the examples for %s are valid for the schema', (_name, declared, names) => {
   const schema = buildGatewaySchema(declared);
-  const examples = examplesFor(describeSpaces(declared, { has: () => true }));
+  const examples = examplesFor(describeSpaces({ spaces: declared, schema }, { has: () => true }));
   expect(examples.map(({ name }) => name)).toEqual(names);
   for (const { query } of examples) expect(validate(schema, parse(query))).toEqual([]);
 });
@@ -34,6 +34,8 @@ test('without a readable space there is only the example for the cluster', () =>
 
 test('the examples are valid with any key, with JSON, and without mutations', () => {
   const schema = buildGatewaySchema(library);
-  const examples = describeSpaces(library, { has: () => true }).flatMap((space) => examplesFor([space]));
+  const examples = describeSpaces({ spaces: library, schema }, { has: () => true }).flatMap((space) =>
+    examplesFor([space]),
+  );
   expect(examples.flatMap(({ query }) => validate(schema, parse(query)))).toEqual([]);
 });

@@ -1,6 +1,5 @@
 import { parse, validate } from 'graphql';
 import { expect, test } from 'vitest';
-import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { fieldScalars } from '../../../src/records/field-types.js';
 import {
   listOperation,
@@ -10,9 +9,7 @@ import {
   writeOperation,
 } from '../../../web/console/api/records.js';
 import { invalidInputOf, parseForm } from '../../../web/console/state/record-form.js';
-import { describeWithout, personSpace, spaces } from './console-spaces.js';
-
-const schema = buildGatewaySchema(spaces);
+import { describeWithout, personSpace, schema } from './console-spaces.js';
 
 test('the operations of every space are valid for the schema', () => {
   const described = describeWithout();

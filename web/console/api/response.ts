@@ -60,7 +60,11 @@ function toApiError({ message, extensions = {} }: ResponseError): ApiError {
     field: asString(extensions['field']),
     reason: asString(extensions['reason']),
     retryable: extensions['retryable'] === true,
-    ...(Array.isArray(errors) && { errors: errors.map((each) => toApiError({ message, extensions: each })) }),
+    ...(Array.isArray(errors) && {
+      errors: errors.map((each) =>
+        toApiError({ message, extensions: { ...each, code: extensions['code'] } }),
+      ),
+    }),
   });
 }
 
