@@ -29,12 +29,9 @@ export async function mutate<Payload>(
   }
 }
 
-/** The problems that a form has found itself wait this long for those that the gateway finds. */
-const inputErrorWaitMs = 3_000;
-
 /** Sends an input that is known to be invalid. Resolves to its errors; to null if the gateway does not report them. */
 export const inputErrorOf = (operation: Mutation<unknown>, input: object): Promise<ApiError | null> =>
-  query(operation, { input }, AbortSignal.timeout(inputErrorWaitMs)).then(
+  query(operation, { input }).then(
     () => null,
     (error: unknown) => (error instanceof ApiError && error.code === 'BAD_USER_INPUT' ? error : null),
   );

@@ -53,13 +53,12 @@ async function readList(request: ListRequest, read: object, signal: AbortSignal)
       const result = await query(listOperation(space, { isCounted }), { ...variables, read }, signal);
       return { result, search, filter: variables.filter };
     } catch (error) {
-      if (!(error instanceof ApiError && allowsNextAttempt(error))) throw error;
-      refusal = error;
+      if (!(error instanceof ApiError)) throw error;
+      if (['FILTER_TOO_EXPENSIVE', 'NOT_AVAILABLE'].includes(error.code)) refusal = error;
+      // A cursor is valid only for the search that has returned it.
+      else if (error.field === 'after' || error.field === 'before') refusal ??= error;
+      else throw error;
     }
   }
   throw refusal;
 }
-
-/** A cursor is valid only for the search that has returned it. */
-const allowsNextAttempt = ({ code, field }: ApiError): boolean =>
-  ['FILTER_TOO_EXPENSIVE', 'NOT_AVAILABLE'].includes(code) || field === 'after' || field === 'before';

@@ -103,7 +103,7 @@ function SecondOrder({ space, address }: List) {
     <Select
       aria-label="Second order"
       value={address.thenBy}
-      options={[['', 'Then by Id'], ...options]}
+      options={[['', 'No second order'], ...options]}
       onInput={(thenBy) => navigate({ ...firstPage, thenBy })}
     />
   );

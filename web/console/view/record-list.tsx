@@ -74,8 +74,8 @@ function SearchNotice({ space, records: { page } }: List) {
   if (page?.search?.operator !== 'startsWith') return null;
   return (
     <p class="notice" role="status">
-      Searching inside the texts of all {wordsOf(space.many)} is refused. Listed are those whose{' '}
-      {page.search.fields.map(fieldTitle).join(' or ').toLowerCase()} starts with this text.
+      Showing {wordsOf(space.many)} whose {page.search.fields.map(fieldTitle).join(' or ').toLowerCase()}{' '}
+      starts with this text. A search inside all texts would examine too many rows.
     </p>
   );
 }

@@ -45,6 +45,7 @@ export function RecordsPanel({ spaces, live }: Props) {
   function finish(message: string, written?: Written): void {
     if (written !== undefined) setBookmark(written.bookmark);
     setStatus(message);
+    selection.select([]);
     reload();
     close();
   }

@@ -30,7 +30,7 @@ export function useSteadyLayout({ rows, isUpdate }: RecordsState) {
 /** The anchors, best first: the control under the pointer, the focused one, and the rows if they reach the top of the window. */
 function measure(list: HTMLElement) {
   const { top: listTop, height } = list.getBoundingClientRect();
-  const anchors = [':is(a, button):hover', ':focus', ...(listTop < 0 ? ['tbody tr'] : [])]
+  const anchors = [':is(a, button, input):hover', ':focus', ...(listTop < 0 ? ['tbody tr'] : [])]
     .flatMap((selector) => Array.from(list.querySelectorAll(selector)))
     .map((element) => ({ element, top: element.getBoundingClientRect().top }))
     .filter(({ top }) => top >= 0 && top < window.innerHeight);
