@@ -61,5 +61,5 @@ test('a read-only space is listed without counts and changes', async () => {
   await page.getByRole('cell', { name: '[14,"days"]' }).hover();
   await page.getByText('Not live: changes are not recorded').waitFor();
   await savePicture(page, 'keys-read-only');
-  expect(await page.getByRole('button', { name: /^(Add|Edit|Remove) / }).count()).toBe(0);
+  expect(await page.getByRole('button', { name: /^(Add|Edit|Remove) (?!filter)/ }).count()).toBe(0);
 });

@@ -1,5 +1,8 @@
 import type { Locator, Page } from 'playwright-core';
 
+/** What a browser logs when a form is saved with a value of the wrong type. */
+export const badRequest = /^400 for |status of 400/;
+
 /** The writable leader in the drawing; null if there is none. */
 export async function leaderInDrawing(page: Page): Promise<string | null> {
   const leader = page.locator('.drawing .node.leader');

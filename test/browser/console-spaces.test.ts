@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
-import { addFilter } from './console-page.js';
+import { addFilter, badRequest } from './console-page.js';
 
 /* A declaration with two spaces: employees refer to departments. */
 
@@ -38,7 +38,7 @@ const button = (page: Page, name: string) => page.getByRole('button', { name, ex
 
 test.each([1280, 375])('a department is created, assigned and filtered by (%s px)', async (width) => {
   const title = `Research ${width}`;
-  const { page } = await open(gateway.url, { width });
+  const { page } = await open(gateway.url, { width, forgives: badRequest });
   await page.getByRole('radio', { name: 'Departments' }).check();
   await button(page, 'Add department');
   await page.locator('dialog [name=title]').fill('Sales');

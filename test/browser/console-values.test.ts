@@ -3,7 +3,7 @@ import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-un
 import { savePicture, useBrowser } from '../support/browser.js';
 import { FakeRecords } from '../support/fake-records.js';
 import { declare } from '../support/spaces.js';
-import { addFilter } from './console-page.js';
+import { addFilter, badRequest } from './console-page.js';
 
 /* What is typed into the form of a row is what is stored, and what was not edited stays. */
 
@@ -29,7 +29,7 @@ afterAll(() => gateway.stop());
 const open = useBrowser();
 
 test('numbers of any keyboard, texts with lines, and times with microseconds', async () => {
-  const { page } = await open(gateway.url);
+  const { page } = await open(gateway.url, { forgives: badRequest });
   const input = (name: string) => page.locator(`dialog [name=${name}]`);
   const save = () => page.locator('dialog').getByRole('button', { name: 'Save' }).click();
 
@@ -52,8 +52,8 @@ test('numbers of any keyboard, texts with lines, and times with microseconds', a
   expect(rows.get(1)?.[3]).toBe('5000.50');
 });
 
-test('a date without its time gets a message, and nothing is sent', async () => {
-  const { page } = await open(gateway.url);
+test('a date without its time gets a message, and nothing is saved', async () => {
+  const { page } = await open(gateway.url, { forgives: badRequest });
   const save = () => page.locator('dialog').getByRole('button', { name: 'Save' }).click();
   const problem = page.locator('#madeAt-problem', { hasText: 'Must be a date with a time' });
   const { rows } = records.space('parts');

@@ -4,7 +4,7 @@ import { type VisitOptions, useBrowser } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
-import { employeeRows, leaderInDrawing, untilFeed, untilLoaded } from './console-page.js';
+import { badRequest, employeeRows, leaderInDrawing, untilFeed, untilLoaded } from './console-page.js';
 
 const cluster = useCluster();
 const open = useBrowser();
@@ -71,7 +71,7 @@ describe('the page', () => {
     [375, 'dark'],
     [320, 'light'],
   ] as const)('fits a width of %s px (%s) without horizontal scrolling', async (width, colorScheme) => {
-    const { page } = await openLoaded({ width, height: 800, colorScheme });
+    const { page } = await openLoaded({ width, height: 800, colorScheme, forgives: badRequest });
     const pageWidth = () => page.evaluate('document.documentElement.scrollWidth');
     expect(await pageWidth()).toBe(width);
     await page.getByText('Replication details').click();

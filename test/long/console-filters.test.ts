@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { addFilter, untilFeed } from '../browser/console-page.js';
+import { addFilter, badRequest, untilFeed } from '../browser/console-page.js';
 import { useBrowser, type VisitOptions } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
@@ -79,7 +79,7 @@ test('a list with a condition on a related row follows the changes of both space
 });
 
 test.each(looks)('a form shows all its errors, and focuses the first ($width px)', async (look) => {
-  const page = await open('tasks&edit=new', { ...look, forgives: /400/ });
+  const page = await open('tasks&edit=new', { ...look, forgives: badRequest });
   const form = page.locator('dialog');
   await form.getByLabel('Hours').fill('many');
   await form.getByLabel('Note').fill('x'.repeat(21));
