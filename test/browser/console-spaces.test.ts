@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../support/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
+import { addFilter, badRequest } from './console-page.js';
 
 /* A declaration with two spaces: employees refer to departments. */
 
@@ -37,7 +38,7 @@ const button = (page: Page, name: string) => page.getByRole('button', { name, ex
 
 test.each([1280, 375])('a department is created, assigned and filtered by (%s px)', async (width) => {
   const title = `Research ${width}`;
-  const { page } = await open(gateway.url, { width });
+  const { page } = await open(gateway.url, { width, forgives: badRequest });
   await page.getByRole('radio', { name: 'Departments' }).check();
   await button(page, 'Add department');
   await page.locator('dialog [name=title]').fill('Sales');
@@ -61,7 +62,7 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   await save(page);
   await rowsOf(page, 'employees').filter({ hasText: title }).waitFor();
 
-  await page.getByLabel('Department', { exact: true }).fill(chosen);
+  await (await addFilter(page, 'Department', 'is')).fill(chosen);
   await rowsOf(page, 'employees').filter({ hasText: 'John Doe' }).waitFor({ state: 'detached' });
   expect(await rowsOf(page, 'employees').count()).toBe(1);
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
