@@ -22,7 +22,7 @@ interface Fixture {
   readonly invalid: readonly (readonly [value: unknown, reason: string])[];
 }
 
-const equality = ['eq', 'in'];
+const equality = ['eq', 'ne', 'in'];
 const range = [...equality, 'gt', 'gte', 'lt', 'lte'];
 const uuids = [
   '00000000-0000-4000-8000-000000000001',
@@ -57,7 +57,7 @@ const fixtures: readonly Fixture[] = [
     type: 'string',
     limits: { max: 5 },
     values: ['A', 'Ab', 'b', 'é', '𝄞𝄞𝄞𝄞𝄞'],
-    operators: [...equality, 'startsWith', 'contains'],
+    operators: [...range, 'startsWith', 'contains'],
     invalid: [
       ['', 'must be 1 to 5 characters long'],
       ['123456', 'must be 1 to 5 characters long'],
@@ -118,7 +118,7 @@ const fixtures: readonly Fixture[] = [
     operators: range,
     invalid: [],
   },
-  { name: 'flag', type: 'boolean', values: [false, true], operators: ['eq'], invalid: [] },
+  { name: 'flag', type: 'boolean', values: [false, true], operators: ['eq', 'ne'], invalid: [] },
   { name: 'key', type: 'uuid', values: uuids.toSorted(), operators: equality, invalid: [] },
   {
     name: 'price',
@@ -238,6 +238,7 @@ describe.each(fixtures)('$name: a field of type $type', ({ name, values, operato
     gte: (value, argument) => value >= argument,
     lt: (value, argument) => value < argument,
     lte: (value, argument) => value <= argument,
+    ne: (value, argument) => value !== argument,
     startsWith: (value, argument) => String(values[value]).startsWith(String(values[argument])),
     contains: (value, argument) => String(values[value]).includes(String(values[argument])),
   };
@@ -250,7 +251,7 @@ describe.each(fixtures)('$name: a field of type $type', ({ name, values, operato
     const findsEach = async (operator: string): Promise<void> => {
       for (const [place, argument] of values.entries()) {
         const expected = idsWhere(
-          (value) => value !== null && holds[operator]?.(values.indexOf(value), place),
+          (value) => (value !== null || operator === 'ne') && holds[operator]?.(values.indexOf(value), place),
         );
         expect(await idsFound({ [operator]: argument }), `${operator} ${String(argument)}`).toEqual(expected);
       }
@@ -314,6 +315,10 @@ describe.each(fixtures)('$name: a field of type $type', ({ name, values, operato
 test('the fixtures have every field type with all of its operators, so the nodes lack none', () => {
   for (const type of typeNames) {
     const tested = [datetime, ...fixtures].find((fixture) => fixture.type === type)?.operators ?? [];
-    expect(tested, type).toEqual(operatorsOf(fieldWith({ type })).map(({ graphqlName }) => graphqlName));
+    expect(tested.toSorted(), type).toEqual(
+      operatorsOf(fieldWith({ type }))
+        .map(({ graphqlName }) => graphqlName)
+        .toSorted(),
+    );
   }
 });
