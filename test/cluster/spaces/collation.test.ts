@@ -104,10 +104,9 @@ test('unique keys ignore case and accents, but a row can change its spelling, an
   expect(await add('users', [3, 'RENE'])).toMatchObject({ code: 'USER_EXISTS', field: 'login' });
   expect(await add('users', [3, null, 1, 'RE'])).toMatchObject({ code: 'USER_EXISTS', id: 1 });
   expect(await add('users', [3, 'bo'], [4, 'Bø'])).toMatchObject({ code: 'USER_EXISTS' });
-  const rename = () =>
-    write('update', 'users', { id: 1, changes: { login: 'René' }, expected: { login: 'rené' } });
-  expect(await rename()).toMatchObject({ status: 'ok' });
-  expect(await rename()).toMatchObject({ code: 'USER_CHANGED' });
+  const rename = { id: 1, changes: { login: 'René' }, expected: { login: 'rené' } };
+  expect(await write('update', 'users', rename)).toMatchObject({ status: 'ok' });
+  expect(await write('update', 'users', rename)).toMatchObject({ code: 'USER_CHANGED' });
 });
 
 test('the gateway and the nodes find such duplicates in rows', async () => {
