@@ -1,8 +1,8 @@
 # Not /graphql: introspection does not have the directive @semanticNonNull.
 schema: http://127.0.0.1:4000/schema.graphql
-documents: src/**/*.graphql
+documents: ./src/**/*.graphql
 generates:
-  src/generated.ts:
+  ./src/generated.ts:
     plugins: [typescript-operations, typed-document-node]
     config:
       useTypeImports: true

@@ -52,7 +52,7 @@ export const variables: VariablesOf<typeof TasksDocument> = {
 /** Runs codegen.yml with the core of graphql-codegen: dependencies of its command declare Node 22. */
 async function generate(gatewayUrl: string): Promise<string> {
   const recipe = parseYaml(await readFile(join(packageRoot, 'examples/react/codegen.yml'), 'utf8'));
-  const filename = 'src/generated.ts';
+  const filename = './src/generated.ts';
   const { plugins, config }: { plugins: string[]; config: object } = recipe.generates[filename];
   const response = await fetch(gatewayUrl + new URL(recipe.schema).pathname);
   return require('@graphql-codegen/core').codegen({
