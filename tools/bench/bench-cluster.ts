@@ -96,12 +96,9 @@ export class BenchCluster {
 
   /** `row` is a Lua expression of `id`. */
   async addRows(space: string, count: number, row: string): Promise<void> {
-    const run = (chunk: string, ...args: readonly unknown[]) =>
-      this.#cluster.evaluate(this.#leader, chunk, ...args);
-    await waitFor('the schema is complete', () => run(`return require('records.schema').is_ensured()`));
     const insert = `box.atomic(function(first, last) for id = first, last do box.space.${space}:insert(${row}) end end, ...)`;
     for (let added = 0; added < count; added += changesPerCall)
-      await run(insert, added + 1, Math.min(count, added + changesPerCall));
+      await this.#cluster.evaluate(this.#leader, insert, added + 1, Math.min(count, added + changesPerCall));
   }
 
   /** The cursors of the newest changes, newest first. */
@@ -117,7 +114,7 @@ export class BenchCluster {
 
 async function fill(cluster: PrivateCluster, leader: string): Promise<void> {
   // The schema and the two sample employees are created after the election.
-  const isReady = 'return box.space.employees ~= nil and box.space.employees:len() == 2';
+  const isReady = `return require('records.schema').is_ensured()`;
   await waitFor('the schema is created', () => cluster.evaluate(leader, isReady));
   const removals = [1, 2].map((id) => ({ operation: 'remove', arguments: { id } }));
   const additions = Array.from({ length: employeeCount / rowsPerWrite }, (_, index) => {

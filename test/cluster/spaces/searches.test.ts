@@ -181,6 +181,8 @@ describe('of 30,000 rows', () => {
   const space = 'many_tasks';
   const many = Array.from({ length: 30_000 }, (_, i) => taskAt(i + 1));
   const first = async (scan: object) => (await page({ space, order: 'id', limit: 20, ...scan })).pages[0];
+  const countAtOnce = (filter: object) =>
+    call('records.count', { space, filter }, { consistency: 'linearizable' });
   const [title, note, part] = [{ title: { eq: 't7' } }, { note: { eq: 99 } }, { title: { contains: 'x' } }];
   beforeAll(async () => {
     for (let start = 0; start < many.length; start += 2_000)
@@ -234,10 +236,9 @@ describe('of 30,000 rows', () => {
   });
 
   test('a linearizable search is complete or rejected', async () => {
-    const count = (filter: object) =>
-      call('records.count', { space, filter }, { consistency: 'linearizable' });
-
-    expect(await count({ $or: [{ id: { lte: 600 } }, { id: { eq: 700 } }] })).toMatchObject({ count: 601 });
-    expect(await count({ $not: note })).toMatchObject({ code: 'TOO_MANY_EXAMINED' });
+    expect(await countAtOnce({ $or: [{ id: { lte: 600 } }, { id: { eq: 700 } }] })).toMatchObject({
+      count: 601,
+    });
+    expect(await countAtOnce({ $not: note })).toMatchObject({ code: 'TOO_MANY_EXAMINED' });
   });
 });
