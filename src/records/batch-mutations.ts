@@ -26,12 +26,6 @@ export function addBatchMutations(schema: GraphQLSchema, spaces: readonly Space[
 
 const fieldsOf = (schema: GraphQLSchema, type: string) => assertObjectType(schema.getType(type)).getFields();
 
-/** The mutation that does for many rows what `single`, such as `removeEmployee`, does for one. */
-export const batchMutationOf = (schema: GraphQLSchema, single: string) =>
-  Object.values(fieldsOf(schema, 'Mutation')).find(
-    ({ extensions }) => extensions['permissionsOf'] === `Mutation.${single}`,
-  );
-
 function batchesOf(schema: GraphQLSchema, spaces: readonly Space[]): readonly Batch[] {
   const taken = [...Object.keys(schema.getTypeMap()), ...Object.keys(fieldsOf(schema, 'Mutation'))];
   const claim = (wanted: string): string => {

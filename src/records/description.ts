@@ -1,6 +1,5 @@
 import { nameOfValue } from './enum-type.js';
 import { getNamedType, type GraphQLSchema } from 'graphql';
-import { batchMutationOf } from './batch-mutations.js';
 import type { FieldType } from './field-type.js';
 import { fieldTypeOf } from './field-types.js';
 import { filterKeysOf } from './filter-keys.js';
@@ -80,8 +79,11 @@ export interface ReferrerDescription {
 const filterKeyOf = (space: Space, kind: 'and' | 'or'): string =>
   filterKeysOf(space).find((key) => key.kind === kind)?.name ?? kind;
 
+/** Only the schema has these names: they give way to those of a project. */
 function describeRemoveMany(schema: GraphQLSchema, { names }: Space): SpaceDescription['removeMany'] {
-  const mutation = batchMutationOf(schema, `remove${names.type}`);
+  const mutation = Object.values(schema.getMutationType()?.getFields() ?? {}).find(
+    ({ extensions }) => extensions['permissionsOf'] === `Mutation.remove${names.type}`,
+  );
   return { name: mutation?.name ?? '', input: getNamedType(mutation?.args[0]?.type)?.name ?? '' };
 }
 
