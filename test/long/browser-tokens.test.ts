@@ -108,7 +108,7 @@ test.each([
 ])('after the token of ada expires, a token of %s %s filter and form', async (sub, verb, filter, name) => {
   const page = await openConsole();
   await use(page, await issuer.token({ claims: { exp: Math.ceil(Date.now() / 1_000) + 600 } }));
-  await page.getByLabel('Name contains').fill('John');
+  await page.getByLabel('Search').fill('John');
   await untilLive(page);
   const add = () => page.getByRole('button', { name: 'Add employee' }).click();
   await add();
@@ -120,7 +120,7 @@ test.each([
   await field(page).waitFor();
   await page.reload();
   await use(page, await issuer.token({ claims: { sub } }));
-  expect(await page.getByLabel('Name contains').inputValue()).toBe(filter);
+  expect(await page.getByLabel('Search').inputValue()).toBe(filter);
   if (verb === 'drops') await add();
   expect(await page.locator('dialog [name=name]').inputValue()).toBe(name);
 });
