@@ -106,7 +106,7 @@ export class FilterTooExpensiveError extends GraphQLError {
     const advice =
       canIndex === true
         ? `declare ${index} in config.yaml, or narrow the filter`
-        : `no index can serve it${names && ` on ${names}`}; add eq, in, startsWith or a range on a field with an index`;
+        : `no index can serve it${names && ` on ${names}`}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
     super(
       `This ${isOrder === true ? 'order' : 'filter'} examines too many rows of ${String(space)}: ${advice}`,
       {

@@ -35,12 +35,18 @@ export function parseFilter(
 ): RowFilter {
   if (given == null) return everyRow;
   const counts = { filters: 0, values: 0 };
-  return parseKeys(Object(given), { space, spaces, path: 'filter', depth: 0, relations: 0, counts });
+  return (
+    parseKeys(Object(given), { space, spaces, path: 'filter', depth: 0, relations: 0, counts }) ?? everyRow
+  );
 }
 
-function parseKeys(given: Given, outer: Place): RowFilter {
+const hasOperand = (conditions: unknown): boolean =>
+  Object.values(Object(conditions)).some((operand) => operand != null);
+
+/** Null if a nested filter has only empty inputs: then the `not`, the relation or the part of `or` around it is ignored too. */
+function parseKeys(given: Given, outer: Place): RowFilter | null {
   const fields: Record<string, Conditions> = {};
-  const others: RowFilter[] = [];
+  const others: (RowFilter | null)[] = [];
   for (const key of filterKeysOf(outer.space)) {
     const value = given[key.name];
     if (value == null) continue;
@@ -48,20 +54,33 @@ function parseKeys(given: Given, outer: Place): RowFilter {
     if (key.kind === 'field') fields[key.field.name] = parseConditions(Object(value), key.field, place);
     else others.push(parseOther(value, key, place));
   }
-  return others.length === 0 ? fields : allOf([fields, ...others]);
+  const used = others.filter((other) => other !== null);
+  if (used.length > 0) return allOf([fields, ...used]);
+  const isIgnored =
+    outer.depth > 0 && Object.keys(given).length > 0 && !Object.values(fields).some(hasOperand);
+  return isIgnored ? null : fields;
 }
 
-function parseOther(given: unknown, key: Exclude<FilterKey, { kind: 'field' }>, place: Place): RowFilter {
+function parseOther(
+  given: unknown,
+  key: Exclude<FilterKey, { kind: 'field' }>,
+  place: Place,
+): RowFilter | null {
   if (key.kind === 'relation') return parseRelation(given, key, place);
-  if (key.kind === 'id') return parseIds(Object(given), place);
-  if (key.kind === 'not') return combined({ $not: parseNested(given, place) });
+  if (key.kind === 'id') return hasOperand(given) ? parseIds(Object(given), place) : null;
+  if (key.kind === 'not') {
+    const $not = parseNested(given, place);
+    return $not && combined({ $not });
+  }
   const parts = [given]
     .flat()
     .map((part, at) => parseNested(part, { ...place, path: `${place.path}[${at}]` }));
-  return key.kind === 'and' || parts.length === 1 ? allOf(parts) : combined({ $or: parts });
+  const used = parts.filter((part) => part !== null);
+  if (used.length === 0 && parts.length > 0) return null;
+  return key.kind === 'and' || used.length === 1 ? allOf(used) : combined({ $or: used });
 }
 
-function parseNested(given: unknown, place: Place): RowFilter {
+function parseNested(given: unknown, place: Place): RowFilter | null {
   if (place.depth === filterLimits.depth)
     throw new BadInputError(place.path, `must be nested ${filterLimits.depth} levels deep at most`);
   count('filters', 1, place);
@@ -77,7 +96,11 @@ function count(name: keyof Place['counts'], amount: number, { counts }: Place): 
   );
 }
 
-function parseRelation(given: unknown, { space, field, isList }: RelationKey, place: Place): RowFilter {
+function parseRelation(
+  given: unknown,
+  { space, field, isList }: RelationKey,
+  place: Place,
+): RowFilter | null {
   const { spaces, path, relations } = place;
   if (spaces === null) {
     const advice = isList ? `subscribe to the changes of ${space}` : `filter by ${field.graphqlName}`;
@@ -89,7 +112,7 @@ function parseRelation(given: unknown, { space, field, isList }: RelationKey, pl
   if (relations === filterLimits.relations)
     throw new BadInputError(path, `must be ${filterLimits.relations} relations deep at most`);
   const filter = parseNested(given, { ...place, space: findSpace(space, spaces), relations: relations + 1 });
-  return combined({ $related: [{ space, by: field.name, is_list: isList, filter }] });
+  return filter && combined({ $related: [{ space, by: field.name, is_list: isList, filter }] });
 }
 
 /** Turns conditions on the id into conditions on the fields of the primary key. */

@@ -35,6 +35,22 @@ test('an error has the path of its condition', () => {
   );
 });
 
+test.each([{ size: { eq: null } }, { size: {} }, { size: null }, { id: { in: null } }])(
+  'the empty input %j is ignored at any depth',
+  (empty) => {
+    for (const filter of [
+      { not: empty },
+      { parent: empty },
+      { or: [empty, empty] },
+      { not: { things: { and: [empty] } } },
+    ])
+      expect(parseFilter(things, filter)).toEqual({});
+    const filled = { label: { eq: 'a' } };
+    expect(parseFilter(things, { or: [empty, filled] })).toEqual(filled);
+    expect(parseFilter(things, { not: { ...empty, ...filled } })).toMatchObject({ $not: filled });
+  },
+);
+
 test('ids without an order have no ranges', () => {
   const keys = findSpace('keys', declare({ keys: { fields: [{ name: 'id', type: 'uuid' }] } }));
   for (const space of [keys, findSpace('copies', library)])
