@@ -4,6 +4,7 @@ import {
   lexicographicSortSchema,
   parse,
   printSchema,
+  printType,
   type GraphQLSchema,
 } from 'graphql';
 import {
@@ -76,9 +77,20 @@ function nameNewerTypes(taken: readonly string[]): void {
   }
 }
 
+/** The enum of a field keeps the order of its values, as in introspection: forms list them as options. */
+function printSorted(schema: GraphQLSchema): string {
+  return printSchema(lexicographicSortSchema(schema)).replace(
+    /^enum (\w+) \{[^}]*\}/gm,
+    (sorted, name: string) => {
+      const type = schema.getType(name);
+      return type?.extensions['keepsOrder'] === true ? printType(type) : sorted;
+    },
+  );
+}
+
 /** The text of schema.graphql, independent of the order of declarations. */
 export function printGatewaySchema(schema: GraphQLSchema): string {
-  const text = `${printSchema(lexicographicSortSchema(schema))}\n`;
+  const text = `${printSorted(schema)}\n`;
   // `printSchema` omits the directives of fields, but code generators need this one.
   const ends = parse(text).definitions.flatMap((type) => {
     if (type.kind !== Kind.OBJECT_TYPE_DEFINITION) return [];

@@ -32,7 +32,7 @@ function createEnumType(name: string, values: readonly string[], text: FieldType
   const check = (value: unknown) => problemWithChoice(value, values);
   const members = Object.fromEntries(values.map((value) => [nameOfValue(value), { value }]));
   return {
-    scalar: new GraphQLEnumType({ name, values: members }),
+    scalar: new GraphQLEnumType({ name, values: members, extensions: { keepsOrder: true } }),
     operators: ['equality', 'list'],
     compare: text.compare,
     ...(text.forms && { forms: text.forms }),

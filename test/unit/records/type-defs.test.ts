@@ -19,6 +19,11 @@ test('values get valid names in GraphQL, and keep their texts for own operations
   expect(printSpaceTypes(declare({ tasks }))).toContain("in?: readonly ('2xl' | 'true' | 'one size')[]");
 });
 
+test('values are printed in the declared order', () => {
+  const tasks = { fields: [id, choice('priority', ['LOW', 'MEDIUM', 'HIGH'])] };
+  expect(printed({ tasks })).toContain('enum TaskPriority {\n  LOW\n  MEDIUM\n  HIGH\n}');
+});
+
 test('an enum gives way to other types, and to their filters', () => {
   const text = printed({
     tasks: {
