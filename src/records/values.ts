@@ -27,7 +27,11 @@ export function parseValue(given: unknown, field: SpaceField, path: string): Sto
     ]);
   }
   const { check = checkType, write } = fieldTypeOf(field);
-  assertValid(path, check(value, field));
+  const problem = check(value, field);
+  // A select without a choice sends ''. The limits of an id would mean nothing to its user.
+  if (problem !== null && value === '' && field.references !== null)
+    throw new BadInputError(path, problem, [{ field: path, code: 'INVALID', reason: 'must not be blank' }]);
+  assertValid(path, problem);
   return write?.(value) ?? value;
 }
 

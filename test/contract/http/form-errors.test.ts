@@ -16,6 +16,7 @@ const spaces = declare({
       { name: 'role', type: 'string', values: ['GUEST', 'ADMIN'], default: 'GUEST' },
       { name: 'photo', type: 'varbinary', is_nullable: true },
       { name: 'seen_at', type: 'datetime', is_nullable: true },
+      { name: 'mentor_id', type: 'unsigned', is_nullable: true, references: 'users' },
     ],
   },
 });
@@ -114,6 +115,7 @@ test('the key, limits and duplicates are checked together', async () => {
 
 test.each([
   ['addUser', null, 'input REQUIRED is required'],
+  ['addUser', { ...valid, mentorId: '' }, 'input.mentorId INVALID must not be blank'],
   ['addUser', { ...valid, nick: 1 }, 'input.nick INVALID is unknown'],
   ['addUsers', { users: [valid, 7] }, 'input.users[1] INVALID must be an object'],
   ['updateUser', { id: 1, age: 1e12 }, 'input.age INVALID is too large'],
