@@ -16,6 +16,7 @@ const tasks = {
     { name: 'hours', type: 'unsigned' },
     { name: 'owner_id', type: 'unsigned', is_nullable: true, references: 'employees' },
     note,
+    { name: 'is_urgent', type: 'boolean', default: false },
   ],
   rows: [
     [1, 'Paint the café', 'OPEN', 8, 1],
@@ -98,6 +99,11 @@ test('an enum is a choice', async () => {
   await page.locator('dialog').getByLabel('Status').selectOption('DONE');
   await press(page, 'Save');
   await page.getByRole('row', { name: 'Sweep DONE' }).waitFor();
+});
+
+test('a choice says that it is optional', async () => {
+  const page = await open('tasks&edit=new');
+  expect(await page.locator('dialog [name=isUrgent] option:checked').textContent()).toBe('(optional)');
 });
 
 test('a refused removal of several rows names the row', async () => {

@@ -41,7 +41,9 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
     onInput(currentTarget.value);
   if (control === 'choice' || field.values !== null) {
     const options = field.values?.map((each) => [each, each] as const) ?? yesOrNo;
-    return <Select {...attributes} value={value} options={[['', ''], ...options]} onInput={onInput} />;
+    const { placeholder, ...others } = attributes;
+    const none = placeholder === undefined ? '' : `(${placeholder})`;
+    return <Select {...others} value={value} options={[['', none], ...options]} onInput={onInput} />;
   }
   // Filters look for a part of a line.
   if ((field.isMultiline || control === 'lines' || hadLines) && type === 'text')
