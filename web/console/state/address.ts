@@ -61,7 +61,7 @@ export function formatAddress({ filter, ...choices }: Address): string {
   const omitted = new Map(Object.entries(defaults));
   const entries = [
     ...Object.entries(choices).filter(([key, value]) => value !== omitted.get(key)),
-    ...filter.map((condition) => [conditionKey(condition), condition.text]),
+    ...filter.map((condition): [string, string] => [conditionKey(condition), condition.text]),
   ];
   return `#${new URLSearchParams(entries).toString()}`;
 }
