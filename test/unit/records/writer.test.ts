@@ -51,7 +51,7 @@ const newRows = (...values: readonly NewRow['values'][]): readonly NewRow[] =>
 /** Every write gets this reply. */
 const respondWith = (reply: Reply) => (replicaSet.records.call = () => reply);
 
-const byId = (id: number) => ({ id, expected: {} });
+const byId = (value: number) => ({ id: value, expected: {} });
 
 test('a write carries its key, and its deadline as wall-clock time for older nodes', async () => {
   // Without the last fields if they have no value: an older node does not know them.
