@@ -8,7 +8,8 @@ import { Writers } from '../support/writers.js';
 /* On Tarantool 3, followers build the index for longer than a leader may otherwise be without their acknowledgements. */
 
 const rowCount = 500_000;
-const rowsPerCall = 10_000;
+/** A larger transaction can delay the heartbeats until the leader is deposed. */
+const rowsPerCall = 1_000;
 
 const cluster = useCluster({
   adjust: (config) => {
