@@ -17,7 +17,7 @@ import {
 } from 'type-graphql';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
 import { TopologySnapshot } from '../leadership/leadership.type.js';
-import { DeclarationProblem } from '../leadership/topology.type.js';
+import { DeclarationProblem, ShardBuckets } from '../leadership/topology.type.js';
 import type { OwnOperation } from '../operations/declaration.js';
 import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
@@ -71,7 +71,7 @@ export function buildGatewaySchema(
 
 /** Version 0.3 did not have these types, so a project can have their names. */
 function nameNewerTypes(taken: readonly string[]): void {
-  for (const [name, type] of Object.entries({ DeclarationProblem, TopologySnapshot })) {
+  for (const [name, type] of Object.entries({ DeclarationProblem, ShardBuckets, TopologySnapshot })) {
     const metadata = getMetadataStorage().objectTypes.find(({ target }) => target === type);
     if (metadata !== undefined) metadata.name = avoiding(name, taken);
   }

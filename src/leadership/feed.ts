@@ -43,12 +43,13 @@ export function createLeadershipFeed(observer: ReplicaSetObserver, clock: Clock)
 
   function snapshot(): TopologySnapshot {
     const history = observer.history.slice(-snapshotHistoryLength).map(changeOf);
-    return { topology: topologyOf(observer.view), history, at: clock.date() };
+    const topology = topologyOf(observer.view);
+    return { topology, topologies: [topology], history, at: clock.date() };
   }
 
   function changeOf({ leader, previousLeader, ...event }: LeadershipEvent): LeadershipChange {
     const { view } = observer;
-    return { ...event, leader: nodeNamed(leader, view), previousLeader: nodeNamed(previousLeader, view) };
+    return { ...event, shard: null, leader: nodeNamed(leader, view), previousLeader: nodeNamed(previousLeader, view) };
   }
 
   function current(): LeadershipChange {
@@ -57,6 +58,7 @@ export function createLeadershipFeed(observer: ReplicaSetObserver, clock: Clock)
     const at = clock.date();
     const isKnownLoss = view.leader === null && last?.kind === 'LOST';
     return {
+      shard: null,
       sequence: last?.sequence ?? 0,
       kind: 'CURRENT',
       term: view.term,

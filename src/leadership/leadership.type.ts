@@ -17,6 +17,12 @@ registerEnumType(LeadershipChangeKind, {
 
 @ObjectType({ simpleResolvers: true, description: 'A change of leadership, or the current state.' })
 export class LeadershipChange {
+  @Field(() => String, {
+    nullable: true,
+    description: 'Name of the replica set, which has its own `sequence` and `term`. Null without sharding.',
+  })
+  readonly shard!: string | null;
+
   @Field(() => Int, {
     description:
       'Counts the changes that this gateway has observed, starting at 1. A CURRENT event has the number of the last change, or 0 if there was none. ' +
@@ -56,16 +62,23 @@ export class LeadershipChange {
   readonly leaderlessMs!: number | null;
 }
 
+/** An estimate: no client can make the list longer, and it needs no call to a node. */
+export const costOfShards = { items: { max: 2, otherwise: 2 } };
+
 /** Ten failovers, each a loss and an election. */
 export const snapshotHistoryLength = 20;
 
 @ObjectType({ simpleResolvers: true, description: 'Topology and history of one gateway at one moment.' })
 export class TopologySnapshot {
-  @Field(() => Topology)
+  @Field(() => Topology, { description: 'The first of `topologies`.' })
   readonly topology!: Topology;
 
+  @Field(() => [Topology], { description: 'One for each shard, in the order of `config.yaml`.' })
+  @Extensions({ cost: costOfShards })
+  readonly topologies!: readonly Topology[];
+
   @Field(() => [LeadershipChange], {
-    description: `The last ${snapshotHistoryLength} leadership changes, oldest first.`,
+    description: `The last ${snapshotHistoryLength} leadership changes of all shards, oldest first.`,
   })
   @Extensions({ cost: { items: { max: snapshotHistoryLength, otherwise: snapshotHistoryLength } } })
   readonly history!: readonly LeadershipChange[];

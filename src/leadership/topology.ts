@@ -1,12 +1,15 @@
-import type { NodeView, ReplicaSetView } from '../replicaset/view.js';
+import { bucketStatusOf, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
 import type { ReplicationStream as StreamStatus } from '../tarantool/node-status.js';
 import type { NodeRole, ClusterNode, ReplicationStream, Topology } from './topology.type.js';
 
 const roles = { leader: 'LEADER', follower: 'FOLLOWER', candidate: 'CANDIDATE' } as const;
 
-export function topologyOf(view: ReplicaSetView): Topology {
+export function topologyOf(view: ReplicaSetView, shard: string | null = null): Topology {
   const nodes = view.nodes.map((node) => nodeOf(node, view));
+  const buckets = bucketStatusOf(view);
   return {
+    shard,
+    buckets: buckets && { ...buckets, total: buckets.count },
     term: view.term,
     leader: nodes.find(({ name }) => name === view.leader) ?? null,
     writable: view.leader !== null,
@@ -23,7 +26,7 @@ export function nodeNamed(name: string | null, view: ReplicaSetView): ClusterNod
   return node === undefined ? null : nodeOf(node, view);
 }
 
-/** Equal for views that differ only in what changes with every poll: log positions, lag, idle times, uptimes and times of day. */
+/** Equal for views that differ only in what changes with every poll: log positions, lag, times and moving buckets. */
 export function digestOf({ term, leader, nodes, declarationProblems }: Topology): string {
   const facts = nodes.map(
     ({ name, uri, role, writable, readOnlyReason, version, term: own, replication }) => [

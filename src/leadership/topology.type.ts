@@ -141,8 +141,47 @@ export class DeclarationProblem {
   readonly message!: string;
 }
 
-@ObjectType({ simpleResolvers: true, description: 'State of the replica set, as observed by the gateway.' })
+@ObjectType({
+  simpleResolvers: true,
+  description: 'The buckets of one shard. Rows move between shards in buckets, until `active` is near `target`.',
+})
+export class ShardBuckets {
+  @Field(() => Int, { description: 'Buckets of the whole cluster: `sharding.bucket_count`.' })
+  readonly total!: number;
+
+  @Field(() => Int, { description: 'Buckets that this shard reads and writes.' })
+  readonly active!: number;
+
+  @Field(() => Int, { description: 'Buckets that this shard should have, by its weight.' })
+  readonly target!: number;
+
+  @Field(() => Int, { description: 'Buckets that are moving to another shard. Their writes wait.' })
+  readonly sending!: number;
+
+  @Field(() => Int, { description: 'Buckets that are moving to this shard.' })
+  readonly receiving!: number;
+
+  @Field(() => Int, { description: 'Buckets that have left, and whose rows still use memory here.' })
+  readonly garbage!: number;
+
+  @Field(() => String, {
+    nullable: true,
+    description: 'What the shard must finish before buckets can move. Null if it is ready.',
+  })
+  readonly preparing!: string | null;
+}
+
+@ObjectType({ simpleResolvers: true, description: 'State of a replica set, as observed by the gateway.' })
 export class Topology {
+  @Field(() => String, { nullable: true, description: 'Name of the replica set. Null without sharding.' })
+  readonly shard!: string | null;
+
+  @Field(() => ShardBuckets, {
+    nullable: true,
+    description: 'Null without sharding, and while no reachable node reports them.',
+  })
+  readonly buckets!: ShardBuckets | null;
+
   @Field(() => Int, { description: 'Highest known election term. Never decreases.' })
   readonly term!: number;
 

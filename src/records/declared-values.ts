@@ -48,6 +48,7 @@ export function nameEnums(spaces: readonly Space[]): readonly Space[] {
     ...spaces.map(({ names }) => `${names.type}Change`),
     'ChangeKind',
     'DeclarationProblem',
+    'ShardBuckets',
     'TopologySnapshot',
   ]);
   const take = (name: string): string => {

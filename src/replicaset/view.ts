@@ -1,4 +1,4 @@
-import type { DeclarationProblem, NodeClocks, NodeStatus } from '../tarantool/node-status.js';
+import type { BucketStatus, DeclarationProblem, NodeClocks, NodeStatus } from '../tarantool/node-status.js';
 
 /** A node of the replica set. */
 export interface Member {
@@ -61,6 +61,12 @@ export interface LeadershipEvent {
    * `LOST`: null.
    */
   readonly leaderlessMs: number | null;
+}
+
+/** As the leader reports them, or else any reachable node; null if none does. */
+export function bucketStatusOf({ leader, nodes }: ReplicaSetView): BucketStatus | null {
+  const reporting = nodes.filter(({ reach, status }) => reach === 'reachable' && status?.buckets);
+  return (reporting.find(({ name }) => name === leader) ?? reporting[0])?.status?.buckets ?? null;
 }
 
 /** For an operator: why a node that is not reachable cannot be used. */

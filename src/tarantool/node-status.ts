@@ -30,7 +30,26 @@ export interface NodeStatus {
   readonly memory: { readonly used: number; readonly limit: number } | null;
   /** In the order of their paths; absent when there are none, and from older nodes. Leaders know most. */
   readonly declarationProblems?: readonly DeclarationProblem[] | undefined;
+  /** Absent without `sharding`. */
+  readonly buckets?: BucketStatus | undefined;
   readonly replication: readonly ReplicationLink[];
+}
+
+/** The buckets of a shard, as one of its nodes knows them. */
+export interface BucketStatus {
+  /** Ranges, such as `1-1500,1502`. */
+  readonly readable: string;
+  /** Of the whole cluster: `sharding.bucket_count`. */
+  readonly count: number;
+  readonly active: number;
+  readonly sending: number;
+  readonly receiving: number;
+  /** Moved to another shard; their rows are not removed yet. */
+  readonly garbage: number;
+  /** The share of this shard, by its weight. */
+  readonly target: number;
+  /** What the shard must finish before buckets can move. */
+  readonly preparing: string | null;
 }
 
 /** What keeps a space from being as config.yaml declares it. Everything else is served. */
@@ -103,6 +122,17 @@ const declarationProblems = z
   .array(z.object({ space: text, path: text, message: text }))
   .transform(listDeclarationProblems);
 
+const bucketStatus = z.object({
+  readable: z.string().regex(/^[\d,-]*$/),
+  count,
+  active: count,
+  sending: count,
+  receiving: count,
+  garbage: count,
+  target: count,
+  preparing: orNull(text),
+});
+
 const nodeStatus = z
   .object({
     name: z.string().min(1).max(500),
@@ -124,6 +154,7 @@ const nodeStatus = z
     wall_time: orNull(z.number()),
     memory: orNull(z.object({ used: z.number(), limit: z.number().positive() })),
     declaration_problems: declarationProblems.nullish(),
+    buckets: bucketStatus.nullish(),
     replication: z
       .array(z.object({ peer: text, upstream: orNull(stream), downstream: orNull(stream) }))
       .max(100),
@@ -139,10 +170,12 @@ const nodeStatus = z
       monotonic_time,
       wall_time,
       declaration_problems,
+      buckets,
       ...same
     }): NodeStatus => ({
       ...same,
       declarationProblems: declaration_problems ?? undefined,
+      buckets: buckets ?? undefined,
       clocks:
         monotonic_time === null || wall_time === null
           ? null

@@ -49,7 +49,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
       .find(({ name }) => name === 'Query')
       ?.getFields() ?? {};
   const names = [...types.map(({ name }) => name), ...Object.keys(queries).map((name) => `Query.${name}`)];
-  const givingWay = ['ChangeKind', 'ThingChange', 'DeclarationProblem', 'TopologySnapshot'];
+  const givingWay = ['ChangeKind', 'ThingChange', 'DeclarationProblem', 'ShardBuckets', 'TopologySnapshot'];
   const takenIfUsed = ['JSON', 'Base64', 'Base64Filter', 'NullableBase64Filter'];
   const expected = [
     ...builtInNames,
