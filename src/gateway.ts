@@ -26,12 +26,15 @@ import { createHttpServer } from './http/server.js';
 import type { createMetrics, Metrics } from './observability/metrics.js';
 import { DisposeStack } from './dispose-stack.js';
 import { nodeOpenerOf } from './plain/plain-node.js';
-import { openReplicaSet, type OpenReplicaSet } from './replicaset/open-replica-set.js';
+import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import type { ReplicaSetObserver } from './replicaset/replica-set.js';
+import { OpenShards } from './shards/open-shards.js';
+import { firstShard, type Shards } from './shards/shards.js';
 import { tracesUrlOf } from './config/settings.js';
 import type { Tracing, TracingOptions } from './observability/tracing.js';
 
 export interface Gateway {
+  readonly shards: Shards<OpenReplicaSet>;
   readonly observer: ReplicaSetObserver;
   readonly counts: OpenReplicaSet['counts'];
   /** Checks the cluster configuration now; this also happens every second. Never rejects. */
@@ -70,14 +73,15 @@ export async function createGateway(
   const importedFiles = new ImportedFiles();
   const operations = await loadOperations(cluster, importedFiles);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
-  const replicaSet = openReplicaSet({
+  const shards = new OpenShards({
     ...settings,
     ...login,
-    nodes: cluster.nodes,
-    openNode: nodeOpenerOf(cluster),
+    cluster,
+    createNodeOpener: () => nodeOpenerOf(cluster),
     clock,
     log: logger,
   });
+  const { replicaSet } = firstShard(shards);
   const metrics =
     metricsAddress === null
       ? null
@@ -92,7 +96,7 @@ export async function createGateway(
   const server = createHttpServer({
     spaces: cluster.spaces,
     operations,
-    replicaSet,
+    shards,
     clock,
     logger,
     localNodes,
@@ -117,7 +121,7 @@ export async function createGateway(
     settings,
     log: logger,
     reloadsSpaces: localNodes !== null,
-    onNodes: ({ nodes }) => replicaSet.changeMembers(nodes),
+    onNodes: ({ replicaSets }) => shards.change(replicaSets),
   });
 
   async function serveMetrics(served: Metrics, address: Address): Promise<void> {
@@ -129,6 +133,7 @@ export async function createGateway(
   }
 
   return {
+    shards,
     observer: replicaSet,
     get counts() {
       return replicaSet.counts;
@@ -145,8 +150,8 @@ export async function createGateway(
     start: async () => {
       for (const warning of accessWarnings) logger.warn(warning);
       if (tracing !== null) releases.push(() => tracing.stop());
-      releases.push(() => replicaSet.stop());
-      replicaSet.start();
+      releases.push(() => shards.stop());
+      shards.start();
       releases.push(() => configWatcher.stop());
       configWatcher.start();
       releases.push(() => server.stop());

@@ -16,7 +16,11 @@ interface NodeDefinition extends Address {
 
 export interface ReplicaSetDefinition {
   readonly name: string;
-  /** In the order of the file. */
+  /** Those that store data, in the order of the file: one without `sharding`. */
+  readonly replicaSets: readonly { readonly name: string; readonly nodes: readonly NodeDefinition[] }[];
+  /** Null without `sharding`. */
+  readonly bucketCount: number | null;
+  /** Of all these replica sets. */
   readonly nodes: readonly NodeDefinition[];
   /** The password of each user; null without one, or if Tarantool reads it from elsewhere. */
   readonly users: ReadonlyMap<string, string | null>;
@@ -60,16 +64,21 @@ const switchCaution =
   ': a restart with it can lose writes, so follow docs/existing-data.md; or remove roles.records from roles to only read';
 
 function define(document: ConfigMap): Definition {
-  const replicaSets = findReplicaSets(document);
-  const [replicaSet, ...others] = replicaSets;
-  if (replicaSet === undefined) {
+  const found = findReplicaSets(document);
+  const storages = found.filter(({ instances }) =>
+    instances.some(({ options }) => [valueAt(options, 'sharding', 'roles')].flat().includes('storage')),
+  );
+  const replicaSets = storages.length > 0 ? storages : found;
+  const [first, ...others] = replicaSets;
+  if (first === undefined) {
     return invalid('no instances: list them under groups.<group>.replicasets.<name>.instances');
   }
-  if (others.length > 0) {
+  if (others.length > 0 && storages.length === 0) {
     const names = replicaSets.map(({ name }) => name).join(', ');
     return invalid(`${replicaSets.length} replica sets have instances (${names}): the gateway supports one`);
   }
 
+  const replicaSet = { name: first.name, instances: replicaSets.flatMap(({ instances }) => instances) };
   const problems = [
     ...replicaSet.instances
       .filter(({ isMap: isValid }) => !isValid)
@@ -103,6 +112,11 @@ function define(document: ConfigMap): Definition {
     kind: 'valid',
     replicaSet: {
       name: replicaSet.name,
+      replicaSets: replicaSets.map(({ name, instances }) => ({
+        name,
+        nodes: defined.filter((node) => instances.some((instance) => instance.name === node.name)),
+      })),
+      bucketCount: storages.length === 0 ? null : Number(valueAt(document, 'sharding', 'bucket_count') ?? 3000),
       nodes: defined,
       users: usersOf(replicaSet.instances),
       timing: timingOf(replicaSet.instances.map(({ options }) => options)),

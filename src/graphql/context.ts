@@ -9,12 +9,8 @@ import { RecordWriter } from '../records/writer.js';
 import { IdempotencyKeys } from '../records/idempotency-keys.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
-import type {
-  CancelSignal,
-  ReplicaSet,
-  ReplicaSetObserver,
-  ReplicaSetAdmin,
-} from '../replicaset/replica-set.js';
+import type { CancelSignal } from '../replicaset/replica-set.js';
+import { firstShard, type Shards } from '../shards/shards.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
@@ -24,6 +20,7 @@ import { DeniedFields, type FieldAuthContext } from './field-authorization.js';
 export interface GatewayContext
   extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
+  readonly shards: Shards;
   readonly changes: ChangeFeed;
 }
 
@@ -42,16 +39,20 @@ export interface OperationSource extends TransportInfo {
 export interface ContextOptions {
   /** The declared spaces. */
   readonly spaces: readonly Space[];
-  readonly replicaSet: ReplicaSet & ReplicaSetObserver & ReplicaSetAdmin;
+  readonly shards: Shards;
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
   readonly observers?: readonly OperationObserver[];
 }
 
 export function createContextFactory(options: ContextOptions): (source: OperationSource) => GatewayContext {
-  const { spaces, replicaSet, clock, requestTimeoutMs, observers = [] } = options;
+  const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
+  const { replicaSet } = firstShard(shards);
+
   const reader = new RecordReader(replicaSet, clock);
+
   const writer = new RecordWriter(replicaSet, clock);
+
   const changes = new ChangeFeed({ replicaSet, clock });
   const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
   const leadership = createLeadershipFeed(replicaSet, clock);
@@ -69,6 +70,7 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
       byGet,
       deadlineAt: tracker.startedAt + requestTimeoutMs,
       signal,
+      shards,
       spaces,
       reader,
       writer,

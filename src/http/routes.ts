@@ -9,6 +9,7 @@ import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-no
 import { addPages, schemaPath, spacesPath } from './pages.js';
 import { addHealthRoutes } from './health.js';
 import type { PipelineOptions } from '../graphql/pipeline.js';
+import { firstShard } from '../shards/shards.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
 
@@ -20,7 +21,7 @@ interface RoutesOptions
   extends
     Required<HttpSettings>,
     GraphQLRouteOptions,
-    Pick<PipelineOptions, 'authenticator' | 'replicaSet' | 'clock' | 'logger' | 'rateLimiter'> {
+    Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly localNodes: LocalNodeControl | null;
   readonly isStopping: () => boolean;
 }
@@ -41,7 +42,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   limitHttpConnections(app, { unreadTimeoutMs, limiter });
   addHealthRoutes(app, {
     ...options,
-    observer: options.replicaSet,
+    observer: firstShard(options.shards).replicaSet,
     seesCluster: (request) => hasPermission(request, 'cluster:read', authenticator),
   });
   addSecurityHeaders(app);

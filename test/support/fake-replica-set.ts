@@ -1,4 +1,5 @@
 import type { Clock } from '../../src/clock.js';
+import type { Shards } from '../../src/shards/shards.js';
 import { UnknownNodeError } from '../../src/replicaset/errors.js';
 import type {
   CancelSignal,
@@ -216,3 +217,10 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     };
   }
 }
+
+/** A replica set as the only shard of a config.yaml without `sharding`. */
+export const unsharded = <R>(replicaSet: R): Shards<R> => ({
+  bucketCount: null,
+  all: [{ name: 'employees', replicaSet }],
+  onChange: () => () => {},
+});

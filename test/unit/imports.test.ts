@@ -17,6 +17,7 @@ const order = [
   'src/plain',
   'src/records',
   'src/leadership',
+  'src/shards',
   'src/replicaset',
   'src/tarantool',
   'src/observability',

@@ -26,7 +26,7 @@ beforeAll(async () => {
   replicaSet.start();
   server = createHttpServer({
     spaces: cluster().definition.spaces,
-    replicaSet,
+    shards: unsharded(replicaSet),
     clock: systemClock,
     logger: pino({ level: 'silent' }),
     settings: { host: '127.0.0.1', port: 0, requestTimeoutMs: 10_000 },

@@ -7,7 +7,7 @@ import type { HttpSettings } from '../../../src/http/settings.js';
 import type { OperationObserver } from '../../../src/observability/operation-observer.js';
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/server.js';
 import type { Space } from '../../../src/records/space.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
+import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
 import type { FakeRecords, Row } from '../../support/fake-records.js';
 import { spaces } from '../../support/spaces.js';
 
@@ -64,7 +64,7 @@ export async function startGateway(
   const replicaSet = new FakeReplicaSet(clock, options.rows);
   const server = createHttpServer({
     spaces: options.spaces ?? spaces,
-    replicaSet,
+    shards: unsharded(replicaSet),
     clock,
     logger: pino(sink),
     localNodes: options.localNodes ?? null,

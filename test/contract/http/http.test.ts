@@ -162,7 +162,7 @@ describe('the server', () => {
   test('can be stopped before it was started, and several times', async () => {
     const server = createHttpServer({
       spaces,
-      replicaSet: gateway.replicaSet,
+      shards: unsharded(gateway.replicaSet),
       clock: systemClock,
       logger: pino({ level: 'silent' }),
       settings: { host: '127.0.0.1', port: 0, requestTimeoutMs: 1_000 },

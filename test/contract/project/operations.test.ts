@@ -47,7 +47,7 @@ async function serve(requestTimeoutMs: number): Promise<string> {
   const server = createHttpServer({
     spaces,
     operations: await loadOperations({ path: join(import.meta.dirname, 'config.yaml'), spaces }),
-    replicaSet,
+    shards: unsharded(replicaSet),
     clock: systemClock,
     logger: pino({ level: 'error' }, { write: (line) => log.push(line) }),
     settings: { host: '127.0.0.1', port: 0, requestTimeoutMs },

@@ -1,0 +1,81 @@
+import type { Log } from '../observability/log.js';
+import type { NodeAddress } from '../replicaset/node-connections.js';
+import { type OpenReplicaSet, openReplicaSet } from '../replicaset/open-replica-set.js';
+import type { Shard, Shards } from './shards.js';
+
+type ReplicaSetOptions = Parameters<typeof openReplicaSet>[0];
+
+interface ShardMembers {
+  readonly name: string;
+  readonly nodes: readonly NodeAddress[];
+}
+
+interface ShardsOptions extends Omit<ReplicaSetOptions, 'nodes' | 'openNode'> {
+  readonly cluster: { readonly replicaSets: readonly ShardMembers[]; readonly bucketCount: number | null };
+  /** Called once for each shard. */
+  readonly createNodeOpener?: () => NonNullable<ReplicaSetOptions['openNode']>;
+}
+
+/** The shards with their connections, of which none is opened before `start()`. Each has its own queue, so none holds up another. */
+export class OpenShards implements Shards<OpenReplicaSet> {
+  readonly bucketCount: number | null;
+  readonly #options: ShardsOptions;
+  readonly #listeners = new Set<() => void>();
+  #all: readonly Shard<OpenReplicaSet>[];
+
+  constructor(options: ShardsOptions) {
+    this.#options = options;
+    this.bucketCount = options.cluster.bucketCount;
+    this.#all = options.cluster.replicaSets.map((members) => this.#open(members));
+  }
+
+  get all(): readonly Shard<OpenReplicaSet>[] {
+    return this.#all;
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  start(): void {
+    for (const { replicaSet } of this.#all) replicaSet.start();
+  }
+
+  /** Opens new shards, closes removed ones, and replaces the members of the others. Only after `start()`. */
+  change(replicaSets: readonly ShardMembers[]): void {
+    const last = this.#all;
+    const next = replicaSets.map((members) => {
+      const known = last.find(({ name }) => name === members.name);
+      const shard = known ?? this.#open(members);
+      if (known === undefined) shard.replicaSet.start();
+      else shard.replicaSet.changeMembers(members.nodes);
+      return shard;
+    });
+    if (next.length === last.length && next.every((shard, index) => shard === last[index])) return;
+    this.#all = next;
+    for (const listener of this.#listeners) listener();
+    for (const shard of last) if (!next.includes(shard)) void shard.replicaSet.stop();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#all.map(({ replicaSet }) => replicaSet.stop()));
+  }
+
+  #open({ name, nodes }: ShardMembers): Shard<OpenReplicaSet> {
+    const { log, createNodeOpener } = this.#options;
+    const replicaSet = openReplicaSet({
+      ...this.#options,
+      ...(createNodeOpener && { openNode: createNodeOpener() }),
+      nodes,
+      log: this.bucketCount === null ? log : logOfShard(log, name),
+    });
+    return { name, replicaSet };
+  }
+}
+
+const logOfShard = (log: Log, shard: string): Log => ({
+  info: (details, message) => log.info({ shard, ...details }, message),
+  warn: (details, message) => log.warn({ shard, ...details }, message),
+  error: (details, message) => log.error({ shard, ...details }, message),
+});
