@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pino } from 'pino';
 import { systemClock } from '../../../src/clock.js';
 import { createHttpServer } from '../../../src/http/server.js';
+import { unsharded } from '../../support/fake-replica-set.js';
 import { spaces } from '../../support/spaces.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
 
