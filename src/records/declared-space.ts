@@ -7,6 +7,7 @@ import {
   type Report,
 } from './declared-entries.js';
 import { parseField, problemWith, problemWithIndexOn, type Outline } from './declared-field.js';
+import { parseSharding } from './declared-sharding.js';
 import type { FirstRows } from './first-rows.js';
 import { hasCertainSingular, namesOf, pluralOf, singularOf, snakeCase, type SpaceNames } from './names.js';
 import type { Fields, Space, SpaceField } from './space.js';
@@ -23,6 +24,7 @@ const spaceKeys = {
   plural: 'string',
   read_only: 'boolean',
   rows: 'list',
+  sharding_key: 'list',
   singular: 'string',
   unique: 'list',
 } as const;
@@ -83,10 +85,12 @@ export function parseSpace(name: string, all: Entry, report: Report): ParsedSpac
   if (!hasFields(fields)) return null;
   const indexes = parseIndexes(keys, { path, fields }, report);
   const isComplete = fields.length === listOf(keys.fields).length;
+  const shardingKey = isComplete ? parseShardingKey(keys, { path, fields }, report) : null;
+  const sharding = parseSharding({ name, isExisting, fields, ...indexes }, shardingKey, report);
   const firstRows = isComplete ? parseRows(fields, rows, `${path}.rows`, report) : [];
   if (names === null) return null;
   const space = { name, names, description, isExisting, isReadOnly, isSync, fields, ...indexes };
-  return { space: { ...space, referrers: [] }, rows: firstRows };
+  return { space: { ...space, ...sharding, referrers: [] }, rows: firstRows };
 }
 
 function parseNames(
@@ -152,6 +156,17 @@ function parseIndexes(
       `need ${count} indexes, but a space can have ${maxIndexes}: index: true needs one, unique: true two`,
   );
   return { key: [first, ...others], indexes, unique };
+}
+
+function parseShardingKey(
+  given: Entry,
+  { path, fields }: { readonly path: string; readonly fields: Fields },
+  report: Report,
+): Fields | null {
+  if (given['sharding_key'] === undefined) return null;
+  const parts = fieldsAt(positionsOf(given['sharding_key'], given) ?? [], fields);
+  report(`${path}.sharding_key`, !hasFields(parts) && 'must be a list of different fields of the space');
+  return hasFields(parts) ? parts : null;
 }
 
 function problemWithName(name: string): string | null {

@@ -68,6 +68,13 @@ function mapFields(space: Space, change: (field: SpaceField) => SpaceField): Spa
   const changed = new Map(space.fields.map((field) => [field, change(field)]));
   const one = (field: SpaceField): SpaceField => changed.get(field) ?? field;
   const all = ([first, ...others]: Fields): Fields => [one(first), ...others.map(one)];
-  const { fields, key, indexes, unique } = space;
-  return { ...space, fields: all(fields), key: all(key), indexes: indexes.map(all), unique: unique.map(all) };
+  const { fields, key, indexes, unique, shardingKey } = space;
+  return {
+    ...space,
+    fields: all(fields),
+    key: all(key),
+    indexes: indexes.map(all),
+    unique: unique.map(all),
+    shardingKey: shardingKey && all(shardingKey),
+  };
 }

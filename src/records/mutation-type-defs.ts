@@ -1,6 +1,13 @@
 import { fieldTypeOf } from './field-types.js';
 import { lines, text, typed } from './sdl.js';
-import { canBeGenerated, changeableFieldsOf, isRequired, type Space, type SpaceField } from './space.js';
+import {
+  canBeGenerated,
+  changeableFieldsOf,
+  inputFieldsOf,
+  isRequired,
+  type Space,
+  type SpaceField,
+} from './space.js';
 
 const idempotencyKey = `
   """
@@ -17,20 +24,24 @@ const bookmark = `
 const asynchronous =
   'The space is asynchronous: a failover can lose the acknowledged writes of other programs, and all rows if it is not replicated.';
 
+const oneShardIn = ({ shardingKey }: Space): string | null =>
+  shardingKey === null ? null : 'Fails with SEVERAL_SHARDS unless all of them are on one shard.';
+
 /** The mutations of a space, with their inputs and payloads. */
 export function defineMutations(space: Space): string {
   if (space.isReadOnly) return '';
   const { one, many, type, types, code } = space.names;
   const fields = changeableFieldsOf(space);
   const ifUpdatable = (definition: string): string => (fields.length > 0 ? definition : '');
-  const newFields = lines(space.fields, (field) => newField(space, field));
+  const newFields = lines(inputFieldsOf(space), (field) => newField(space, field));
   const weaker = space.isSync ? null : asynchronous;
+  const ofSeveral = [oneShardIn(space), weaker];
   const inUse = space.referrers.length === 0 ? '' : `, and with ${code}_IN_USE if other rows refer to it`;
   return `
 extend type Mutation {
   ${text(`Adds one ${one}. Fails with ${code}_EXISTS if the id or a unique value is taken.`, weaker)}
   add${type}(input: Add${type}Input!): Add${type}Payload
-  ${text(`Adds ${many} in one transaction. Fails with ${code}_EXISTS if an id or a unique value is taken.`, weaker)}
+  ${text(`Adds ${many} in one transaction. Fails with ${code}_EXISTS if an id or a unique value is taken.`, ...ofSeveral)}
   add${types}(input: Add${types}Input!): Add${types}Payload
 ${ifUpdatable(`
   ${text(`Changes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist, and with ${code}_CHANGED if it does not match \`expected\`.`, weaker)}
@@ -110,7 +121,7 @@ export function defineBatchMutation(space: Space, { verb, name, input, item, pay
   const { many, type } = space.names;
   return `
 extend type Mutation {
-  ${text(`Like \`${verb}${type}\`, for several ${many} in one transaction.`, space.isSync ? null : asynchronous)}
+  ${text(`Like \`${verb}${type}\`, for several ${many} in one transaction.`, oneShardIn(space), space.isSync ? null : asynchronous)}
   ${name}(input: ${input}!): ${payload}
 }
 

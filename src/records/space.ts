@@ -55,6 +55,10 @@ export interface Space {
   readonly indexes: readonly Fields[];
   /** The unique keys over several fields. */
   readonly unique: readonly Fields[];
+  /** The fields that decide on the bucket of a row. Null if the space is not sharded. */
+  readonly shardingKey: Fields | null;
+  /** Where an existing sharded space has the bucket of a row. The node fills it. */
+  readonly bucketField: SpaceField | null;
   /** The fields that refer to this space. */
   readonly referrers: readonly Referrer[];
 }
@@ -80,9 +84,17 @@ export const isId = ({ graphqlName }: SpaceField): boolean => graphqlName === 'i
 /** True if the ids are numbers that the nodes generate. */
 export const hasSerialIds = ({ key: [first] }: Space): boolean => first.isSerial && isId(first);
 
-/** The fields that an update can change. */
-export const changeableFieldsOf = ({ fields }: Space): readonly SpaceField[] =>
-  fields.filter(({ isKey }) => !isKey);
+/** True if the bucket of a row is in a generated id. Otherwise it is a hash, as always in an existing space. */
+export const isShardedById = ({ shardingKey, isExisting }: Space): boolean =>
+  !isExisting && shardingKey?.length === 1 && shardingKey[0].isSerial;
+
+/** The fields that a client can give for a new row. */
+export const inputFieldsOf = ({ fields, bucketField }: Space): readonly SpaceField[] =>
+  fields.filter((field) => field !== bucketField);
+
+/** The fields that an update can change: a row keeps its id and its bucket. */
+export const changeableFieldsOf = (space: Space): readonly SpaceField[] =>
+  inputFieldsOf(space).filter((field) => !field.isKey && !space.shardingKey?.includes(field));
 
 /** A space whose fields are all in its key has nothing to update. */
 export function mutationNamesOf(space: Space): readonly string[] {
@@ -99,15 +111,16 @@ export const uniqueKeysOf = ({ fields, key, unique }: Space): readonly Fields[] 
 ];
 
 /** True if a new row can omit this key field. Only the nodes know whether an existing space has a sequence. */
-export function canBeGenerated({ key }: Space, field: SpaceField): boolean {
+export function canBeGenerated({ key, shardingKey }: Space, field: SpaceField): boolean {
   if (!field.isKey || key.length > 1 || field.references !== null) return false;
   const isInteger = field.type === 'unsigned' || field.type === 'integer';
-  return field.isSerial || field.type === 'uuid' || (field.isExisting && isInteger);
+  // The sequences of two shards would give the same ids.
+  return field.isSerial || field.type === 'uuid' || (field.isExisting && isInteger && shardingKey === null);
 }
 
 /** True if a new row must have a value. */
 export const isRequired = (space: Space, field: SpaceField): boolean =>
-  !field.isNullable && field.default === null && !canBeGenerated(space, field);
+  !field.isNullable && field.default === null && field !== space.bucketField && !canBeGenerated(space, field);
 
 /** The value of `orderBy.field` for a field with an index. */
 export const orderNameOf = (field: SpaceField): string =>
@@ -120,5 +133,7 @@ export const relationNameOf = ({ graphqlName }: SpaceField): string => graphqlNa
  * True if the schema promises a row for this reference: the relation is then null only with an error. Whatever lets a
  * reference dangle, or hides its row from some clients, must make this false.
  */
-export const alwaysHasTarget = (field: SpaceField, target: Space): boolean =>
-  !field.isNullable && field.permission === null && !field.isExisting && !target.isExisting;
+export const alwaysHasTarget = (space: Space, field: SpaceField, target: Space): boolean =>
+  !field.isNullable &&
+  field.permission === null &&
+  [space, target].every(({ isExisting, shardingKey }) => !isExisting && shardingKey === null);

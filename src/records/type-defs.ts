@@ -89,7 +89,7 @@ extend type ${type} {
   ${text(space.fields.find(isId)?.description ?? describeId(space))}
   id: ID!
   ${lines(fields, outputField)}
-  ${lines(references, (field) => relationField(field, findSpace(field.references ?? '', spaces)))}
+  ${lines(references, (field) => relationField(space, field, findSpace(field.references ?? '', spaces)))}
   ${lines(space.referrers, (referrer) => {
     const other = findSpace(referrer.space, spaces).names.type;
     return `"The rows that refer to this ${one}. Uses the read options of the root field." ${referrer.graphqlName}(${pageArguments(other)}): ${other}Connection @semanticNonNull`;
@@ -149,8 +149,8 @@ function outputField(field: SpaceField): string {
   return `${text(description, `Requires the permission ${permission}. Without it, the field is null and the response has an error.`)} ${typed(field)}`;
 }
 
-const relationField = (field: SpaceField, target: Space): string =>
-  `${relationNameOf(field)}: ${target.names.type}${alwaysHasTarget(field, target) ? ' @semanticNonNull' : ''}`;
+const relationField = (space: Space, field: SpaceField, target: Space): string =>
+  `${relationNameOf(field)}: ${target.names.type}${alwaysHasTarget(space, field, target) ? ' @semanticNonNull' : ''}`;
 
 function describeId(space: Space): string {
   if (hasSerialIds(space)) return 'An integer from 1 to 9007199254740991, as a string.';

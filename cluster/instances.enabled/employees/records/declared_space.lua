@@ -1,7 +1,10 @@
 -- One space of a declaration (records/declaration.lua): {name, singular, plural, existing, is_read_only, is_sync, fields, key,
 -- sorted_by, unique, rows}. `key` is a list of fields. `sorted_by` has such a list for each secondary index, `unique` for
 -- each unique key, whether the space or a field declares it. `existing` can be nil: records/ownership.lua decides then.
+-- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
+-- one; and `bucket_field` if it is an existing one.
 local declared_field = require('records.declared_field')
+local declared_sharding = require('records.declared_sharding')
 local entries = require('records.entries')
 local names = require('records.names')
 local validation = require('records.validation')
@@ -11,7 +14,7 @@ local declared_space = {}
 
 local SPACE_KEYS = {
     description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
-    plural = 'string', read_only = 'boolean', rows = 'list', singular = 'string', unique = 'list',
+    plural = 'string', read_only = 'boolean', rows = 'list', sharding_key = 'list', singular = 'string', unique = 'list',
 }
 -- Used by permissions, JavaScript objects, and an internal space.
 local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})
@@ -144,6 +147,17 @@ local function add_indexes(space, given, path, report)
         and ('need %d indexes, but a space can have %d: index: true needs one, unique: true two'):format(count, MAX_INDEXES))
 end
 
+local function add_sharding(space, given, all, report)
+    local numbers = numbers_of(given.sharding_key, given)
+    report(('spaces.%s.sharding_key'):format(space.name), not numbers and 'must be a list of different fields of the space')
+    if numbers ~= nil then
+        local key = fields_at(numbers, space.fields)
+        local owner = key[1].references and outline_of(entries.table_of(all[key[1].references])) or key[1]
+        space.is_sharded_by_id = not space.existing and #key == 1 and owner.is_serial
+        declared_sharding.add(space, key, report)
+    end
+end
+
 -- `all` has the entries of all spaces. Returns nil if the space has no valid names or no valid field.
 function declared_space.parse(name, all, report)
     local path = 'spaces.' .. name
@@ -164,7 +178,11 @@ function declared_space.parse(name, all, report)
         return nil
     end
     add_indexes(space, given, path, report)
-    space.rows = #space.fields == #given.fields and parse_rows(space.fields, given.rows or {}, path .. '.rows', report) or {}
+    local is_complete = #space.fields == #given.fields
+    if is_complete and given.sharding_key ~= nil then
+        add_sharding(space, given, all, report)
+    end
+    space.rows = is_complete and parse_rows(space.fields, given.rows or {}, path .. '.rows', report) or {}
     return space.singular and space
 end
 
