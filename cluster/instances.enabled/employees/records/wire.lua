@@ -37,6 +37,19 @@ function wire.row(space, values)
     for number, field_type in pairs(space.text_types) do
         values[number] = values[number] ~= nil and convert(field_type, values[number]) or values[number]
     end
+    if space.bucket_number ~= nil and #values >= space.bucket_number then
+        table.remove(values, space.bucket_number)
+    end
+    return values
+end
+
+-- Returns the values of a new row by field number: the gateway does not know the hidden field of sharding/bucket_field.lua.
+function wire.parse_row(space, given)
+    if space.bucket_number == nil or space.is_existing or type(given) ~= 'table' or #given < space.bucket_number then
+        return given
+    end
+    local values = table.copy(given)
+    table.insert(values, space.bucket_number, box.NULL)
     return values
 end
 

@@ -1,0 +1,62 @@
+-- A copy of the committed states in vshard's space `_bucket`, which every read needs.
+local fiber = require('fiber')
+
+local bucket_states = {}
+
+-- Seconds. The trigger misses a transaction that began before it was set, such as an unconfirmed one after a restart.
+local RELOAD_INTERVAL = 1
+
+-- {bucket -> state}, and the number of its changes.
+local states, version = {}, 0
+-- {space, is_read_only, at} of the last load().
+local loaded = {}
+local listeners = {}
+
+local function set(bucket, state)
+    if states[bucket] ~= state then
+        states[bucket], version = state, version + 1
+    end
+end
+
+local function on_replace(old, new)
+    local bucket, state = (new or old)[1], new and new[2]
+    if box.session.type() ~= 'applier' then
+        for _, listener in ipairs(listeners) do
+            listener(bucket, state, old and old[2])
+        end
+    end
+    box.on_commit(function() set(bucket, state) end)
+end
+
+local function load(space)
+    if loaded.space ~= space then
+        space:on_replace(on_replace)
+    end
+    loaded = {space = space, is_read_only = box.info.ro, at = fiber.clock()}
+    local is_stored = {}
+    for _, row in space:pairs() do
+        is_stored[row[1]] = true
+        set(row[1], row[2])
+    end
+    for bucket, state in pairs(states) do
+        set(bucket, is_stored[bucket] and state)
+    end
+end
+
+-- Returns {bucket -> state}, and a number that changes with it.
+function bucket_states.get()
+    local space = box.space._bucket
+    local is_current = loaded.space == space and loaded.is_read_only == box.info.ro
+        and (fiber.clock() < loaded.at + RELOAD_INTERVAL or box.is_in_txn())
+    if not is_current and space ~= nil and space.index[0] ~= nil then
+        load(space)
+    end
+    return states, version
+end
+
+-- Calls `listener(bucket, state, previous)` on the leader, in the transaction that changes a bucket. An error prevents the change.
+function bucket_states.on_change(listener)
+    table.insert(listeners, listener)
+end
+
+return bucket_states

@@ -1,0 +1,98 @@
+-- The only module that calls vshard. Tarantool loads and configures vshard before the roles, if config.yaml has `sharding`.
+local members = require('replicaset.members')
+
+local vshard = {}
+
+-- Seconds. vshard has no settings for these. Its own values, 5 to 300, keep a bucket locked beyond the deadline of a request
+-- when a node fails during a move.
+local TIMES = {
+    DEFAULT_BUCKET_CHUNK_TIMEOUT = 3,
+    DEFAULT_BUCKET_SYNC_TIMEOUT = 1,
+    GC_BACKOFF_INTERVAL = 0.5,
+    MASTER_SEARCH_TIMEOUT = 1,
+    REBALANCER_WORK_INTERVAL = 1,
+    RECOVERY_BACKOFF_INTERVAL = 0.25,
+    RECOVERY_GET_STAT_TIMEOUT = 1,
+    -- Each bucket waits for one such step, 0.1 by default.
+    WAIT_LSN_STEP = 0.005,
+}
+
+local storage
+local is_paused = false
+
+-- `on_event(kind)` is called in each transaction that receives or collects rows. Does nothing on a node that is no storage.
+function vshard.attach(on_event)
+    local loaded = rawget(_G, 'vshard')
+    local internal = loaded and loaded.storage and loaded.storage.internal
+    if storage ~= nil or internal == nil or internal.current_cfg == nil then
+        return
+    end
+    storage = loaded.storage
+    storage.on_bucket_event(function(event) on_event(event == 'bucket_data_recv_txn' and 'receive' or 'collect') end)
+    for name, seconds in pairs(TIMES) do
+        loaded.consts[name] = seconds
+    end
+end
+
+function vshard.is_on()
+    return storage ~= nil
+end
+
+function vshard.bucket_count()
+    return storage.internal.current_cfg.bucket_count
+end
+
+-- vshard moves the rows of every space that has an index of this name.
+function vshard.index_name()
+    return storage and storage.internal.current_cfg.shard_index or 'bucket_id'
+end
+
+function vshard.shard_name()
+    return storage.internal.this_replicaset.id
+end
+
+-- {name -> {weight, replicas = {name -> {uri}}}}
+function vshard.shards()
+    return storage.internal.current_cfg.sharding
+end
+
+function vshard.hold(bucket)
+    return storage.bucket_refrw(bucket) == true
+end
+
+function vshard.release(bucket)
+    storage.bucket_unrefrw(bucket)
+end
+
+-- vshard creates `_bucket` only on a node that is writable while it is configured. With elections, none may ever be.
+function vshard.create_schema()
+    storage.cfg(storage.internal.current_cfg, members.self())
+end
+
+-- A new leader recovers no bucket until every member has answered, the failed one too, because it could lack changes of an
+-- asynchronous `_bucket`. Call this only if `_bucket` is synchronous: the election has then ruled that out.
+function vshard.skip_wait_for_members()
+    local internal = storage.internal
+    if internal.master_sync_fiber ~= nil then
+        internal.master_sync_fiber:cancel()
+        internal.master_sync_fiber, internal.is_bucket_in_sync = nil, true
+    end
+end
+
+-- While one leader is paused, the rebalancer plans no move in the whole cluster.
+function vshard.pause_rebalancer()
+    if not is_paused then
+        storage.rebalancer_disable()
+        is_paused = true
+    end
+end
+
+function vshard.resume_rebalancer()
+    if is_paused then
+        storage.rebalancer_enable()
+        storage.rebalancer_wakeup()
+        is_paused = false
+    end
+end
+
+return vshard
