@@ -1,16 +1,18 @@
 import { formatAddress } from '../address.js';
 import { type Entries, type SpaceEntry, suggestReference } from './proposal.js';
+import type { Layout } from './shards.js';
 import type { SurveyedNode } from './survey.js';
 
 /** What `adopt` has found. */
-export interface Findings {
+export interface Findings extends Layout {
   readonly user: string;
+  /** Of all replica sets. */
   readonly nodes: readonly SurveyedNode[];
   readonly entries: Entries;
 }
 
 /** A config.yaml for the gateway, without a password. */
-export function renderConfig({ user, nodes, entries }: Findings): string {
+export function renderConfig({ user, replicaSets, bucketCount, entries }: Findings): string {
   return [
     '# For the gateway only. Without `roles` it reads the cluster as it is: docs/existing-data.md.',
     '# Clients can read every field below: remove the spaces that they must not see, or give fields a `permission`.',
@@ -18,15 +20,19 @@ export function renderConfig({ user, nodes, entries }: Findings): string {
     '  users:',
     `    ${inline(user)}: {} # with TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD`,
     '',
+    ...(bucketCount === null ? [] : [`sharding: ${inline({ bucket_count: bucketCount })}`, '']),
     'groups:',
     '  adopted:',
+    ...(bucketCount === null ? [] : ['    sharding: { roles: [storage] }']),
     '    replicasets:',
-    '      adopted:',
-    '        instances:',
-    ...nodes.map(
-      (node) =>
-        `          ${inline(node.name)}: ${inline({ iproto: { listen: [{ uri: formatAddress(node) }] } })}`,
-    ),
+    ...replicaSets.flatMap(({ name, nodes }) => [
+      `      ${inline(name)}:`,
+      '        instances:',
+      ...nodes.map(
+        (node) =>
+          `          ${inline(node.name)}: ${inline({ iproto: { listen: [{ uri: formatAddress(node) }] } })}`,
+      ),
+    ]),
     '',
     'roles_cfg:',
     '  roles.records:',

@@ -1,10 +1,14 @@
 /* Derives a declaration from the spaces of a cluster. The parser of declarations decides what is valid. */
+import { bucketSpace, type Placement } from '../plain/buckets.js';
 import type { StoredIndex } from '../plain/catalog.js';
 import { isUnicodeCi } from '../plain/order.js';
+import { bucketFieldOf } from '../plain/sharded-table.js';
 import { grantRead } from '../plain/table.js';
 import { parseDeclaration } from '../records/declaration.js';
+import { bucketFieldName } from '../records/declared-sharding.js';
 import { isTypeName } from '../records/field-types.js';
 import { singularOf, snakeCase } from '../records/names.js';
+import { placementOf } from './sharding-key.js';
 import type { SurveyedSpace } from './survey.js';
 
 interface FieldEntry {
@@ -24,6 +28,7 @@ export interface SpaceEntry {
   readonly singular?: string;
   readonly plural?: string;
   readonly key: readonly string[];
+  readonly sharding_key?: readonly string[];
   readonly indexes?: readonly (readonly string[])[];
   readonly unique?: readonly (readonly string[])[];
   readonly fields: readonly FieldEntry[];
@@ -43,10 +48,15 @@ const maxFields = 100;
 const problemOf = (spaces: Iterable<readonly [string, object]>): string | undefined =>
   parseDeclaration(Object.fromEntries(spaces)).problems[0];
 
-export function propose(spaces: readonly SurveyedSpace[], user: string): Proposal {
+export function propose(
+  spaces: readonly SurveyedSpace[],
+  { user, bucketCount }: { user: string; bucketCount: number | null },
+): Proposal {
   const [entries, obstacles] = [new Map<string, SpaceEntry>(), new Map<string, string>()];
   for (const space of spaces) {
-    const result = obstacleOf(space, user) ?? withFreeNames(space, entries);
+    const placement = obstacleOf(space, user) ?? placementOf(space, bucketCount);
+    const result =
+      typeof placement === 'string' ? placement : withFreeNames(space, entryOf(space, placement), entries);
     if (typeof result === 'string') obstacles.set(space.name, result);
     else entries.set(space.name, result);
   }
@@ -60,6 +70,7 @@ function obstacleOf(
   const hasOutcomes = format[1]?.name === 'fingerprint' && format[3]?.name === 'applied_at';
   if (name.startsWith('records.') || (name === 'requests' && hasOutcomes))
     return 'it belongs to roles.records';
+  if (name === bucketSpace || name.startsWith('_ddl_')) return 'it describes the sharding';
   if (primary === undefined) return 'it has no index';
   if (!isReadable) return `${user} cannot read it: ${grantRead(user, name)}`;
   return primary.kind === 'other'
@@ -71,8 +82,8 @@ function obstacleOf(
 const wordsOf = (name: string): string => name.match(/[a-z\d]+/gi)?.join('_') ?? '';
 
 /** Renames the types of a space like `query`, `chat-log`, or `user` beside `users`. Returns the problem if that does not help. */
-function withFreeNames(space: SurveyedSpace, others: Entries): SpaceEntry | string {
-  const [entry, words] = [entryOf(space), snakeCase(wordsOf(space.name))];
+function withFreeNames(space: SurveyedSpace, entry: SpaceEntry, others: Entries): SpaceEntry | string {
+  const words = snakeCase(wordsOf(space.name));
   const problemWith = (each: SpaceEntry) => problemOf([...others, [space.name, each]]);
   const named = (stem: string) => ({ singular: `${stem}_row`, plural: `${stem}_rows`, ...entry });
   const numbered = named(`space${space.id}`);
@@ -83,12 +94,10 @@ function withFreeNames(space: SurveyedSpace, others: Entries): SpaceEntry | stri
   );
 }
 
-/** vshard's routers choose the replica set of a row. */
-export const isSharded = ({ format }: SurveyedSpace): boolean =>
-  format.some(({ name }) => name === 'bucket_id');
-
-function entryOf(space: SurveyedSpace): SpaceEntry {
-  const names = fieldNamesOf(space);
+function entryOf(space: SurveyedSpace, placement: Placement | null): SpaceEntry {
+  const names = fieldNamesOf(space).map((name, at) =>
+    at === placement?.bucketField ? bucketFieldName : name,
+  );
   const namesOf = ({ parts }: StoredIndex) => parts.map(({ field }) => names[field] ?? '');
   const composite = usableIndexesOf(space).filter(({ id, parts }) => id > 0 && parts.length > 1);
   const indexes = composite.filter(({ isUnique }) => !isUnique).map(namesOf);
@@ -96,11 +105,13 @@ function entryOf(space: SurveyedSpace): SpaceEntry {
   return {
     existing: true,
     ...(!space.isSync && { is_sync: false }),
-    ...(isSharded(space) && { read_only: true }),
+    // Without the buckets, a write could reach the wrong replica set.
+    ...(placement === null && bucketFieldOf(space) !== null && { read_only: true }),
     key: space.indexes.slice(0, 1).flatMap(namesOf),
+    ...(placement && { sharding_key: placement.key.map((position) => names[position] ?? '') }),
     ...(indexes.length > 0 && { indexes }),
     ...(unique.length > 0 && { unique }),
-    fields: names.map((name, position) => ({ name, ...fieldOf(space, position) })),
+    fields: names.map((name, position) => ({ name, ...fieldOf(space, position, placement) })),
   };
 }
 
@@ -132,7 +143,11 @@ function fieldNamesOf(space: SurveyedSpace): readonly string[] {
 /** Types that include others, the widest last. A field has the narrowest type that its format and its indexes name. */
 const wideTypes = ['integer', 'number', 'scalar', 'any'];
 
-function fieldOf(space: SurveyedSpace, position: number): Omit<FieldEntry, 'name'> {
+function fieldOf(
+  space: SurveyedSpace,
+  position: number,
+  placement: Placement | null,
+): Omit<FieldEntry, 'name'> {
   const parts = usableIndexesOf(space).flatMap((index) =>
     index.parts.filter(({ field }) => field === position),
   );
@@ -145,7 +160,8 @@ function fieldOf(space: SurveyedSpace, position: number): Omit<FieldEntry, 'name
   const isCollated = type === 'string' && !isKey && parts.length > 0 && parts.every(isUnicodeCi);
   return {
     type: isTypeName(type) ? type : 'any',
-    ...(rules.every(({ isNullable }) => isNullable) && { is_nullable: true }),
+    ...(rules.every(({ isNullable }) => isNullable) &&
+      !placement?.key.includes(position) && { is_nullable: true }),
     ...(isCollated && { collation: 'unicode_ci' }),
     ...(own.some(({ isUnique }) => isUnique) ? { unique: true } : own.length > 0 && { index: true }),
   };

@@ -1,12 +1,13 @@
 import { formatAddress } from '../address.js';
 import { alignColumns } from '../terminal.js';
 import type { Findings } from './config-text.js';
-import { isSharded, type Proposal, type SpaceEntry, usableIndexesOf } from './proposal.js';
-import { sampleSize, type SurveyedSpace } from './survey.js';
+import { type Proposal, type SpaceEntry, usableIndexesOf } from './proposal.js';
+import { grantsForVshard } from './shards.js';
+import { sampleSize, type SurveyedNode, type SurveyedSpace } from './survey.js';
 
 /** The nodes, and each space with what works. */
 export function renderReport(
-  { user, nodes, entries, obstacles }: Findings & Proposal,
+  { user, replicaSets, bucketCount, entries, obstacles }: Findings & Proposal,
   spaces: readonly SurveyedSpace[],
 ): string {
   const rows = spaces.flatMap((space) => {
@@ -15,9 +16,32 @@ export function renderReport(
     const level = entry.read_only ? 'read only' : 'full';
     return [
       [space.name, level, summaryOf(space, entry)],
-      ...notesOn(space, entry).map((note) => ['', '', note]),
+      ...[...notesOn(space, entry), ...notesOnSharding(entry, { user, bucketCount })].map((note) => [
+        '',
+        '',
+        note,
+      ]),
     ];
   });
+  return [
+    ...replicaSets.flatMap(({ name, nodes }) =>
+      (bucketCount === null ? [] : [`${name}:`]).concat(renderNodes(nodes)),
+    ),
+    ...(bucketCount === null
+      ? []
+      : [
+          `These storages have ${bucketCount} buckets. If your routers have a greater bucket_count, add the other storages.`,
+        ]),
+    '',
+    ...alignColumns(rows),
+    '',
+    `Tarantool hides the spaces on which ${user} has no privilege. Nothing was changed.`,
+  ]
+    .map((line) => line.replace(/\p{C}/gu, '?'))
+    .join('\n');
+}
+
+function renderNodes(nodes: readonly SurveyedNode[]): readonly string[] {
   const noMaster =
     'None of these nodes is writable: add the address of the master, or only reads with consistency REPLICA work.';
   return [
@@ -30,13 +54,7 @@ export function renderReport(
       ]),
     ),
     ...(nodes.some(({ isWritable }) => isWritable) ? [] : [noMaster]),
-    '',
-    ...alignColumns(rows),
-    '',
-    `Tarantool hides the spaces on which ${user} has no privilege. Nothing was changed.`,
-  ]
-    .map((line) => line.replace(/\p{C}/gu, '?'))
-    .join('\n');
+  ];
 }
 
 function summaryOf(space: SurveyedSpace, { key, fields }: SpaceEntry): string {
@@ -44,7 +62,7 @@ function summaryOf(space: SurveyedSpace, { key, fields }: SpaceEntry): string {
   const indexed = new Set(
     usableIndexesOf(space).flatMap(({ parts }) => parts.map(({ field }) => fields[field]?.name)),
   );
-  const rows = `${length} ${length === 1 ? 'row' : 'rows'}${length === sampleSize ? ' or more' : ''}`;
+  const rows = `${length} ${length === 1 ? 'row' : 'rows'}${length >= sampleSize ? ' or more' : ''}`;
   return `${rows}; key ${key.join(':')}; filters on ${[...indexed].join(', ')}`;
 }
 
@@ -80,10 +98,27 @@ function notesOn(space: SurveyedSpace, { fields, plural }: SpaceEntry): readonly
     plural !== undefined &&
       `its name is taken or invalid in GraphQL, so it is ${plural}: see singular and plural`,
     indexes[0]?.kind === 'hash' && 'hash index: lists are unsorted, and go forwards only',
-    isSharded(space) &&
-      'has bucket_id: only the rows of this replica set are read, and writes would bypass vshard',
     isReplicated && !space.isSync && 'asynchronous: a failover can lose acknowledged writes',
     !isReplicated && 'not replicated: another master has other rows, and there are no live changes',
     engine !== 'memtx' && `${engine}: no live changes`,
   ].filter((note) => note !== false);
+}
+
+function notesOnSharding(
+  { key, sharding_key: shardingKey, unique = [], fields, read_only: isReadOnly }: SpaceEntry,
+  { user, bucketCount }: Pick<Findings, 'user' | 'bucketCount'>,
+): readonly string[] {
+  if (isReadOnly)
+    return [
+      'has bucket_id: only the rows of this replica set are read, and writes would bypass vshard',
+      `to serve all: ${grantsForVshard(user)}`,
+    ];
+  if (shardingKey === undefined)
+    return bucketCount === null
+      ? []
+      : ['not sharded: only the rows of the replica set with bucket 1 are served'];
+  const local = [key, ...fields.filter((field) => field.unique).map(({ name }) => [name]), ...unique]
+    .filter((parts) => !shardingKey.every((name) => parts.includes(name)))
+    .map((parts) => `${parts.join(':')}: unique only within a replica set`);
+  return [`sharded by ${shardingKey.join(', ')}`, ...local];
 }

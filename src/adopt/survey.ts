@@ -1,28 +1,76 @@
 import type { Address } from '../address.js';
-import { readStoredSpaces, type StoredSpace } from '../plain/catalog.js';
+import { readStoredSpace, readStoredSpaces, type StoredSpace } from '../plain/catalog.js';
 import { type NodeInfo, type Session, TooLarge } from '../plain/session.js';
+import { bucketFieldOf } from '../plain/sharded-table.js';
+import type { BucketSet } from '../shards/bucket-set.js';
 import { Extension } from '../tarantool/extensions.js';
 import { decodeValue, type Tuple, type Value } from '../tarantool/msgpack.js';
 
 export interface SurveyedNode extends NodeInfo, Address {
   readonly name: string;
+  readonly storage: Storage | null;
+}
+
+/** The replica set of a storage of vshard. */
+export interface Storage {
+  /** Null if the user cannot read it. */
+  readonly uuid: string | null;
+  /** Null before Tarantool 3. */
+  readonly name: string | null;
+  readonly buckets: BucketSet;
 }
 
 export interface SurveyedSpace extends StoredSpace {
-  /** The types of the values in its first rows; null for null. */
+  /** What the module tarantool/ddl has recorded about its sharding. */
+  readonly ddl: { readonly key: readonly Value[] | null; readonly hasOtherFunction: boolean };
+  /** Its first rows. */
+  readonly tuples: readonly Tuple[];
+  /** The types of their values; null for null. */
   readonly sample: readonly (readonly (string | null)[])[];
 }
 
 export const sampleSize = 100;
+/** Of a space with one row for each other space. */
+const maxSettings = 5_000;
+const strcrc32 = 'vshard.router.bucket_id_strcrc32';
 
 /** Reads the spaces that the user can see. Rejects like the session. */
 export async function surveySpaces(session: Session): Promise<readonly SurveyedSpace[]> {
   const spaces: SurveyedSpace[] = [];
+  const keys = await readSettings('_ddl_sharding_key', session);
+  const functions = await readSettings('_ddl_sharding_func', session);
   for (const space of await readStoredSpaces(session)) {
     const tuples = space.isReadable && space.indexes.length > 0 ? await readSample(space, session) : [];
-    spaces.push({ ...space, sample: tuples.map((tuple) => tuple.map(typeOfField)) });
+    const [[key] = [], [name = strcrc32] = []] = [keys.get(space.name), functions.get(space.name)];
+    const ddl = { key: Array.isArray(key) ? key : null, hasOtherFunction: name !== strcrc32 };
+    spaces.push({ ...space, ddl, tuples, sample: tuples.map((tuple) => tuple.map(typeOfField)) });
   }
   return spaces;
+}
+
+/** The spaces of the first replica set. Sharded ones get the rows of all. */
+export function mergeSurveys(surveys: readonly (readonly SurveyedSpace[])[]): readonly SurveyedSpace[] {
+  const withAllRows = (space: SurveyedSpace): SurveyedSpace => {
+    const parts = surveys.flat().filter(({ name }) => name === space.name);
+    const [tuples, sample] = [parts.flatMap((part) => part.tuples), parts.flatMap((part) => part.sample)];
+    return {
+      ...space,
+      tuples,
+      sample,
+      isSync: parts.every(({ isSync }) => isSync),
+      isReadable: parts.length === surveys.length && parts.every(({ isReadable }) => isReadable),
+    };
+  };
+  return (surveys[0] ?? []).map((space) => (bucketFieldOf(space) === null ? space : withAllRows(space)));
+}
+
+/** The rows of a small space by their first field. Empty if the user cannot read it. Rejects like the session. */
+export async function readSettings(name: string, session: Session): Promise<ReadonlyMap<Value, Value[]>> {
+  const stored = await readStoredSpace(name, session);
+  if (stored?.isReadable !== true) return new Map();
+  const all = { space: stored.id, index: 0, iterator: 'ALL', key: [], limit: maxSettings } as const;
+  const { tuples } = await session.select(all);
+  return new Map(tuples.map(([key, ...rest]) => [decodeValue(key), rest.map((field) => decodeValue(field))]));
 }
 
 /** Fewer rows if they are large. */

@@ -10,10 +10,12 @@ import type { SurveyedSpace } from './survey.js';
 
 const shippedConfig = defaultClusterConfigIn(packageRoot);
 const script = `dofile(${JSON.stringify(join(packageRoot, 'cluster/switch_to_election.lua'))})`;
+const forVshard =
+  'Take each step in every replica set, while no buckets move. Give the roles to the storages only, and keep your sharding options.';
 
 /** What must change in the cluster for writes, and what that means. docs/existing-data.md has the same steps. */
 export async function renderWriteSteps(
-  { nodes }: Findings,
+  { nodes, replicaSets, bucketCount }: Findings,
   spaces: readonly SurveyedSpace[],
 ): Promise<string> {
   const asynchronous = spaces.filter(({ isSync, isReplicated }) => isReplicated && !isSync);
@@ -21,7 +23,7 @@ export async function renderWriteSteps(
     !nodes.every((node) => isAtLeast(node, '3.3')) && [
       'Upgrade to Tarantool 3.3 or later, configured by a config.yaml.',
     ],
-    !nodes.some(({ canLead }) => canLead) && [
+    !replicaSets.every((each) => each.nodes.some(({ canLead }) => canLead)) && [
       'Have the master elected, on its console. Without this, the restarts below split the cluster and lose writes.',
       `  ${script}.lead()`,
     ],
@@ -48,6 +50,7 @@ export async function renderWriteSteps(
   return [
     'Reads work now: save the output as config.yaml in a new folder, and run employee-gateway serve there.',
     'Writes, live changes and other filters need these steps (docs/existing-data.md). The nodes need a copy of the named files.',
+    ...(bucketCount === null ? [] : [forVshard]),
     '',
     ...steps.map((lines, at) => `${at + 1}. ${lines.join('\n   ')}`),
   ].join('\n');

@@ -2,7 +2,8 @@ import { type Address, formatAddress, isWildcard, parseAddress } from '../addres
 import { renderConfig } from '../adopt/config-text.js';
 import { propose } from '../adopt/proposal.js';
 import { renderReport } from '../adopt/report.js';
-import { type SurveyedNode, surveySpaces } from '../adopt/survey.js';
+import { assertComplete, type Layout, layoutOf, surveyStorage } from '../adopt/shards.js';
+import { mergeSurveys, type SurveyedNode, type SurveyedSpace, surveySpaces } from '../adopt/survey.js';
 import { renderWriteSteps } from '../adopt/write-steps.js';
 import { systemClock } from '../clock.js';
 import type { Login } from '../config/cluster-config.js';
@@ -11,6 +12,7 @@ import { parseSettings } from '../config/settings.js';
 import { ConfigError, messageOf, OperatorError } from '../errors.js';
 import { packageRoot } from '../package-root.js';
 import { Session } from '../plain/session.js';
+import { homeBucket } from '../shards/bucket-router.js';
 import { connect } from './checks/cluster-facts.js';
 import { readEnvironment } from './environment-file.js';
 import { readOrReport } from './run-command.js';
@@ -33,20 +35,40 @@ export async function adopt(args: AdoptArguments): Promise<number> {
   }));
   if (given === null) return 2;
   const { addresses, login } = given;
-  const nodes: SurveyedNode[] = [];
-  for (const address of addresses) {
-    const info = await ask(address, login, (session) => session.info());
-    if (nodes.some(({ uuid }) => uuid === info.uuid)) continue;
-    const isNamed = info.name !== null && nodes.every(({ name }) => name !== info.name);
-    nodes.push({ ...info, ...address, name: isNamed ? info.name : `node-${nodes.length + 1}` });
-  }
-  const spaces = await ask(nodes.find(({ isWritable }) => isWritable) ?? addresses[0], login, surveySpaces);
-  const findings = { user: login.user, nodes, ...propose(spaces, login.user) };
+  const { user } = login;
+  const layout = layoutOf(await surveyNodes(addresses, login), user);
+  const spaces = await surveyReplicaSets(layout, login);
+  assertComplete(layout, { spaces, user });
+  const nodes = layout.replicaSets.flatMap((each) => each.nodes);
+  const findings = { user, nodes, ...layout, ...propose(spaces, { user, ...layout }) };
   process.stderr.write(`${renderReport(findings, spaces)}\n`);
   if (findings.entries.size === 0) throw new OperatorError('No space can be served', []);
   process.stderr.write(`${await renderWriteSteps(findings, spaces)}\n\n`);
   process.stdout.write(renderConfig(findings));
   return 0;
+}
+
+async function surveyNodes(addresses: readonly Address[], login: Login): Promise<readonly SurveyedNode[]> {
+  const nodes: SurveyedNode[] = [];
+  for (const address of addresses) {
+    const info = await ask(address, login, async (session) => ({
+      ...(await session.info()),
+      storage: await surveyStorage(session),
+    }));
+    if (nodes.some(({ uuid }) => uuid === info.uuid)) continue;
+    const isNamed = info.name !== null && nodes.every(({ name }) => name !== info.name);
+    nodes.push({ ...info, ...address, name: isNamed ? info.name : `node-${nodes.length + 1}` });
+  }
+  return nodes;
+}
+
+async function surveyReplicaSets({ replicaSets }: Layout, login: Login): Promise<readonly SurveyedSpace[]> {
+  const masters = replicaSets.flatMap(
+    ({ nodes }) => nodes.find(({ isWritable }) => isWritable) ?? nodes.slice(0, 1),
+  );
+  const isHome = ({ storage }: SurveyedNode): number => Number(storage?.buckets.has(homeBucket));
+  const homeFirst = masters.toSorted((a, b) => isHome(b) - isHome(a));
+  return mergeSurveys(await Promise.all(homeFirst.map((node) => ask(node, login, surveySpaces))));
 }
 
 function parseAddresses({ addresses = [] }: AdoptArguments): readonly [Address, ...Address[]] {

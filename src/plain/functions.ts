@@ -3,12 +3,18 @@ import type { RowFilter } from '../records/filter.js';
 import type { Scan } from '../records/reader.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { Tuple } from '../tarantool/msgpack.js';
+import type { WantedBuckets } from './coverage.js';
 import { countRows, readList } from './lists.js';
 import { addRole, Refusal } from './session.js';
 import type { TableReader } from './table-reader.js';
 import { toKeyPart, toRow } from './wire.js';
 
-export type OpenReader = (space: string) => Promise<TableReader>;
+interface Target {
+  readonly space: string;
+  readonly buckets?: WantedBuckets;
+}
+
+export type OpenReader = (target: Target) => Promise<TableReader>;
 
 interface Rows {
   readonly rows: readonly unknown[];
@@ -19,17 +25,20 @@ interface Rows {
 const maxLookups = 32;
 const maxLists = 8;
 
-const rowsOf = ({ table }: TableReader, tuples: readonly Tuple[]): Rows => ({
-  rows: tuples.map((tuple) => toRow(table.space, tuple)),
+const coverageOf = ({ buckets }: TableReader) => buckets && { buckets: String(buckets) };
+
+const rowsOf = (reader: TableReader, tuples: readonly Tuple[]): Rows => ({
+  ...coverageOf(reader),
+  rows: tuples.map((tuple) => toRow(reader.table.space, tuple)),
   bytes: tuples.flat().reduce((sum, field) => sum + (field?.length ?? 0), 0),
 });
 
 async function get(
-  { space, ids }: { space: string; ids?: readonly unknown[] },
+  { ids, ...target }: Target & { ids?: readonly unknown[] },
   open: OpenReader,
 ): Promise<Rows> {
   if (ids === undefined) throw new Refusal(`The nodes do not record changes: ${addRole}`);
-  const reader = await open(space);
+  const reader = await open(target);
   const keys = ids
     .map((id) => reader.table.space.key.map((field, at) => toKeyPart([id].flat()[at], field)))
     .filter((key) => !key.includes(undefined));
@@ -37,7 +46,7 @@ async function get(
   while (keys.length > 0) {
     const next = keys.splice(0, Math.min(maxLookups, reader.batchRows));
     const batches = await Promise.all(next.map((key) => reader.select({ index: 0, iterator: 'EQ', key }, 1)));
-    found.push(...batches.flatMap(({ tuples }) => tuples));
+    found.push(...batches.flatMap(({ tuples }) => tuples).filter((tuple) => reader.covers(tuple)));
   }
   return rowsOf(reader, found);
 }
@@ -45,7 +54,7 @@ async function get(
 /** Omits the last pages if the first are large. */
 async function pages(scans: readonly Scan[], open: OpenReader): Promise<{ pages: readonly Rows[] }> {
   const readPage = async (scan: Scan): Promise<Rows> => {
-    const reader = await open(scan.space);
+    const reader = await open(scan);
     return rowsOf(reader, await readList(reader, scan));
   };
   const read: Rows[] = [];
@@ -55,10 +64,11 @@ async function pages(scans: readonly Scan[], open: OpenReader): Promise<{ pages:
 }
 
 async function count(
-  { space, filter }: { space: string; filter: RowFilter },
+  { filter, ...target }: Target & { filter: RowFilter },
   open: OpenReader,
 ): Promise<{ count: number }> {
-  return { count: await countRows(await open(space), filter) };
+  const reader = await open(target);
+  return { ...coverageOf(reader), count: await countRows(reader, filter) };
 }
 
 /** By name. Their arguments come from this process, so they are not validated. */

@@ -4,7 +4,8 @@ import type { Scan } from '../records/reader.js';
 import type { Key } from '../records/order.js';
 import { rowClassOf } from '../records/row.js';
 import type { Space, SpaceField } from '../records/space.js';
-import type { Tuple } from '../tarantool/msgpack.js';
+import { encodeValue, type Tuple } from '../tarantool/msgpack.js';
+import { bucketIn } from './buckets.js';
 import { assertServed, choicesOf, narrowestOf, type Ranges } from './choices.js';
 import { comparatorOf } from './order.js';
 import { scanRange } from './range-scan.js';
@@ -33,10 +34,27 @@ export async function readList(reader: TableReader, scan: Scan): Promise<readonl
 export async function countRows(reader: TableReader, filter: RowFilter): Promise<number> {
   const { table } = reader;
   assertServed(table, filter);
-  if (isEmpty(filter)) return reader.countWhile({ index: 0, iterator: 'ALL', key: [] }, () => true);
+  if (isEmpty(filter)) return countAll(reader);
   const matches = tupleMatcherOf(table.space, filter);
   let count = 0;
   for await (const tuple of scanAll(reader, narrowestOf(table, filter))) count += Number(matches(tuple));
+  return count;
+}
+
+/** Ranges of buckets are counted apart, so rows that arrive or leave do not shift the offsets. */
+async function countAll(reader: TableReader): Promise<number> {
+  const { space, indexes } = reader.table;
+  if (reader.buckets === null || space.bucketField === null)
+    return reader.countWhile({ index: 0, iterator: 'ALL', key: [] }, () => true);
+  const field = space.bucketField.index;
+  const index = indexes.find(({ kind, parts }) => kind === 'tree' && parts[0]?.field === field);
+  if (index === undefined)
+    throw new Refusal(`A count needs a tree index: run ${createIndex(space, [space.bucketField])}`);
+  let count = 0;
+  for (const { first, last } of reader.buckets.ranges) {
+    const search = { index: index.id, iterator: 'GE', key: [encodeValue(first)] } as const;
+    count += await reader.countWhile(search, (tuple) => bucketIn(tuple, field) <= last);
+  }
   return count;
 }
 

@@ -1,23 +1,28 @@
 import { findSpace, type Space } from '../records/space.js';
 import { NodeError } from '../tarantool/errors.js';
-import type { DeclarationProblem } from '../tarantool/node-status.js';
+import type { BucketStatus, DeclarationProblem } from '../tarantool/node-status.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
+import { Coverage } from './coverage.js';
 import { readFunctions } from './functions.js';
+import { NodeCatalog, type Read } from './node-catalog.js';
 import { addRole, type NodeInfo, Refusal, Session, TooLarge } from './session.js';
 import { TableReader } from './table-reader.js';
-import { missingIndexesOf, openTable, type Table } from './table.js';
+import { missingIndexesOf } from './table.js';
 
 /** Makes the function that creates the connections to one replica set. */
 export function nodeOpenerOf({
   isPlain,
   spaces,
+  bucketCount,
 }: {
   isPlain: boolean;
   spaces: readonly Space[];
+  bucketCount: number | null;
 }): (options: TarantoolNodeOptions) => TarantoolNode {
   const master = new Master();
-  return (options) => (isPlain ? new PlainNode(options, { spaces, master }) : new TarantoolNode(options));
+  return (options) =>
+    isPlain ? new PlainNode(options, { spaces, bucketCount, master }) : new TarantoolNode(options);
 }
 
 /** Nodes tell only whether they are writable. The first that is counts as the leader while it stays so; each change is a term. */
@@ -33,29 +38,21 @@ class Master {
   }
 }
 
-/** A grant does not change the version of the schema, and is noticed after this time. */
-const tableTtlMs = 5_000;
-
-interface CachedTable {
-  readonly table: Table | string;
-  readonly version: string;
-  readonly expiresAt: number;
-}
-
-interface Read {
-  readonly session: Session;
-  readonly node: NodeInfo;
-}
-
 interface Shared {
   readonly spaces: readonly Space[];
+  readonly bucketCount: number | null;
   readonly master: Master;
+}
+
+function orRefusal<T extends object>(subject: string, result: T | string): T {
+  if (typeof result === 'string') throw new Refusal(`${subject} ${result}`);
+  return result;
 }
 
 /** A node without the role. The functions that read are answered here, with plain requests; all others are rejected. */
 class PlainNode extends TarantoolNode {
   readonly #options: TarantoolNodeOptions & Shared;
-  readonly #tables = new Map<Space, CachedTable>();
+  readonly #catalog: NodeCatalog;
 
   constructor(options: TarantoolNodeOptions, shared: Shared) {
     super({
@@ -66,6 +63,7 @@ class PlainNode extends TarantoolNode {
       },
     });
     this.#options = { ...options, ...shared };
+    this.#catalog = new NodeCatalog(this, this.#options);
   }
 
   override async call(fn: string, args: readonly unknown[], deadlineAt: number): Promise<Reply> {
@@ -91,17 +89,24 @@ class PlainNode extends TarantoolNode {
     const node = await session.info();
     if (consistency === 'leader' && !node.isWritable)
       throw session.failure('READ_ONLY', 'The node is read-only');
-    return read(Object(request), async (name) => {
-      const table = await this.#table(findSpace(name, this.#options.spaces), { session, node });
-      if (typeof table === 'string') throw new Refusal(`The space ${name} ${table}`);
-      return new TableReader(table, { session, node });
+    const coverage = new Coverage(async () =>
+      orRefusal('A space', await this.#catalog.buckets({ session, node })),
+    );
+    const result = await read(Object(request), async ({ space: name, buckets: wanted }) => {
+      const space = findSpace(name, this.#options.spaces);
+      const table = orRefusal(`The space ${name}`, await this.#catalog.table(space, { session, node }));
+      const buckets = wanted === undefined ? null : await coverage.add(wanted);
+      return new TableReader(table, { session, node, buckets });
     });
+    await coverage.confirm(session);
+    return result;
   }
 
   async #status(session: Session): Promise<object> {
     const { name, master, spaces } = this.#options;
     const node = await session.info();
     const problems = await Promise.all(spaces.map((space) => this.#problemsOf(space, { session, node })));
+    const buckets = await this.#bucketStatus({ session, node });
     master.observe(name, node);
     return {
       name,
@@ -116,12 +121,13 @@ class PlainNode extends TarantoolNode {
       lsn: -1,
       replication: [],
       declaration_problems: problems.flat(),
+      buckets,
     };
   }
 
   async #problemsOf(space: Space, read: Read): Promise<readonly DeclarationProblem[]> {
     try {
-      const table = await this.#table(space, read);
+      const table = await this.#catalog.table(space, read);
       const messages = typeof table === 'string' ? [table] : missingIndexesOf(table);
       return messages.map((message) => ({ space: space.name, path: `spaces.${space.name}`, message }));
     } catch (error) {
@@ -132,14 +138,14 @@ class PlainNode extends TarantoolNode {
     }
   }
 
-  async #table(space: Space, { session, node }: Read): Promise<Table | string> {
-    const { clock, user } = this.#options;
-    // A restart resets the schema version.
-    const version = JSON.stringify([this.phase, node.schemaVersion]);
-    const cached = this.#tables.get(space);
-    if (cached?.version === version && clock.now() < cached.expiresAt) return cached.table;
-    const table = await openTable(space, { session, user });
-    this.#tables.set(space, { table, version, expiresAt: clock.now() + tableTtlMs });
-    return table;
+  /** Null without sharding, or if the buckets cannot be read: each space reports that. */
+  async #bucketStatus(read: Read): Promise<BucketStatus | null> {
+    const { bucketCount: count } = this.#options;
+    if (count === null) return null;
+    const buckets = await this.#catalog.buckets(read);
+    if (typeof buckets === 'string') return null;
+    const { readable, counts } = buckets;
+    // Only the configuration of the nodes has the weights.
+    return { readable: String(readable), count, ...counts, target: counts.active, preparing: null };
   }
 }

@@ -21,7 +21,7 @@ export async function* scanRange(reader: TableReader, first: RangeScan): AsyncGe
       : selectAfter(reader, scan, scan.after));
     for (const tuple of tuples) {
       if (isBeyond(scan, tuple)) return;
-      yield tuple;
+      if (reader.covers(tuple)) yield tuple;
     }
     if (isLast) return;
     scan = { ...scan, after: tuples.at(-1) ?? scan.after, wanted: 4 * scan.wanted };

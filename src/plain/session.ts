@@ -67,8 +67,12 @@ export class Session {
   }
 
   async select(select: Select): Promise<{ readonly tuples: Tuple[]; readonly bytes: number }> {
-    const { body } = await this.#send(selectRequest(select));
+    const body = await this.selectBody(select);
     return { tuples: parseTuples(body), bytes: body.length };
+  }
+
+  async selectBody(select: Select): Promise<Buffer> {
+    return (await this.#send(selectRequest(select))).body;
   }
 
   /** An error after which the router retries. */

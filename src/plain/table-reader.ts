@@ -1,6 +1,8 @@
 import { maxResponseBytes } from '../records/reader.js';
+import type { BucketSet } from '../shards/bucket-set.js';
 import type { Tuple } from '../tarantool/msgpack.js';
 import type { Select } from '../tarantool/plain-requests.js';
+import { bucketIn } from './buckets.js';
 import { addRole, isAtLeast, type NodeInfo, Refusal, type Session, TooLarge } from './session.js';
 import type { Table } from './table.js';
 
@@ -26,18 +28,32 @@ export interface Batch {
 export class TableReader {
   readonly table: Table;
   readonly node: NodeInfo;
+  /** The buckets whose rows count. Null for all rows. */
+  readonly buckets: BucketSet | null;
   readonly #session: Session;
   #examined = 0;
   #bytes = 0;
 
-  constructor(table: Table, { session, node }: { session: Session; node: NodeInfo }) {
+  constructor(
+    table: Table,
+    { session, node, buckets }: { session: Session; node: NodeInfo; buckets: BucketSet | null },
+  ) {
     this.table = table;
     this.node = node;
+    this.buckets = buckets;
     this.#session = session;
   }
 
   get batchRows(): number {
     return batchRows.get(this.table) ?? firstBatchRows;
+  }
+
+  /** False for a row of another bucket, such as one that is being moved. */
+  covers(tuple: Tuple): boolean {
+    const { bucketField } = this.table.space;
+    return (
+      this.buckets === null || bucketField === null || this.buckets.has(bucketIn(tuple, bucketField.index))
+    );
   }
 
   /** Returns fewer rows than `wanted` if they are large. */

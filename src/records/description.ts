@@ -40,6 +40,8 @@ export interface FieldDescription {
   readonly example: string | null;
   /** True if it is in the primary key, which cannot be updated. */
   readonly isKey: boolean;
+  /** Only in a sharded space: a part of the sharding `key` cannot be updated, and no input has the `bucket`. */
+  readonly sharding?: 'key' | 'bucket';
   /** Those of its filter, such as `startsWith`. Empty if it has none. */
   readonly operators: readonly string[];
   /** True if a new row must have a value. */
@@ -120,6 +122,8 @@ export function describeSpaces(
       input,
       example,
       isKey,
+      ...(space.shardingKey?.includes(field) && { sharding: 'key' }),
+      ...(space.bucketField === field && { sharding: 'bucket' }),
       operators: input === 'json' ? [] : operatorsOf(field).map((operator) => operator.graphqlName),
       isRequired: isRequired(space, field),
       isNullable,

@@ -29,8 +29,8 @@ export const parseNewRow = (space: Space, input: Input, path: string): NewRow =>
 
 function fillRow(space: Space, input: Input, row: { values: PartialRow; path: string }): NewRow {
   parseEach(space.fields, (field, index) => {
-    const value = input[field.graphqlName] ?? null;
-    // The node chooses the id, and stores the default.
+    const value = field === space.bucketField ? null : (input[field.graphqlName] ?? null);
+    // The node chooses the id and the bucket, and stores the default.
     const isOmitted = value === null && !isRequired(space, field);
     row.values[index] = isOmitted ? null : parseValue(value, field, `${row.path}.${field.graphqlName}`);
   });

@@ -34,6 +34,12 @@ export class BucketSet {
     return this.#edges.length === 0;
   }
 
+  get ranges(): readonly { readonly first: number; readonly last: number }[] {
+    return this.#edges.flatMap((first, index) =>
+      index % 2 === 1 ? [] : { first, last: (this.#edges[index + 1] ?? 0) - 1 },
+    );
+  }
+
   has(bucket: number): boolean {
     let [low, high] = [0, this.#edges.length];
     while (low < high) {
@@ -53,12 +59,7 @@ export class BucketSet {
   }
 
   toString(): string {
-    const ranges = this.#edges.flatMap((first, index) => {
-      if (index % 2 === 1) return [];
-      const last = (this.#edges[index + 1] ?? 0) - 1;
-      return first === last ? `${first}` : `${first}-${last}`;
-    });
-    return ranges.join();
+    return this.ranges.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`)).join();
   }
 
   #combine(other: BucketSet, has: (bucket: number) => boolean): BucketSet {

@@ -95,7 +95,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use description, existing, fields, indexes, is_sync, key, plural, read_only, rows, singular, unique',
+      'spaces.bs.colour: is unknown; use description, existing, fields, indexes, is_sync, key, plural, read_only, rows, sharding_key, singular, unique',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
       'spaces.cs.fields: must be a list of 1 to 100 fields',
@@ -124,6 +124,29 @@ const declarations: readonly Story[] = [
       'spaces.maps.fields[1].type: must be string, as the primary key that it refers to',
       'spaces.uses.fields[1].references: the key of pairs must be a single field',
       'spaces.pairs.rows[1][0]: rows[0] has these values already',
+    ],
+  ],
+  [
+    'sharding keys',
+    `
+    bills: {sharding_key: [room], fields: [${id}]}
+    carts: {sharding_key: [title], fields: [${id}, ${title}, {name: bucket_id, type: unsigned}]}
+    desks: {sharding_key: [id], unique: [[title, id], [title, code]], fields: [${id}, ${title}, {name: code, type: string, unique: true}]}
+    fines: {sharding_key: [sum], fields: [{name: sum, type: decimal}]}
+    items: {sharding_key: [title], key: [id, title], fields: [${id}, ${title}]}
+    logs: {existing: true, sharding_key: [city], fields: [${id}, {name: city, type: string, is_nullable: true}]}
+    maps: {existing: true, sharding_key: [title, bucket_id], fields: [${id}, ${title}, {name: bucket_id, type: unsigned}]}
+    `,
+    [
+      'spaces.bills.sharding_key: must be a list of different fields of the space',
+      'spaces.carts.sharding_key: title must be a part of the primary key',
+      'spaces.carts.fields[2].name: is reserved in a sharded space',
+      'spaces.desks.fields[2].unique: must contain the sharding key: a shard cannot check the rows of the others',
+      'spaces.desks.unique[1]: must contain the sharding key: a shard cannot check the rows of the others',
+      'spaces.fines.sharding_key: sum must have one of the types unsigned, integer, number, string, uuid',
+      'spaces.logs.sharding_key: city cannot be nullable, or have a collation or a default',
+      'spaces.logs.fields: must have the number of the bucket, named bucket_id',
+      'spaces.maps.sharding_key: bucket_id is computed from this key, and cannot be a part of it',
     ],
   ],
   [

@@ -69,3 +69,18 @@ test('@semanticNonNull is not promised where a row can be missing or hidden', ()
     'tasksBySecret',
   ]);
 });
+
+test('no input has the bucket, no update the sharding key, and relations over shards can be null', () => {
+  const owner = { name: 'user_id', type: 'unsigned', references: 'users' };
+  const more = ['bucket_id', 'total'].map((name) => ({ name, type: 'unsigned' }));
+  const text = printed({
+    users: { fields: [id] },
+    posts: { sharding_key: ['id'], fields: [id, owner] },
+    bills: { existing: true, sharding_key: ['user_id'], fields: [id, owner, ...more] },
+  });
+  const fieldsOf = (type: string) =>
+    Object.keys(Object(buildSchema(text).getType(type)).getFields()).toSorted();
+  expect(fieldsOf('NewBillInput')).toEqual(['id', 'total', 'userId']);
+  expect(fieldsOf('UpdateBillInput')).toEqual(['expected', 'id', 'idempotencyKey', 'total']);
+  expect(text.match(/^ {2}user: User(?!\w|!).*/gm)).toEqual(['  user: User', '  user: User']);
+});

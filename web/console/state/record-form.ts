@@ -10,9 +10,11 @@ export type Edits = Readonly<Record<string, { readonly text: string; readonly se
 /** Error messages by field. The one with the empty name belongs to no field. */
 export type FormProblems = Readonly<Record<string, string>>;
 
-/** The fields of a form. Only that of a new row has the key. */
+/** The fields of a form. Only that of a new row has the primary key and the sharding key. */
 export const inputsOf = ({ fields }: SpaceDescription, row: Row | null) =>
-  fields.filter((field) => !field.isKey || (row === null && !isSerialId(field)));
+  fields.filter((field) =>
+    row === null ? !isSerialId(field) && field.sharding !== 'bucket' : !field.isKey && !field.sharding,
+  );
 
 /** A row with the edits of the user. `row` is null for a new one. All functions of a form are pure. */
 export interface Form {
