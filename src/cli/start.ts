@@ -4,7 +4,8 @@ import { type ClusterServiceFactory, launch } from '../local/launch.js';
 import { describeLoggedError } from '../local/messages.js';
 import type { Space } from '../records/space.js';
 import { problemsOfRequest } from '../replicaset/declaration-problems.js';
-import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
+import type { ReplicaSetView } from '../replicaset/view.js';
+import { type ObservedShards, statusOfLeader, viewsOf, waitForViews } from '../shards/observed-shards.js';
 import type { Shutdown } from './run-command.js';
 
 /** The gateway, in this process. Its code takes half a second to load, so it is loaded while the nodes start. */
@@ -22,12 +23,16 @@ const gatewayFactory: ClusterServiceFactory = {
     );
     const gateway = await createGateway(configuration, logger, { localNodes, logOutput: output });
     const url = withConnectableHost((await gateway.start()).url);
+    const { shards } = gateway;
     return {
-      observer: gateway.observer,
+      shards,
       url,
       gateway,
-      ready: (signal) =>
-        waitForFirstResponse(url, { spaces: cluster.spaces, observer: gateway.observer, signal }),
+      ready: async (signal) => {
+        await waitForFirstResponse(url, { spaces: cluster.spaces, shards, signal });
+        // The query does not reach a shard without buckets.
+        await waitForViews(shards, ({ state }) => state === 'led', signal);
+      },
       stop: () => gateway.stop(),
     };
   },
@@ -44,7 +49,7 @@ const spaceErrorCodes = new Set<unknown>(['NODE_OUTDATED', 'NOT_AVAILABLE', 'INV
 
 interface FirstResponse {
   readonly spaces: readonly Space[];
-  readonly observer: ReplicaSetObserver;
+  readonly shards: ObservedShards;
   readonly signal: AbortSignal;
 }
 
@@ -57,12 +62,14 @@ interface SpaceError {
  * Sends a query until it succeeds: then all parts work, from HTTP to the rows on the leader. Spaces for which the leader reports a
  * problem need not be served. Rejects with the signal's reason.
  */
-async function waitForFirstResponse(url: string, { spaces, observer, signal }: FirstResponse): Promise<void> {
+async function waitForFirstResponse(url: string, { spaces, shards, signal }: FirstResponse): Promise<void> {
   const lists = spaces.map(({ names }) => `${names.many}(first: 1) { nodes { id } }`);
   const newSpacesUntil = performance.now() + newSpacesMs;
   const hasProblem = (list: unknown): boolean => {
     const space = spaces.find(({ names }) => names.many === list)?.name;
-    return problemsOfRequest(observer.view.declarationProblems, [{ space }]).length > 0;
+    return viewsOf(shards).some(
+      (view) => problemsOfRequest(view.declarationProblems, [{ space }]).length > 0,
+    );
   };
   const isExplained = ({ path: [list] = [], extensions }: SpaceError): boolean =>
     spaceErrorCodes.has(extensions.code) && (hasProblem(list) || performance.now() > newSpacesUntil);
@@ -78,14 +85,13 @@ async function waitForFirstResponse(url: string, { spaces, observer, signal }: F
       await response.json(),
     );
     // Without data, the gateway has refused the query: it needs a token, or trusts only some documents.
-    if (data === undefined ? hasSchema(observer.view) : errors.every(isExplained)) return;
+    if (data === undefined ? viewsOf(shards).every(hasSchema) : errors.every(isExplained)) return;
     // The gateway itself waits for a leader; this delay is for errors that come at once.
     await delay(50, undefined, { signal });
   }
 }
 
-const hasSchema = ({ leader, nodes }: ReplicaSetObserver['view']): boolean =>
-  nodes.some(({ name, status }) => name === leader && status?.schemaVersion != null);
+const hasSchema = (view: ReplicaSetView): boolean => statusOfLeader(view)?.schemaVersion != null;
 
 /** `employee-gateway start`: the nodes and the gateway, on this machine. Resolves to the exit code. */
 export const start = (shutdown: Shutdown): Promise<number> => launch(shutdown, gatewayFactory);

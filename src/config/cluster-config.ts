@@ -1,9 +1,9 @@
 import { asError, ConfigError } from '../errors.js';
 import { TextFileError, readTextFile } from '../text-file.js';
-import { type Definition, type ReplicaSetDefinition, defineReplicaSet } from './definition.js';
+import { type Definition, type ClusterContent, defineCluster } from './definition.js';
 import { parseTarantoolYaml } from './tarantool-yaml.js';
 
-export interface ClusterDefinition extends ReplicaSetDefinition {
+export interface ClusterDefinition extends ClusterContent {
   /** The absolute path of its config.yaml. */
   readonly path: string;
 }
@@ -27,7 +27,7 @@ export async function readClusterConfig(path: string): Promise<ClusterDefinition
 export function parseClusterConfig(path: string, text: string): ClusterDefinition {
   const definition = define(path, text);
   if (definition.kind === 'invalid') throw refuse(path, definition.problems);
-  return { path, ...definition.replicaSet };
+  return { path, ...definition.cluster };
 }
 
 /**
@@ -76,7 +76,7 @@ const maxProblems = 5;
 function define(path: string, text: string): Definition {
   try {
     const { value, problems } = parseTarantoolYaml(text);
-    if (problems.length === 0) return defineReplicaSet(value);
+    if (problems.length === 0) return defineCluster(value);
     throw refuse(path, [`it is not YAML: ${problems.slice(0, maxProblems).join('; ')}`]);
   } catch (error) {
     if (error instanceof ConfigError) throw error;

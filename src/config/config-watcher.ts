@@ -11,6 +11,7 @@ import {
   readConfigText,
 } from './cluster-config.js';
 import { validateConfiguration } from './configuration.js';
+import { namesOf } from './instances.js';
 import type { Settings } from './settings.js';
 
 const defaultIntervalMs = 1_000;
@@ -21,7 +22,7 @@ interface ConfigWatcherOptions {
   readonly login: Login;
   readonly settings: Settings;
   readonly log: Log;
-  /** Called whenever nodes or their addresses have changed. */
+  /** Called whenever shards, nodes or their addresses have changed. */
   readonly onNodes: (cluster: ClusterDefinition) => void;
   /** True under `start`, which applies changed spaces itself. */
   readonly reloadsSpaces?: boolean;
@@ -29,7 +30,7 @@ interface ConfigWatcherOptions {
 }
 
 /**
- * Watches config.yaml, so that nodes can be added and removed without a restart; other changes need one. Polls, because editors,
+ * Watches config.yaml, so that shards and nodes can be added and removed without a restart; other changes need one. Polls, because editors,
  * container volumes and ConfigMaps each replace the file in a different way.
  *
  * A changed file can be half written, so it is used once two polls have read the same text. An invalid file is logged once and
@@ -108,14 +109,30 @@ export class ConfigWatcher {
 
   /** @throws ConfigError when the file is invalid */
   #apply(text: string): void {
-    const { settings, login, log, onNodes, reloadsSpaces = false } = this.#options;
+    const { settings, log, onNodes } = this.#options;
     const last = this.#cluster;
     const next = parseClusterConfig(last.path, text);
     validateConfiguration(settings, next);
-    if (next.name !== last.name) {
-      const problem = `the replica set is ${next.name} instead of ${last.name}: restart the gateway to use it`;
+    if (!next.replicaSets.some(({ name }) => last.replicaSets.some((known) => known.name === name))) {
+      const problem = `the replica set is ${namesOf(next.replicaSets)} instead of ${namesOf(last.replicaSets)}: restart the gateway to use it`;
       throw new ConfigError(`Invalid cluster configuration ${last.path}`, [problem]);
     }
+    if (next.bucketCount !== last.bucketCount) {
+      log.warn({}, `${describeShardingChange(last, next)}. The node list stays unchanged`);
+      return;
+    }
+    this.#warnOfRestart(last, next);
+    this.#cluster = next;
+    const nodes = next.nodes.map(({ name }) => name);
+    if (addressesOf(next) !== addressesOf(last)) {
+      log.info({ nodes }, `Node list changed in ${last.path}; reconnecting`);
+      onNodes(next);
+    } else if (this.#isRejected) log.info({ nodes }, `${last.path} is valid again; node list unchanged`);
+  }
+
+  /** @throws ConfigError when the gateway has no login any more */
+  #warnOfRestart(last: ClusterDefinition, next: ClusterDefinition): void {
+    const { settings, login, log, reloadsSpaces = false } = this.#options;
     // A password from the environment or a file does not depend on config.yaml.
     const isPasswordSet = settings.tarantoolPassword !== null || settings.tarantoolPasswordFile !== null;
     const { user, password } = chooseLogin(next, {
@@ -128,12 +145,6 @@ export class ConfigWatcher {
       log.warn({}, 'The declared spaces have changed; restart the gateway to use them');
     if (next.isPlain !== last.isPlain)
       log.warn({}, 'The roles have changed; restart the gateway when the nodes have them');
-    this.#cluster = next;
-    const nodes = next.nodes.map(({ name }) => name);
-    if (addressesOf(next) !== addressesOf(last)) {
-      log.info({ nodes }, `Node list changed in ${last.path}; reconnecting`);
-      onNodes(next);
-    } else if (this.#isRejected) log.info({ nodes }, `${last.path} is valid again; node list unchanged`);
   }
 
   /** Accepts every error: no content of the file may end the gateway. */
@@ -151,5 +162,13 @@ async function fileVersion(path: string): Promise<string | null> {
   return status && [status.dev, status.ino, status.size, status.mtimeNs, status.ctimeNs].join();
 }
 
-const addressesOf = ({ nodes }: ClusterDefinition): string =>
-  nodes.map(({ name, host, port }) => `${name} ${host}:${port}`).join(', ');
+const addressesOf = ({ replicaSets }: ClusterDefinition): string =>
+  replicaSets
+    .flatMap((shard) => shard.nodes.map(({ name, host, port }) => [shard.name, name, host, port]))
+    .join();
+
+function describeShardingChange(last: ClusterDefinition, next: ClusterDefinition): string {
+  if (last.bucketCount === null) return 'Sharding was added; restart the gateway when the nodes have it';
+  if (next.bucketCount === null) return 'Sharding was removed; the gateway uses it until its restart';
+  return `sharding.bucket_count cannot change once there are buckets; set it to ${last.bucketCount} again`;
+}

@@ -1,23 +1,23 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Address, formatAddress, isWildcard, parseAddress } from '../address.js';
 import { parseDeclaration } from '../records/declaration.js';
 import type { Space } from '../records/space.js';
 import { checkSources } from './config-sources.js';
 import { checkOptionTypes } from './option-types.js';
 import { checkRecordsSettings, hasRecordsRole, recordsSettingsOf } from './former-role.js';
-import { type ConfigMap, asMap, fillTemplate, hasTemplate, isMap, mergeScopes, valueAt } from './scopes.js';
+import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
+import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
+import { type ConfigMap, asMap, asText, fillTemplate, hasTemplate, isMap, valueAt } from './scopes.js';
+import { checkShardingLogin, findSharding, refuseShardingKeys } from './sharding.js';
 
-/** One node of the replica set. `host` and `port` are where clients reach it. */
-interface NodeDefinition extends Address {
+interface ReplicaSetDefinition {
   readonly name: string;
-  /** Where its process listens. */
-  readonly listen: readonly Address[];
+  readonly nodes: readonly NodeDefinition[];
 }
 
-export interface ReplicaSetDefinition {
-  readonly name: string;
+/** What the gateway reads in a config.yaml. */
+export interface ClusterContent {
   /** Those that store data, in the order of the file: one without `sharding`. */
-  readonly replicaSets: readonly { readonly name: string; readonly nodes: readonly NodeDefinition[] }[];
+  readonly replicaSets: readonly ReplicaSetDefinition[];
   /** Null without `sharding`. */
   readonly bucketCount: number | null;
   /** Of all these replica sets. */
@@ -41,20 +41,12 @@ interface ClusterTiming {
   readonly idempotencyTtlMs: number;
 }
 
-interface Instance {
-  readonly name: string;
-  readonly isMap: boolean;
-  /** The merged options of all scopes. */
-  readonly options: ConfigMap;
-  readonly variables: Readonly<Record<string, string>>;
-}
-
 export type Definition =
-  | { readonly kind: 'valid'; readonly replicaSet: ReplicaSetDefinition }
+  | { readonly kind: 'valid'; readonly cluster: ClusterContent }
   | { readonly kind: 'invalid'; readonly problems: readonly string[] };
 
-/** Finds the replica set in a parsed config.yaml, or all problems with it. */
-export function defineReplicaSet(document: unknown): Definition {
+/** Finds the cluster in a parsed config.yaml, or all problems with it. */
+export function defineCluster(document: unknown): Definition {
   if (!isMap(document)) return invalid('it must be a mapping with "groups" at its top level');
   const problems = checkSources(document, define);
   return problems.length > 0 ? { kind: 'invalid', problems } : define(document);
@@ -65,151 +57,59 @@ const switchCaution =
 
 function define(document: ConfigMap): Definition {
   const found = findReplicaSets(document);
-  const storages = found.filter(({ instances }) =>
-    instances.some(({ options }) => [valueAt(options, 'sharding', 'roles')].flat().includes('storage')),
-  );
-  const replicaSets = storages.length > 0 ? storages : found;
-  const [first, ...others] = replicaSets;
-  if (first === undefined) {
+  if (found.length === 0)
     return invalid('no instances: list them under groups.<group>.replicasets.<name>.instances');
-  }
-  if (others.length > 0 && storages.length === 0) {
-    const names = replicaSets.map(({ name }) => name).join(', ');
-    return invalid(`${replicaSets.length} replica sets have instances (${names}): the gateway supports one`);
-  }
+  const { shards, bucketCount, ...sharding } = findSharding(document, found);
+  if (sharding.problems.length > 0) return invalid(...sharding.problems);
 
-  const replicaSet = { name: first.name, instances: replicaSets.flatMap(({ instances }) => instances) };
-  const problems = [
-    ...replicaSet.instances
-      .filter(({ isMap: isValid }) => !isValid)
-      .map(({ name }) => `the instance ${name} must be a map: {} if it has no options`),
-    ...new Set(replicaSet.instances.flatMap(({ options }) => checkOptionTypes(options))),
-  ];
-  const nodes = replicaSet.instances.map((instance) =>
-    defineNode(instance, (problem) => problems.push(problem)),
-  );
-  const defined = nodes.filter((node) => node !== null);
-  problems.push(...findDuplicates(defined));
-  const declared = replicaSet.instances.map(({ options }) => recordsSettingsOf(options)['spaces']);
-  const declaration = parseDeclaration(declared[0]);
-  const elects = replicaSet.instances.every(
-    ({ options }) => valueAt(options, 'replication', 'failover') === 'election',
-  );
-  const hasRole = replicaSet.instances.some(({ options }) => hasRecordsRole(options));
-  const caution = declaration.spaces.some(({ isExisting }) => isExisting) ? switchCaution : '';
-  if (hasRole && !elects)
-    problems.push(`replication.failover must be "election" for every instance${caution}`);
-  const misspelt = new Set(replicaSet.instances.flatMap(({ options }) => checkRecordsSettings(options)));
-  problems.push(...misspelt);
+  const instances = shards.flatMap((shard) => shard.instances);
+  const problems = [...findDuplicateNames(found), ...instances.flatMap(checkTypes)];
+  const report = (problem: string) => void problems.push(problem);
+  const replicaSets = shards.map((shard) => ({
+    name: shard.name,
+    nodes: shard.instances.flatMap((instance) => defineNode(instance, report) ?? []),
+  }));
+  const nodes = replicaSets.flatMap((replicaSet) => replicaSet.nodes);
+  problems.push(...findDuplicateAddresses(nodes));
+  const records = defineRecords(instances, report);
+  if (bucketCount === null) problems.push(...refuseShardingKeys(records.spaces));
+  else if (!records.isPlain) problems.push(...instances.flatMap(checkShardingLogin));
+  if (problems.length > 0) return { kind: 'invalid', problems: [...new Set(problems)] };
+  const users = usersOf(instances);
+  const timing = timingOf(instances.map(({ options }) => options));
+  return { kind: 'valid', cluster: { replicaSets, bucketCount, nodes, users, timing, ...records } };
+}
+
+const invalid = (...problems: readonly string[]): Definition => ({ kind: 'invalid', problems });
+
+const checkTypes = (instance: Instance): readonly string[] => [
+  ...(instance.isMap ? [] : [`the instance ${instance.name} must be a map: {} if it has no options`]),
+  ...checkOptionTypes(instance.options),
+];
+
+function defineRecords(
+  instances: readonly Instance[],
+  report: (problem: string) => void,
+): Pick<ClusterContent, 'spaces' | 'warnings' | 'isPlain'> {
+  const declared = instances.map(({ options }) => recordsSettingsOf(options)['spaces']);
+  const { spaces, warnings, problems } = parseDeclaration(declared[0]);
+  const elects = instances.every(({ options }) => valueAt(options, 'replication', 'failover') === 'election');
+  const hasRole = instances.some(({ options }) => hasRecordsRole(options));
+  const caution = spaces.some(({ isExisting }) => isExisting) ? switchCaution : '';
+  if (hasRole && !elects) report(`replication.failover must be "election" for every instance${caution}`);
+  const misspelt = instances.flatMap(({ options }) => checkRecordsSettings(options));
+  for (const problem of misspelt) report(problem);
   // Spaces are missing because of their misspelt key.
-  if (misspelt.size === 0 || declared[0] !== undefined)
-    problems.push(...declaration.problems.map((problem) => `roles_cfg["roles.records"].${problem}`));
-  if (declared.some((spaces) => !isDeepStrictEqual(spaces, declared[0]))) {
-    problems.push('roles_cfg["roles.records"].spaces must be the same for every instance');
+  if (misspelt.length === 0 || declared[0] !== undefined)
+    for (const problem of problems) report(`roles_cfg["roles.records"].${problem}`);
+  const other = instances.find((_, index) => !isDeepStrictEqual(declared[index], declared[0]));
+  if (other !== undefined) {
+    report(
+      `roles_cfg["roles.records"].spaces must be the same for every instance, but ${instances[0]?.name} and ${other.name} differ: declare them once, at the top level`,
+    );
   }
-  if (problems.length > 0) return { kind: 'invalid', problems };
-  return {
-    kind: 'valid',
-    replicaSet: {
-      name: replicaSet.name,
-      replicaSets: replicaSets.map(({ name, instances }) => ({
-        name,
-        nodes: defined.filter((node) => instances.some((instance) => instance.name === node.name)),
-      })),
-      bucketCount: storages.length === 0 ? null : Number(valueAt(document, 'sharding', 'bucket_count') ?? 3000),
-      nodes: defined,
-      users: usersOf(replicaSet.instances),
-      timing: timingOf(replicaSet.instances.map(({ options }) => options)),
-      spaces: declaration.spaces,
-      // Nodes that found their spaces have the role without naming it: another role can depend on it.
-      isPlain: !hasRole && (!elects || declaration.spaces.every(({ isExisting }) => isExisting)),
-      warnings: declaration.warnings,
-    },
-  };
-}
-
-const invalid = (problem: string): Definition => ({ kind: 'invalid', problems: [problem] });
-
-/** Replica sets without instances are ignored, as by Tarantool. */
-function findReplicaSets(document: ConfigMap): { name: string; instances: Instance[] }[] {
-  const { groups, ...everywhere } = document;
-  return Object.entries(asMap(groups)).flatMap(([groupName, groupBody]) => {
-    const { replicasets, ...group } = asMap(groupBody);
-    return Object.entries(asMap(replicasets)).flatMap(([name, body]) => {
-      const { instances, ...replicaSet } = asMap(body);
-      const found = Object.entries(asMap(instances)).map(([instanceName, own]) => ({
-        name: instanceName,
-        isMap: own === null || isMap(own),
-        options: mergeScopes(everywhere, group, replicaSet, asMap(own)),
-        variables: { instance_name: instanceName, replicaset_name: name, group_name: groupName },
-      }));
-      return found.length === 0 ? [] : [{ name, instances: found }];
-    });
-  });
-}
-
-function defineNode(instance: Instance, report: (problem: string) => void): NodeDefinition | null {
-  const { name } = instance;
-  // The name is also the name of its data directory.
-  if (!/^[A-Za-z0-9][\w.-]{0,62}$/.test(name)) {
-    report(`invalid instance name ${JSON.stringify(name)}: use up to 63 letters, digits, "_", "-", "."`);
-    return null;
-  }
-  const read = (option: string, uri: unknown): Address | null => {
-    const text = fillTemplate(asText(uri), instance.variables);
-    const address = hasTemplate(text) ? explainTemplate(text) : parseAddress(text);
-    if (typeof address !== 'string') return address;
-    // A login in the URI can contain a password.
-    report(`${name}: invalid ${option}${text.includes('@') ? '' : ` ${JSON.stringify(text)}`}: ${address}`);
-    return null;
-  };
-
-  const listed = valueAt(instance.options, 'iproto', 'listen');
-  const uris = Array.isArray(listed) ? listed.map((entry) => asMap(entry)['uri']) : [];
-  const advertised = valueAt(instance.options, 'iproto', 'advertise', 'client');
-  const known = uris.filter((uri) => !isForNodesOnly(uri));
-  // Without an address for clients, the others are reported.
-  const listen = (known.length > 0 || advertised != null ? known : uris).map((uri) =>
-    read('iproto.listen', uri),
-  );
-  if (listen.includes(null)) return null;
-  const bound = listen.filter((address) => address !== null);
-
-  if (advertised != null) {
-    const address = read('iproto.advertise.client', advertised);
-    return address === null ? null : { name, ...address, listen: bound };
-  }
-  const address = bound.find((candidate) => !isWildcard(candidate));
-  if (address !== undefined) return { name, ...address, listen: bound };
-  const everywhere = bound[0];
-  report(
-    everywhere === undefined
-      ? `${name} has no address: set iproto.listen, such as [{uri: "127.0.0.1:3301"}]`
-      : `${name} listens on every interface (${formatAddress(everywhere)}): set iproto.advertise.client to the address for clients`,
-  );
-  return null;
-}
-
-const isFromContext = (text: string): boolean => /\{\{ *context\./.test(text);
-
-/** True for a unix socket, such as `unix/:/run/node.sock`, and for `{{ context.x }}`, which comes from files and variables of the nodes. */
-const isForNodesOnly = (uri: unknown): boolean =>
-  typeof uri === 'string' && (/^(unix\/|\.{0,2}\/)/.test(uri) || isFromContext(uri));
-
-const explainTemplate = (text: string): string =>
-  isFromContext(text)
-    ? 'only the nodes can read config.context: set iproto.advertise.client to an address without it'
-    : 'unknown template variable';
-
-function findDuplicates(nodes: readonly NodeDefinition[]): string[] {
-  const owners = new Map<string, string>();
-  return nodes.flatMap((node) => {
-    const uri = formatAddress(node);
-    const owner = owners.get(uri);
-    if (owner !== undefined) return [`${owner} and ${node.name} have the same address, ${uri}`];
-    owners.set(uri, node.name);
-    return [];
-  });
+  // Nodes that found their spaces have the role without naming it: another role can depend on it.
+  return { spaces, warnings, isPlain: !hasRole && (!elects || spaces.every(({ isExisting }) => isExisting)) };
 }
 
 function usersOf(instances: readonly Instance[]): ReadonlyMap<string, string | null> {
@@ -222,11 +122,6 @@ function usersOf(instances: readonly Instance[]): ReadonlyMap<string, string | n
     }
   }
   return users;
-}
-
-/** YAML parses an unquoted 3301 as a number. */
-function asText(value: unknown): string {
-  return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
 }
 
 /** Tarantool's defaults for `replication.timeout` and `replication.election_timeout`, in seconds. */

@@ -11,6 +11,11 @@ export function isMap(value: unknown): value is ConfigMap {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+/** YAML parses an unquoted 3301 as a number. */
+export function asText(value: unknown): string {
+  return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
+}
+
 /** The value at a path of nested maps; undefined if there is none. */
 export function valueAt(map: ConfigMap, ...path: readonly string[]): unknown {
   return path.reduce<unknown>((value, key) => asMap(value)[key], map);

@@ -9,7 +9,6 @@ import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-no
 import { addPages, schemaPath, spacesPath } from './pages.js';
 import { addHealthRoutes } from './health.js';
 import type { PipelineOptions } from '../graphql/pipeline.js';
-import { firstShard } from '../shards/shards.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
 
@@ -42,7 +41,6 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   limitHttpConnections(app, { unreadTimeoutMs, limiter });
   addHealthRoutes(app, {
     ...options,
-    observer: firstShard(options.shards).replicaSet,
     seesCluster: (request) => hasPermission(request, 'cluster:read', authenticator),
   });
   addSecurityHeaders(app);

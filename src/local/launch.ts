@@ -8,26 +8,18 @@ import { DisposeStack } from '../dispose-stack.js';
 import { messageOf } from '../errors.js';
 import type { LocalNodeControl } from '../http/local-nodes.js';
 import { writeSpaceTypes } from '../operations/space-types.js';
-import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
-import type { ReplicaSetView } from '../replicaset/view.js';
+import { type ObservedShards, viewsOf, waitForViews } from '../shards/observed-shards.js';
 import { type Terminal, openTerminal } from '../terminal.js';
 import { timeoutSignal } from '../clock.js';
 import { installTarantoolPackage } from './debian-package.js';
 import type { ExitedNode, LocalNodes } from './local-nodes.js';
-import {
-  describeDeclarationProblems,
-  describeFailedNode,
-  describeLateStart,
-  describeLeadershipChange,
-  describeNodeExit,
-  hasFailed,
-  renderSummary,
-} from './messages.js';
+import { describeFailedNode, describeNodeExit, hasFailed, renderSummary } from './messages.js';
 import { NodeControl } from './node-control.js';
 import { secondsSinceCommand } from './npm-parent.js';
 import { checkLogin, checkOwnership } from './preflight.js';
 import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
 import { ProjectWatcher, type ReloadableGateway } from './project-watcher.js';
+import { describeLateStart, namedViewsOf, reportShards } from './shard-reports.js';
 import { type TarantoolBinary, findTarantool } from './tarantool-binary.js';
 
 /** A first start takes two or three seconds. */
@@ -39,12 +31,12 @@ const restartDelayMs = 1_000;
 
 /** What runs beside the nodes: the gateway, or only an observer. */
 interface ClusterService {
-  readonly observer: ReplicaSetObserver;
+  readonly shards: ObservedShards;
   /** The URL of the gateway; null without one. */
   readonly url: string | null;
   /** With it, saved files of the project are applied. */
   readonly gateway?: ReloadableGateway;
-  /** Resolves when the leader is writable. Rejects with the signal's reason. */
+  /** Resolves when every shard has a writable leader. Rejects with the signal's reason. */
   ready(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
 }
@@ -78,7 +70,7 @@ interface Launch {
 
 /**
  * Starts the nodes of the configuration on this machine, and a service for them; prints a summary; then runs until shutdown.
- * Stops in this order: the service, the followers, the leader. Resolves to the exit code.
+ * Stops in this order: the service, the followers, the leaders. Resolves to the exit code.
  */
 export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory): Promise<number> {
   const terminal = openTerminal(process.stdout, process.env);
@@ -115,8 +107,8 @@ async function run(context: Launch): Promise<void> {
   const { configuration, plan, factory, tarantool, terminal, shutdown, releases } = context;
   const nodes = await prepareNodes(plan, { tarantool, terminal, releases });
   shutdown.signal.throwIfAborted();
-  let observer: ReplicaSetObserver | null = null;
-  releases.push(() => nodes.stop({ last: lastLeader(observer) }));
+  let shards: ObservedShards | null = null;
+  releases.push(() => nodes.stop({ last: shards === null ? [] : lastLeaders(shards) }));
   shutdown.onForced = () => nodes.kill();
   // Until the cluster is ready, the exit of a node ends the start.
   const failed = new AbortController();
@@ -130,32 +122,32 @@ async function run(context: Launch): Promise<void> {
     terminal,
   );
   releases.push(() => service.stop());
-  observer = service.observer;
+  shards = service.shards;
   await waitUntilReady(service, failed.signal, context);
   const seconds = secondsSinceCommand();
   await waitForFollowers(service, shutdown);
   failed.signal.throwIfAborted();
   const { dataDir } = configuration.settings;
-  const { view } = service.observer;
-  const summary = { url: service.url, view, pids: nodes.pids, tarantool, dataDir, seconds };
+  const views = namedViewsOf(shards);
+  const summary = { url: service.url, views, pids: nodes.pids, tarantool, dataDir, seconds };
   terminal.say(renderSummary(summary, terminal.paint));
-  releases.push(reportDeclarationProblems(service, context));
-  releases.push(reportChanges(service, nodes, context));
+  releases.push(reportShards(shards, { terminal, configPath: configuration.cluster.path }));
+  releases.push(superviseNodes(nodes, context));
   stopFailing();
   await runUntilShutdown(service, context);
 }
 
 async function runUntilShutdown(
-  { observer, gateway }: ClusterService,
+  { shards, gateway }: ClusterService,
   { configuration, terminal, shutdown: { signal } }: Launch,
 ): Promise<void> {
   if (gateway !== undefined)
-    await new ProjectWatcher({ configuration, observer, gateway, terminal, signal }).run();
+    await new ProjectWatcher({ configuration, shards, gateway, terminal, signal }).run();
   else if (!signal.aborted) await once(signal, 'abort');
 }
 
-const lastLeader = (observer: ReplicaSetObserver | null): string | null =>
-  observer === null ? null : (observer.view.leader ?? observer.view.previousLeader);
+const lastLeaders = (shards: ObservedShards): readonly string[] =>
+  viewsOf(shards).flatMap((view) => view.leader ?? view.previousLeader ?? []);
 
 /** Rejects with OperatorError when a node exits, or if there is no leader in time. */
 async function waitUntilReady(
@@ -170,39 +162,23 @@ async function waitUntilReady(
   } catch (error) {
     failed.throwIfAborted();
     throw limit.aborted
-      ? describeLateStart(service.observer.view, startTimeoutMs, configuration.settings.dataDir)
+      ? describeLateStart(service.shards, startTimeoutMs, configuration.settings.dataDir)
       : error;
   }
 }
 
-async function waitForFollowers({ observer }: ClusterService, shutdown: Shutdown): Promise<void> {
+async function waitForFollowers({ shards }: ClusterService, shutdown: Shutdown): Promise<void> {
   const limit = timeoutSignal(followersTimeoutMs, shutdown.signal);
-  await waitForView(observer, ({ nodes }) => nodes.every(({ reach }) => reach === 'reachable'), limit).catch(
+  await waitForViews(shards, ({ nodes }) => nodes.every(({ reach }) => reach === 'reachable'), limit).catch(
     () => {},
   );
 }
 
-/** Prints problems of the declared spaces, now and after each change. Returns a function that ends this. */
-function reportDeclarationProblems(
-  { observer }: ClusterService,
-  { terminal, configuration }: Launch,
-): () => void {
-  let last: ReplicaSetView['declarationProblems'];
-  const report = ({ declarationProblems }: ReplicaSetView): void => {
-    if (declarationProblems === last) return;
-    last = declarationProblems;
-    const text = describeDeclarationProblems(declarationProblems ?? [], configuration.cluster.path);
-    terminal.say(terminal.paint(declarationProblems === undefined ? 'green' : 'yellow', text));
-  };
-  report(observer.view);
-  return observer.onView(report, { isBackground: true });
-}
-
 /**
- * Prints changes of leadership and exits of nodes, and restarts nodes that failed. On SIGUSR2 it starts all nodes of config.yaml
+ * Prints exits of nodes, and restarts nodes that failed. On SIGUSR2 it starts all nodes of config.yaml
  * that are not running. Returns a function that ends this.
  */
-function reportChanges({ observer }: ClusterService, nodes: LocalNodes, context: Launch): () => void {
+function superviseNodes(nodes: LocalNodes, context: Launch): () => void {
   const { terminal, shutdown } = context;
   const reportError = (error: unknown) => {
     if (!shutdown.signal.aborted) terminal.say(String(error));
@@ -218,10 +194,6 @@ function reportChanges({ observer }: ClusterService, nodes: LocalNodes, context:
     terminal.say(describeNodeExit(node, process.pid));
     if (hasFailed(node)) void restartFailed(node.process.name).catch(reportError);
   });
-  const stopReportingLeaders = observer.onLeadership(
-    (event) => terminal.say(describeLeadershipChange(event)),
-    { isBackground: true },
-  );
   // A mistake in config.yaml does not keep the known nodes from starting.
   const startAll = async () => start((await addNewNodes(nodes, context).catch(reportError)) ?? nodes.names);
   const onSignal = () => void startAll().catch(reportError);
@@ -229,6 +201,5 @@ function reportChanges({ observer }: ClusterService, nodes: LocalNodes, context:
   return () => {
     process.off('SIGUSR2', onSignal);
     stopReportingExits();
-    stopReportingLeaders();
   };
 }

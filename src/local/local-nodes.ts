@@ -12,7 +12,7 @@ export interface ExitedNode {
 /** Transferring leadership and closing the log takes far less. The SIGKILL that follows loses no acknowledged write. */
 const stopTimeoutMs = 5_000;
 
-/** The nodes of one replica set, as processes of this machine. */
+/** The nodes of a config.yaml, as processes of this machine. */
 export class LocalNodes {
   readonly #commands: Map<string, NodeCommand>;
   readonly #wrapper: ParentDeathWrapper;
@@ -70,9 +70,11 @@ export class LocalNodes {
   }
 
   /** Stops all nodes, `last` after the others. Resolves when they have exited. */
-  async stop({ last }: { last: string | null }): Promise<void> {
+  async stop({ last = [] }: { last?: readonly string[] } = {}): Promise<void> {
     const running = [...this.#processes.values()].filter((process) => !process.hasExited());
-    await Promise.all(running.filter(({ name }) => name !== last).map((process) => this.#stop(process)));
+    await Promise.all(
+      running.filter(({ name }) => !last.includes(name)).map((process) => this.#stop(process)),
+    );
     await Promise.all(running.map((process) => this.#stop(process)));
   }
 

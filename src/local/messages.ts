@@ -1,17 +1,22 @@
 import { OperatorError } from '../errors.js';
 import type { ErrorLine } from '../observability/log.js';
-import { explainNotWritable, type LeadershipEvent, type ReplicaSetView } from '../replicaset/view.js';
+import type { LeadershipEvent, ReplicaSetView } from '../replicaset/view.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { type Paint, alignColumns } from '../terminal.js';
 import type { ExitedNode } from './local-nodes.js';
 import type { NodeExit } from './node-process.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
 
+export interface NamedView extends ReplicaSetView {
+  /** Null without sharding. */
+  readonly shard: string | null;
+}
+
 /** The state of a cluster that has just started. */
 export interface Summary {
   /** The URL of the gateway; null without one. */
   readonly url: string | null;
-  readonly view: ReplicaSetView;
+  readonly views: readonly NamedView[];
   /** Process ids by node. */
   readonly pids: ReadonlyMap<string, number>;
   readonly tarantool: TarantoolBinary;
@@ -22,17 +27,9 @@ export interface Summary {
 
 /** The output of `npm start` when the cluster is ready. */
 export function renderSummary(
-  { url, view, pids, tarantool, dataDir, seconds }: Summary,
+  { url, views, pids, tarantool, dataDir, seconds }: Summary,
   paint: Paint,
 ): string {
-  const nodes = alignColumns(
-    view.nodes.map(({ name, uri, status }) => [
-      name,
-      uri,
-      name === view.leader ? 'leader' : (status?.role ?? 'starting'),
-      pids.has(name) ? `process ${pids.get(name)}` : 'not running',
-    ]),
-  );
   const rows = [
     ...(url === null
       ? []
@@ -44,8 +41,7 @@ export function renderSummary(
           ['WebSocket', `${url.replace('http', 'ws')}/graphql`],
           ['Readiness', `${url}/readyz`],
         ]),
-    ...nodes.map((line, index) => [index === 0 ? 'Nodes' : '', line]),
-    ['Leader', view.leader === null ? 'none' : `${view.leader}, term ${view.term}`],
+    ...views.flatMap((view) => describeReplicaSet(view, pids)),
     ['Tarantool', describeTarantool(tarantool)],
     ['Data', dataDir],
   ];
@@ -60,6 +56,20 @@ export function renderSummary(
     '',
     `Ctrl-C stops everything; the data stays in ${dataDir}`,
   ].join('\n');
+}
+
+function describeReplicaSet(view: NamedView, pids: Summary['pids']): string[][] {
+  const nodes = alignColumns(
+    view.nodes.map(({ name, uri, status }) => [
+      name,
+      uri,
+      name === view.leader ? 'leader' : (status?.role ?? 'starting'),
+      pids.has(name) ? `process ${pids.get(name)}` : 'not running',
+    ]),
+  );
+  const under = (heading: string) => nodes.map((line, index) => [index === 0 ? heading : '', line]);
+  if (view.shard !== null) return under(view.shard);
+  return [...under('Nodes'), ['Leader', view.leader === null ? 'none' : `${view.leader}, term ${view.term}`]];
 }
 
 /** For a start, and for each change afterwards. */
@@ -108,15 +118,6 @@ export function describeLoggedError({ msg, err }: ErrorLine, logPath: string): s
   const lines =
     err?.stack?.split('\n').filter((line) => !/^ +at .*(?:node_modules\/|node:)/.test(line)) ?? [];
   return [`${msg} (see ${logPath})`, ...lines].join('\n  ');
-}
-
-/** For a start in which all nodes run, but there is no writable leader in time. */
-export function describeLateStart(view: ReplicaSetView, timeoutMs: number, dataDir: string): OperatorError {
-  return new OperatorError(`The cluster is not ready after ${timeoutMs / 1000} s`, [
-    explainNotWritable(view) ?? 'the leader is writable, but does not respond to the gateway',
-    ...view.nodes.flatMap(({ name, problem }) => (problem === null ? [] : [`${name}: ${problem}`])),
-    `see the logs of the nodes: ${dataDir}/<node>/node.log`,
-  ]);
 }
 
 export function describeLeadershipChange({

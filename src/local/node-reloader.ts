@@ -4,12 +4,20 @@ import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../errors.js';
 import { uniqueKeysOf, type Space } from '../records/space.js';
-import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
+import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
+import { attachToShards } from '../shards/shards.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
 import { type ReloadStep, runReloadStep } from './node-console.js';
+import { aboutShard, namedViewsOf } from './shard-reports.js';
+
+/** The nodes of one replica set, by name. */
+interface Roles {
+  readonly leader: string;
+  readonly followers: readonly string[];
+}
 
 interface NodeReloaderOptions {
-  readonly observer: ReplicaSetObserver;
+  readonly shards: ObservedShards;
   readonly dataDir: string;
   /** Of the shutdown. */
   readonly signal: AbortSignal;
@@ -30,20 +38,22 @@ export class NodeReloader {
   /** Resolves when the reachable nodes serve `cluster`, parsed from `text`. Rejects with OperatorError, and restores the last one. */
   async apply(cluster: ClusterDefinition, text: string): Promise<void> {
     if (text === this.#text) return;
-    const { observer, dataDir } = this.#options;
+    const { shards, dataDir } = this.#options;
     const lastText = await readConfigText(appliedConfigIn(dataDir));
     checkReloadable(cluster, [lastText, text]);
-    const { leader } = observer.view;
-    if (leader === null)
-      throw new OperatorError('There is no leader', ['the change is applied after the next election']);
-    const prepared = await this.#run(leader, 'prepare', cluster.spaces.map(formatOf));
+    const all = rolesIn(shards);
+    let isChanged = false;
     try {
-      await this.#onFollowers(leader, 'wait_for_position', prepared);
-      await this.#reloadAll(leader, text);
+      for (const { leader, followers } of all) {
+        const prepared = await this.#run(leader, 'prepare', cluster.spaces.map(formatOf));
+        isChanged = true;
+        await this.#onReachable(followers, 'wait_for_position', prepared);
+      }
+      await this.#reloadAll(all, text);
       this.#text = text;
     } catch (error) {
       // `catchUp` reloads the nodes that this does not reach.
-      await this.#reloadAll(leader, lastText).catch(() => {});
+      if (isChanged) await this.#reloadAll(all, lastText).catch(() => {});
       throw error;
     }
   }
@@ -58,18 +68,22 @@ export class NodeReloader {
   }
 
   /** The leader is last: a follower does not serve a space whose format conflicts with its own declaration. */
-  async #reloadAll(leader: string, text: string): Promise<void> {
-    const { observer, dataDir } = this.#options;
+  async #reloadAll(all: readonly Roles[], text: string): Promise<void> {
+    const { shards, dataDir } = this.#options;
     await writeAppliedConfig(dataDir, text);
-    this.#outdated = new Set(observer.view.nodes.map(({ name }) => name));
-    await this.#onFollowers(leader, 'reload');
-    await this.#run(leader, 'reload');
-    await this.#onFollowers(leader, 'wait_for_position', await this.#run(leader, 'wait_for_schema'));
+    this.#outdated = new Set(nodesOf(shards).map(({ name }) => name));
+    for (const { leader, followers } of all) {
+      await this.#onReachable(followers, 'reload');
+      await this.#run(leader, 'reload');
+    }
+    // After all have reloaded: a shard creates a sharded space only when the home shard has it.
+    for (const { leader, followers } of all)
+      await this.#onReachable(followers, 'wait_for_position', await this.#run(leader, 'wait_for_schema'));
   }
 
-  async #onFollowers(leader: string, step: ReloadStep, argument?: unknown): Promise<void> {
-    for (const { name } of this.#options.observer.view.nodes) {
-      if (name === leader || !this.#isReachable(name)) continue;
+  async #onReachable(names: readonly string[], step: ReloadStep, argument?: unknown): Promise<void> {
+    for (const name of names) {
+      if (!this.#isReachable(name)) continue;
       await this.#run(name, step, argument).catch((error: unknown) => {
         if (this.#isReachable(name)) throw error;
       });
@@ -77,9 +91,11 @@ export class NodeReloader {
   }
 
   async #run(name: string, step: ReloadStep, argument: unknown = null): Promise<unknown> {
-    const { observer, dataDir, signal } = this.#options;
+    const { shards, dataDir, signal } = this.#options;
     const lost = new AbortController();
-    const stopWatching = observer.onView(() => void (this.#isReachable(name) || lost.abort()));
+    const stopWatching = attachToShards(shards, ({ replicaSet }) =>
+      replicaSet.onView(() => void (this.#isReachable(name) || lost.abort())),
+    );
     const call = { dataDir, step, argument, signal: AbortSignal.any([signal, lost.signal]) };
     const result = await runReloadStep(name, call).finally(stopWatching);
     if (step === 'reload') this.#outdated.delete(name);
@@ -87,8 +103,19 @@ export class NodeReloader {
   }
 
   #isReachable(name: string): boolean {
-    return this.#options.observer.view.nodes.some((node) => node.name === name && node.reach === 'reachable');
+    return nodesOf(this.#options.shards).some((node) => node.name === name && node.reach === 'reachable');
   }
+}
+
+/** @throws OperatorError if a shard has no leader */
+function rolesIn(shards: ObservedShards): readonly Roles[] {
+  return namedViewsOf(shards).map(({ shard, leader, nodes }) => {
+    if (leader !== null)
+      return { leader, followers: nodes.map(({ name }) => name).filter((name) => name !== leader) };
+    throw new OperatorError(aboutShard(shard, 'There is no leader'), [
+      'the change is applied after the next election',
+    ]);
+  });
 }
 
 /** A reload accepts options with which a node cannot restart, or which cost the quorum or the login of the gateway. */

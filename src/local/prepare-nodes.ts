@@ -3,6 +3,7 @@ import type { Address } from '../address.js';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import type { DisposeStack } from '../dispose-stack.js';
+import { OperatorError } from '../errors.js';
 import type { Terminal } from '../terminal.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
 import { createNodeDirectories } from './data-directory.js';
@@ -59,9 +60,12 @@ export async function addNewNodes(
   nodes: LocalNodes,
   { plan, tarantool }: { plan: NodePlan; tarantool: TarantoolBinary },
 ): Promise<readonly string[]> {
-  const { path } = plan.configuration.cluster;
+  const { path, bucketCount } = plan.configuration.cluster;
   const text = await readConfigText(path);
-  const names = parseClusterConfig(path, text).nodes.map(({ name }) => name);
+  const cluster = parseClusterConfig(path, text);
+  if (cluster.bucketCount !== bucketCount)
+    throw new OperatorError(`The sharding has changed in ${path}`, ['stop, and start again']);
+  const names = cluster.nodes.map(({ name }) => name);
   const added = names.filter((name) => !nodes.names.includes(name));
   if (added.length === 0) return names;
   const place = await placeConfig(plan, text);

@@ -7,7 +7,7 @@ import { messageOf } from '../errors.js';
 import type { Gateway } from '../gateway.js';
 import { operationsFolderOf } from '../operations/load.js';
 import { writeSpaceTypes } from '../operations/space-types.js';
-import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
+import { type ObservedShards, viewsOf } from '../shards/observed-shards.js';
 import type { Terminal } from '../terminal.js';
 import { NodeReloader } from './node-reloader.js';
 
@@ -18,7 +18,7 @@ export type ReloadableGateway = Pick<Gateway, 'reload' | 'importedFiles'>;
 
 interface ProjectWatcherOptions {
   readonly configuration: Configuration;
-  readonly observer: ReplicaSetObserver;
+  readonly shards: ObservedShards;
   readonly gateway: ReloadableGateway;
   readonly terminal: Terminal;
   /** Of the shutdown. */
@@ -89,8 +89,9 @@ export class ProjectWatcher {
   }
 
   #clusterState(): string {
-    const { leader, nodes } = this.#options.observer.view;
-    return [leader, ...nodes.map(({ reach }) => reach)].join();
+    return viewsOf(this.#options.shards)
+      .map(({ leader, nodes }) => [leader, ...nodes.map(({ reach }) => reach)])
+      .join();
   }
 
   #say(color: 'green' | 'yellow', text: string): void {

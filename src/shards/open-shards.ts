@@ -1,6 +1,7 @@
 import type { Log } from '../observability/log.js';
 import type { NodeAddress } from '../replicaset/node-connections.js';
 import { type OpenReplicaSet, openReplicaSet } from '../replicaset/open-replica-set.js';
+import { statusOfLeader } from './observed-shards.js';
 import type { Shard, Shards } from './shards.js';
 
 type ReplicaSetOptions = Parameters<typeof openReplicaSet>[0];
@@ -47,19 +48,37 @@ export class OpenShards implements Shards<OpenReplicaSet> {
     const last = this.#all;
     const next = replicaSets.map((members) => {
       const known = last.find(({ name }) => name === members.name);
-      const shard = known ?? this.#open(members);
-      if (known === undefined) shard.replicaSet.start();
-      else shard.replicaSet.changeMembers(members.nodes);
-      return shard;
+      known?.replicaSet.changeMembers(members.nodes);
+      return known ?? this.#add(members);
     });
     if (next.length === last.length && next.every((shard, index) => shard === last[index])) return;
     this.#all = next;
     for (const listener of this.#listeners) listener();
-    for (const shard of last) if (!next.includes(shard)) void shard.replicaSet.stop();
+    for (const shard of last) if (!next.includes(shard)) this.#close(shard);
   }
 
   async stop(): Promise<void> {
     await Promise.all(this.#all.map(({ replicaSet }) => replicaSet.stop()));
+  }
+
+  #add(members: ShardMembers): Shard<OpenReplicaSet> {
+    this.#options.log.info({ shard: members.name }, `Shard added: ${members.name}`);
+    const shard = this.#open(members);
+    shard.replicaSet.start();
+    return shard;
+  }
+
+  #close({ name: shard, replicaSet }: Shard<OpenReplicaSet>): void {
+    const { log } = this.#options;
+    const buckets = statusOfLeader(replicaSet.view)?.buckets?.active ?? 0;
+    const fix = 'add it again with "sharding: { weight: 0 }" until they have moved';
+    if (buckets === 0) log.info({ shard }, `Shard removed: ${shard}`);
+    else
+      log.error(
+        { shard, buckets },
+        `Shard removed: ${shard}. Its ${buckets} buckets are unavailable: ${fix}`,
+      );
+    void replicaSet.stop();
   }
 
   #open({ name, nodes }: ShardMembers): Shard<OpenReplicaSet> {

@@ -62,7 +62,7 @@ describe.skipIf(obstacle !== null)(
       nodes = new LocalNodes(commands, await findParentDeathWrapper());
       releases.push(async () => {
         nodes.kill();
-        await nodes.stop({ last: null });
+        await nodes.stop();
       });
       await nodes.start();
     }

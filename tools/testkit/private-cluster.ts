@@ -317,7 +317,7 @@ export class PrivateCluster {
     this.#connections.stop();
     for (const name of this.running) this.#stopping.add(this.process(name));
     nodes.kill();
-    await nodes.stop({ last: null });
+    await nodes.stop();
     links?.stop();
     if (isTemporary) await rm(directory, { recursive: true, force: true });
   }

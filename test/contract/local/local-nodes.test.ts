@@ -15,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   nodes.kill();
-  await nodes.stop({ last: null });
+  await nodes.stop();
   await rm(directory, { recursive: true });
 });
 
@@ -48,7 +48,7 @@ describe('local nodes', () => {
       const lines = await Promise.all(processes.map((process) => process.lastLogLines()));
       return lines.every((text) => text === 'ready');
     });
-    await nodes.stop({ last: 'b' });
+    await nodes.stop({ last: ['b'] });
     const order = await readOrder();
     expect(order).toHaveLength(3);
     expect(order.at(-1)).toBe('b');
@@ -61,7 +61,7 @@ describe('local nodes', () => {
     nodes.onLost((node) => lost.push(node));
     await nodes.start();
     await waitFor('the exit is reported', () => lost.length === 1);
-    await nodes.stop({ last: null });
+    await nodes.stop();
     expect(lost.map(({ process, exit }) => [process.name, exit])).toEqual([
       ['short', { code: 3, signal: null }],
     ]);

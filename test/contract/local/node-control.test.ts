@@ -28,7 +28,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   nodes.kill();
-  await nodes.stop({ last: null });
+  await nodes.stop();
   await rm(directory, { recursive: true });
 });
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { packageRoot } from '../../../src/package-root.js';
-import { type ReplicaSetDefinition, defineReplicaSet } from '../../../src/config/definition.js';
+import { type ClusterContent, defineCluster } from '../../../src/config/definition.js';
 
 const fields = [
   { name: 'id', type: 'unsigned' },
@@ -22,14 +22,14 @@ const oneReplicaSet = (instances: unknown, everywhere: object = election) => ({
   groups: { group001: { replicasets: { replicaset001: { instances } } } },
 });
 
-function define(document: unknown): ReplicaSetDefinition {
-  const definition = defineReplicaSet(document);
+function define(document: unknown): ClusterContent {
+  const definition = defineCluster(document);
   if (definition.kind === 'invalid') throw new Error(definition.problems.join('\n'));
-  return definition.replicaSet;
+  return definition.cluster;
 }
 
 function problemsOf(document: unknown): readonly string[] {
-  const definition = defineReplicaSet(document);
+  const definition = defineCluster(document);
   return definition.kind === 'invalid' ? definition.problems : [];
 }
 
@@ -42,9 +42,9 @@ describe('the replica set in a configuration', () => {
     const instances = Object.fromEntries(
       names.map((name, index) => [`n-${name}`, listening(`db:${4000 + index}`)]),
     );
-    const replicaSet = define(oneReplicaSet(instances));
-    expect(replicaSet.name).toBe('replicaset001');
-    expect(replicaSet.nodes.map(({ name }) => name)).toEqual(names.map((name) => `n-${name}`));
+    const { replicaSets, nodes } = define(oneReplicaSet(instances));
+    expect(replicaSets).toEqual([{ name: 'replicaset001', nodes }]);
+    expect(nodes.map(({ name }) => name)).toEqual(names.map((name) => `n-${name}`));
   });
 
   test('has each option of the innermost scope that sets it', () => {
@@ -190,7 +190,9 @@ describe('a configuration is rejected', () => {
           g: { replicasets: { one: { instances: { a: {} } }, two: { instances: { b: {} } }, none: {} } },
         },
       },
-      ['2 replica sets have instances (one, two): the gateway supports one'],
+      [
+        '2 replica sets have instances (one, two): keep one, or make them shards with "sharding: { roles: [storage] }" in their group (docs/sharding.md)',
+      ],
     ],
     [
       'with a node that has no address',
@@ -371,7 +373,7 @@ test.each([
   [{ idempotency_max_records: 0 }, 'idempotency_max_records: must be a whole number of records, at least 1'],
 ])('the limits %j are checked before a node reads them', (limits, problem) => {
   const config = oneReplicaSet({ a: { ...listening('h:1'), roles_cfg: { 'roles.records': limits } } });
-  expect(defineReplicaSet(config)).toMatchObject(
+  expect(defineCluster(config)).toMatchObject(
     problem === null ? { kind: 'valid' } : { problems: [`roles_cfg["roles.records"].${problem}`] },
   );
 });

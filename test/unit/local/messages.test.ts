@@ -15,15 +15,18 @@ const node = (name: string, port: number): NodeView => ({
 
 const summary: Summary = {
   url: 'http://127.0.0.1:4000',
-  view: {
-    state: 'led',
-    term: 3,
-    leader: 'paris',
-    previousLeader: null,
-    quorum: 2,
-    nodes: [node('paris', 3301), node('marseille', 3302)],
-    observedAt: new Date(0),
-  },
+  views: [
+    {
+      shard: null,
+      state: 'led',
+      term: 3,
+      leader: 'paris',
+      previousLeader: null,
+      quorum: 2,
+      nodes: [node('paris', 3301), node('marseille', 3302)],
+      observedAt: new Date(0),
+    },
+  ],
   pids: new Map([['paris', 11]]),
   tarantool: { path: '/usr/bin/tarantool', version: '2.6.0', engine: 'tarantool2' },
   dataDir: '/srv/.data',
