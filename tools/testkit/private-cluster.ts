@@ -280,9 +280,9 @@ export class PrivateCluster {
     return reply.status === 'ok' ? reply['value'] : undefined;
   }
 
-  /** The statuses of all nodes that respond immediately. */
-  async truth(): Promise<readonly NodeStatus[]> {
-    return this.#connections.statuses(this.running);
+  /** The statuses of the nodes that respond immediately. */
+  async truth(names = this.names): Promise<readonly NodeStatus[]> {
+    return this.#connections.statuses(this.running.filter((name) => names.includes(name)));
   }
 
   /** The writable leader with the highest term, if a majority follows it. */

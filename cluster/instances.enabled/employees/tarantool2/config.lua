@@ -132,6 +132,25 @@ local function members_of(document, replicaset, replicaset_name)
     return members
 end
 
+-- Of all replica sets, by name.
+local function instances_of(document)
+    local instances = {}
+    for group_name, group in pairs(document.groups) do
+        for replicaset_name, replicaset in pairs(options.get(group, 'replicasets') or {}) do
+            for name in pairs(options.get(replicaset, 'instances') or {}) do
+                instances[name] = {
+                    instance_name = name,
+                    replicaset_name = replicaset_name,
+                    group_name = group_name,
+                    scope = (scope_of(document, name)),
+                    uri = (uris_of(document, name)),
+                }
+            end
+        end
+    end
+    return instances
+end
+
 local function names_of(members)
     local names = {}
     for _, member in ipairs(members) do
@@ -155,6 +174,7 @@ function config.load(path, name)
         replicaset_uuid = uuid_of(replicaset_name),
         listen = listen,
         members = members,
+        instances = instances_of(document),
         -- {uuid -> name}
         names = names_of(members),
         -- The variable is set to 1 to restore a backup: docs/operations.md.

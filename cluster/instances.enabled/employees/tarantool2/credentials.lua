@@ -13,6 +13,11 @@ local function ensure_user(name, user)
         end
     end
     for _, role in ipairs(user.roles or {}) do
+        -- Built into Tarantool 3.
+        if role == 'sharding' then
+            box.schema.role.create(role, {if_not_exists = true})
+            box.schema.role.grant(role, 'replication', nil, nil, {if_not_exists = true})
+        end
         -- `admin` has all privileges by default.
         if name ~= 'admin' then
             box.schema.user.grant(name, role, nil, nil, {if_not_exists = true})

@@ -1,0 +1,57 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
+import { packageRoot } from '../../src/package-root.js';
+import { findLeader } from './direct-connections.js';
+import type { PrivateCluster } from './private-cluster.js';
+import type { Adjust } from './private-config.js';
+import { waitFor } from './wait-for.js';
+
+/** The nodes of `shard-a` are `a1`, `a2` and so on. */
+export const shardOf = (node: string): string => `shard-${node.charAt(0)}`;
+
+export const nodeNames = (shard: string, count: number): readonly string[] =>
+  Array.from({ length: count }, (_, index) => `${shard.slice(-1)}${index + 1}`);
+
+/** Puts each node into the replica set of its name. */
+export const groupByShard: Adjust = (config) => {
+  const group = Object(config['groups']).group001;
+  const { instances } = group.replicasets.replicaset001;
+  group.replicasets = {};
+  for (const [name, instance] of Object.entries(instances))
+    (group.replicasets[shardOf(name)] ??= { instances: {} }).instances[name] = instance;
+};
+
+/** Makes each replica set a storage, with these options of `sharding`. */
+export const withSharding =
+  (sharding: object): Adjust =>
+  (config) => {
+    config['sharding'] = sharding;
+    Object(config['groups']).group001.sharding = { roles: ['storage'] };
+    Object(config['iproto']).advertise.sharding = { login: 'storage' };
+    Object(config['credentials']).users.storage = { password: 'storage', roles: ['sharding'] };
+  };
+
+/** False if the nodes get the stand-in, which `VSHARD=stand-in` enforces. */
+export const usesVshard = ({ engine, path }: TarantoolBinary): boolean =>
+  engine !== 'tarantool2' &&
+  process.env['VSHARD'] !== 'stand-in' &&
+  spawnSync(path, ['-e', "os.exit(package.search('vshard') and 0 or 1)"], { timeout: 30_000 }).status === 0;
+
+const standIn = join(packageRoot, 'tools/testkit/stand-in');
+
+/** Starts nodes for the first time, with vshard or its stand-in. */
+export async function startShardNodes(cluster: PrivateCluster, names: readonly string[]): Promise<void> {
+  const variables = usesVshard(cluster.tarantool)
+    ? {}
+    : { LUA_PATH: `${standIn}/?.lua;${standIn}/?/init.lua;${process.env['LUA_PATH'] ?? ';'}` };
+  for (const name of names) cluster.setEnvironment(name, variables);
+  await cluster.restart(...names);
+}
+
+/** Resolves to the writable leader of a shard. */
+export async function waitForShardLeader(cluster: PrivateCluster, shard: string): Promise<string> {
+  const names = cluster.names.filter((name) => shardOf(name) === shard);
+  const find = async () => findLeader(await cluster.truth(names), names.length);
+  return waitFor(`${shard} has a leader`, find, { timeoutMs: 30_000 });
+}

@@ -1,0 +1,87 @@
+-- A stand-in for vshard, for tests on machines without it: what Tarantool and sharding/buckets.lua use of a storage.
+local fiber = require('fiber')
+local log = require('log')
+local buckets = require('vshard.buckets')
+local consts = require('vshard.consts')
+local leadership = require('replicaset.leadership')
+local moves = require('vshard.moves')
+
+-- Seconds.
+local INTERVAL = 0.1
+
+local settings
+
+local function target_of(name)
+    local total = 0
+    for _, shard in pairs(settings.sharding) do
+        total = total + shard.weight
+    end
+    return math.ceil(settings.bucket_count * settings.sharding[name].weight / total)
+end
+
+-- Each leader gives away what it has beyond its share.
+local function rebalance(own)
+    for name in pairs(settings.sharding) do
+        while buckets.count() > target_of(own) and buckets.first('active') ~= nil
+            and moves.call(name, 'count') < target_of(name) do
+            assert(moves.send(buckets.first('active'), name))
+        end
+    end
+end
+
+local function work(own)
+    if buckets.has_schema() and leadership.may_write() then
+        moves.recover()
+        if settings.rebalancer_mode ~= 'off' then
+            rebalance(own)
+        end
+    end
+end
+
+local function work_forever(own)
+    while true do
+        local done, err = pcall(work, own)
+        if not done then
+            log.warn('Buckets were not moved: %s', err)
+        end
+        fiber.sleep(INTERVAL)
+    end
+end
+
+-- As in vshard, only a node that is writable now gets the schema.
+local function cfg(options, instance)
+    for name, shard in pairs(options.sharding) do
+        if shard.replicas[instance] ~= nil then
+            moves.configure(options.sharding, name)
+            if settings == nil then
+                fiber.new(work_forever, name)
+            end
+        end
+    end
+    settings = options
+    if not box.info.ro then
+        buckets.create_schema()
+    end
+end
+
+-- The worker never sleeps for long.
+local function wake() end
+
+return {
+    is_stand_in = true,
+    consts = consts,
+    storage = {
+        cfg = cfg,
+        bucket_force_create = buckets.create,
+        bucket_pin = function(id) return buckets.set(id, 'pinned') end,
+        bucket_refrw = buckets.hold,
+        bucket_unrefrw = buckets.release,
+        bucket_send = moves.send,
+        on_bucket_event = buckets.on_event,
+        rebalancer_wakeup = wake,
+        recovery_wakeup = wake,
+        garbage_collector_wakeup = wake,
+        serve = moves.serve,
+        internal = {errinj = moves.pauses},
+    },
+}
