@@ -7,7 +7,7 @@ import { checkRecordsSettings, hasRecordsRole, recordsSettingsOf } from './forme
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { type ConfigMap, asMap, asText, fillTemplate, hasTemplate, isMap, valueAt } from './scopes.js';
-import { checkShardingLogin, findSharding, refuseShardingKeys } from './sharding.js';
+import { checkShardingLogin, findSharding, warnOfShardingKeys } from './sharding.js';
 
 interface ReplicaSetDefinition {
   readonly name: string;
@@ -72,12 +72,12 @@ function define(document: ConfigMap): Definition {
   const nodes = replicaSets.flatMap((replicaSet) => replicaSet.nodes);
   problems.push(...findDuplicateAddresses(nodes));
   const records = defineRecords(instances, report);
-  if (bucketCount === null) problems.push(...refuseShardingKeys(records.spaces));
-  else if (!records.isPlain) problems.push(...instances.flatMap(checkShardingLogin));
+  if (bucketCount !== null && !records.isPlain) problems.push(...instances.flatMap(checkShardingLogin));
   if (problems.length > 0) return { kind: 'invalid', problems: [...new Set(problems)] };
   const users = usersOf(instances);
   const timing = timingOf(instances.map(({ options }) => options));
-  return { kind: 'valid', cluster: { replicaSets, bucketCount, nodes, users, timing, ...records } };
+  const warnings = [...records.warnings, ...(bucketCount === null ? warnOfShardingKeys(records.spaces) : [])];
+  return { kind: 'valid', cluster: { replicaSets, bucketCount, nodes, users, timing, ...records, warnings } };
 }
 
 const invalid = (...problems: readonly string[]): Definition => ({ kind: 'invalid', problems });

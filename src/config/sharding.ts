@@ -76,14 +76,14 @@ function checkRoles(
   });
 }
 
-/** For a configuration without shards. */
-export const refuseShardingKeys = (spaces: readonly Space[]): readonly string[] =>
-  spaces
-    .filter(({ shardingKey }) => shardingKey !== null)
-    .map(
-      ({ name }) =>
-        `roles_cfg["roles.records"].spaces.${name}.sharding_key: needs shards; add ${storageRole} to the group of the replica set (docs/sharding.md)`,
-    );
+/** Without shards, such spaces are served like all others: the same declaration runs on a developer's one replica set. */
+export function warnOfShardingKeys(spaces: readonly Space[]): readonly string[] {
+  const names = namesOf(spaces.filter(({ shardingKey }) => shardingKey !== null));
+  if (names === '') return [];
+  return [
+    `The sharding_key of ${names} spreads no rows without shards: add ${storageRole} to the group of the replica set (docs/sharding.md)`,
+  ];
+}
 
 /** Checks the user as which other shards send buckets to this instance. */
 export function checkShardingLogin({ options, variables }: Instance): readonly string[] {

@@ -13,6 +13,7 @@ import { nodeCommand } from './node-command.js';
 import { findParentDeathWrapper, noParentDeathSignal } from './parent-death-signal.js';
 import { checkPlan } from './preflight.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
+import { checkVshard } from './vshard.js';
 
 /** What is going to run: the nodes of a configuration, and the gateway at an address, unless that is null. */
 export interface NodePlan {
@@ -46,10 +47,10 @@ export async function prepareNodes(
       'setpriv (util-linux) is missing: after a SIGKILL of this process, the nodes continue to run',
     );
   const place = await placeConfig({ configuration, gateway }, await readConfigText(cluster.path));
-  return new LocalNodes(
-    names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env)),
-    wrapper,
-  );
+  const commands = names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env));
+  if (cluster.bucketCount !== null && commands[0] !== undefined)
+    await checkVshard(tarantool, { ...place, ...commands[0] });
+  return new LocalNodes(commands, wrapper);
 }
 
 /**

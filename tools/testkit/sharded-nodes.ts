@@ -40,11 +40,14 @@ export const usesVshard = ({ engine, path }: TarantoolBinary): boolean =>
 
 const standIn = join(packageRoot, 'tools/testkit/stand-in');
 
-/** Starts nodes for the first time, with vshard or its stand-in. */
-export async function startShardNodes(cluster: PrivateCluster, names: readonly string[]): Promise<void> {
-  const variables = usesVshard(cluster.tarantool)
+export const vshardEnvironment = (tarantool: TarantoolBinary): Record<string, string> =>
+  usesVshard(tarantool)
     ? {}
     : { LUA_PATH: `${standIn}/?.lua;${standIn}/?/init.lua;${process.env['LUA_PATH'] ?? ';'}` };
+
+/** Starts nodes for the first time, with vshard or its stand-in. */
+export async function startShardNodes(cluster: PrivateCluster, names: readonly string[]): Promise<void> {
+  const variables = vshardEnvironment(cluster.tarantool);
   for (const name of names) cluster.setEnvironment(name, variables);
   await cluster.restart(...names);
 }

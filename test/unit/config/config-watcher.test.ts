@@ -8,6 +8,7 @@ import { ConfigWatcher } from '../../../src/config/config-watcher.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
+import { groupByShard, withSharding } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { MemoryLog } from '../replicaset/memory-log.js';
 
@@ -114,6 +115,30 @@ describe('the watcher of config.yaml', () => {
     expect(log.lines).toEqual(['warn The declared spaces have changed; restart the gateway to use them']);
   });
 
+  test('reports added and removed shards, but none with another bucket count', async () => {
+    await write(['a'], sharded(30));
+    const { watcher, changes, log } = await watch();
+    for (const [names, count] of [
+      [['a', 'b'], 30],
+      [['b'], 30],
+      [['b', 'c'], 60],
+    ] as const) {
+      await write(names, sharded(count));
+      await watcher.checkNow();
+    }
+    expect(changes).toEqual(['a:3301 b:3302', 'b:3301']);
+    expect(log.lines.at(-1)).toMatch(/^warn sharding.bucket_count cannot change.* set it to 30 again/);
+  });
+
+  test('logs that new sharding needs a restart', async () => {
+    await write(['a'], groupByShard);
+    const { watcher, changes, log } = await watch();
+    await write(['a', 'b'], sharded(30));
+    await watcher.checkNow();
+    expect(changes).toEqual([]);
+    expect(log.lines).toEqual([expect.stringMatching(/^warn Sharding was added; restart the gateway/)]);
+  });
+
   test('polls the file until it is stopped', async () => {
     const { watcher, changes } = await watch({ intervalMs: 5 });
     watcher.start();
@@ -155,6 +180,13 @@ describe('the watcher of config.yaml', () => {
     expect(changes).toEqual(['a:3309 b:3302 c:3303']);
   });
 });
+
+const sharded =
+  (bucketCount: number): Adjust =>
+  (config) => {
+    groupByShard(config);
+    withSharding({ bucket_count: bucketCount })(config);
+  };
 
 const renameReplicaSet: Adjust = (config) => {
   const { group001 } = Object(config['groups']);

@@ -337,7 +337,9 @@ describe('a configuration is rejected', () => {
           roles_cfg: { 'roles.records': { spaces: { rooms: { description: 'Here' } } } },
         },
       }),
-      ['roles_cfg["roles.records"].spaces must be the same for every instance'],
+      [
+        'roles_cfg["roles.records"].spaces must be the same for every instance, but a and b differ: declare them once, at the top level',
+      ],
     ],
   ])('%s', (_, document, problems) => {
     expect(problemsOf(document)).toEqual(problems);
