@@ -28,6 +28,7 @@ import { DisposeStack } from './dispose-stack.js';
 import { nodeOpenerOf } from './plain/plain-node.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import type { ReplicaSetObserver } from './replicaset/replica-set.js';
+import { clusterSourceOf } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
 import { firstShard, type Shards } from './shards/shards.js';
 import { tracesUrlOf } from './config/settings.js';
@@ -85,13 +86,15 @@ export async function createGateway(
   const metrics =
     metricsAddress === null
       ? null
-      : await openMetrics(replicaSet, {
+      : await openMetrics(clusterSourceOf(shards), {
           clock,
           logOutput,
           errorCodes: [...Object.keys(errorCodes), ...cluster.spaces.flatMap(recordErrorCodesOf)],
         });
   const tracing =
-    tracesUrl === null ? null : await loadTracing({ url: tracesUrl, logger, source: replicaSet });
+    tracesUrl === null
+      ? null
+      : await loadTracing({ url: tracesUrl, logger, source: clusterSourceOf(shards) });
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
   const server = createHttpServer({
     spaces: cluster.spaces,

@@ -1,4 +1,5 @@
 # Rules for Prometheus, explained in docs/runbook.md. The job `employee-gateway` scrapes METRICS_ADDRESS of the gateways.
+# Without sharding, no metric has the label `shard`.
 groups:
   - name: employee-gateway
     rules:
@@ -8,15 +9,21 @@ groups:
         labels: { severity: page }
         annotations: { summary: 'Gateway {{ $labels.instance }} is down' }
       - alert: NoLeader
-        expr: max(employee_gateway_node_is_leader) == 0
+        expr: max by (shard) (employee_gateway_node_is_leader) == 0
         for: 10s
         labels: { severity: page }
-        annotations: { summary: 'No gateway sees a writable leader: writes are not possible' }
+        annotations:
+          {
+            summary: 'No gateway sees a writable leader{{ with $labels.shard }} of {{ . }}{{ end }}: writes are not possible',
+          }
       - alert: GatewayCannotReachLeader
-        expr: sum by (instance) (employee_gateway_node_is_leader) == 0 and on () max(employee_gateway_node_is_leader) == 1
+        expr: sum by (shard, instance) (employee_gateway_node_is_leader) == 0 and on (shard) max by (shard) (employee_gateway_node_is_leader) == 1
         for: 30s
         labels: { severity: page }
-        annotations: { summary: 'Gateway {{ $labels.instance }} cannot reach the leader, others can' }
+        annotations:
+          {
+            summary: 'Gateway {{ $labels.instance }} cannot reach the leader{{ with $labels.shard }} of {{ . }}{{ end }}, others can',
+          }
       - alert: RequestsTimingOut
         expr: rate(employee_gateway_requests_total{result=~"expired|refused"}[5m]) > 0
         for: 1m
@@ -44,7 +51,7 @@ groups:
         annotations:
           { summary: '{{ $labels.instance }} rejects many operations: limits exceeded, or no valid token' }
       - alert: NodeUnreachable
-        expr: max by (node) (employee_gateway_node_reachable) == 0
+        expr: max by (shard, node) (employee_gateway_node_reachable) == 0
         for: 1m
         labels: { severity: ticket }
         annotations:
@@ -55,12 +62,12 @@ groups:
         labels: { severity: ticket }
         annotations: { summary: 'Gateway {{ $labels.instance }} cannot reach {{ $labels.node }}, others can' }
       - alert: NodeMemoryLow
-        expr: max by (node) (employee_gateway_node_memory_used_ratio) > 0.8 or sum by (node) (increase(employee_gateway_node_call_failures_total{reason="OUT_OF_MEMORY"}[5m])) > 0
+        expr: max by (shard, node) (employee_gateway_node_memory_used_ratio) > 0.8 or sum by (shard, node) (increase(employee_gateway_node_call_failures_total{reason="OUT_OF_MEMORY"}[5m])) > 0
         labels: { severity: page }
         annotations:
           { summary: 'Node {{ $labels.node }} is almost out of memory: without memory, writes fail' }
       - alert: ClockSkew
-        expr: max by (node, instance) (abs(employee_gateway_node_clock_skew_seconds)) > 1
+        expr: max by (shard, node, instance) (abs(employee_gateway_node_clock_skew_seconds)) > 1
         for: 1m
         labels: { severity: ticket }
         annotations:
@@ -70,7 +77,7 @@ groups:
       # Only links from the leader: all healthy nodes lose their links from a follower that fails.
       - alert: ReplicationStopped
         expr: |
-          min by (node, peer) (employee_gateway_replication_up) == 0
+          min by (shard, node, peer) (employee_gateway_replication_up) == 0
           and on (peer) label_replace(employee_gateway_node_is_leader == 1, "peer", "$1", "node", "(.+)")
         for: 2m
         labels: { severity: ticket }
@@ -79,16 +86,16 @@ groups:
       # Broken links that neither NodeUnreachable nor ReplicationStopped explains.
       - alert: ReplicationLinkDown
         expr: |
-          min by (node, peer) (employee_gateway_replication_up) == 0
+          min by (shard, node, peer) (employee_gateway_replication_up) == 0
           and on (peer) label_replace(employee_gateway_node_reachable == 1, "peer", "$1", "node", "(.+)")
-          unless on () ALERTS{alertname="ReplicationStopped"}
+          unless on (shard) ALERTS{alertname="ReplicationStopped"}
         for: 2m
         labels: { severity: ticket }
         annotations: { summary: 'The replication link from {{ $labels.peer }} to {{ $labels.node }} is down' }
       # Tarantool's lag includes the difference between the two clocks.
       - alert: ReplicationLags
         expr: |
-          max by (node, peer) (
+          max by (shard, node, peer) (
             (employee_gateway_replication_lag_seconds > 5)
             - on (instance, node) group_left () employee_gateway_node_clock_skew_seconds
             + on (instance, peer) group_left () label_replace(employee_gateway_node_clock_skew_seconds, "peer", "$1", "node", "(.+)")
@@ -98,9 +105,12 @@ groups:
         labels: { severity: ticket }
         annotations: { summary: 'Node {{ $labels.node }} is {{ $value }} s behind {{ $labels.peer }}' }
       - alert: LeaderFlapping
-        expr: max(increase(employee_gateway_leadership_changes_total{kind="elected"}[15m])) > 3
+        expr: max by (shard) (increase(employee_gateway_leadership_changes_total{kind="elected"}[15m])) > 3
         labels: { severity: ticket }
-        annotations: { summary: 'More than three elections within 15 minutes' }
+        annotations:
+          {
+            summary: 'More than three elections{{ with $labels.shard }} of {{ . }}{{ end }} within 15 minutes',
+          }
       - alert: EventLoopLag
         expr: nodejs_eventloop_lag_p99_seconds{job="employee-gateway"} > 0.2
         for: 2m
@@ -111,7 +121,33 @@ groups:
         labels: { severity: ticket }
         annotations: { summary: 'Gateway {{ $labels.instance }} drops log lines' }
       - alert: DeclarationProblems
-        expr: max(employee_gateway_declaration_problems) > 0
+        expr: max by (shard) (employee_gateway_declaration_problems) > 0
         for: 1m
         labels: { severity: ticket }
-        annotations: { summary: 'The data contradicts config.yaml in {{ $value }} places' }
+        annotations:
+          {
+            summary: 'The data{{ with $labels.shard }} of {{ . }}{{ end }} contradicts config.yaml in {{ $value }} places',
+          }
+      # Shards report at different moments, so moving buckets can appear as missing or duplicated.
+      - alert: BucketsMissing
+        expr: |
+          employee_gateway_buckets_missing > 0
+          unless on (instance) changes(employee_gateway_buckets{state="active"}[2m]) > 0
+          unless on (instance) max by (shard, instance) (employee_gateway_node_is_leader) == 0
+        for: 1m
+        labels: { severity: page }
+        annotations: { summary: 'Gateway {{ $labels.instance }} finds {{ $value }} buckets on no shard' }
+      - alert: BucketsDuplicated
+        expr: |
+          min(employee_gateway_buckets_duplicated) > 0
+          unless on () changes(employee_gateway_buckets{state="active"}[2m]) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations: { summary: '{{ $value }} buckets are on several shards' }
+      - alert: BucketMoveStuck
+        expr: |
+          (max(employee_gateway_buckets_to_move) > 0 or max(employee_gateway_buckets{state!="active"}) > 0)
+          unless on () changes(employee_gateway_buckets{state="active"}[2m]) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations: { summary: 'Buckets have to move, but none has moved for 5 minutes' }

@@ -13,6 +13,7 @@ import type { Space } from '../records/space.js';
 export const fieldPermissionsOf = (spaces: readonly Space[]): RequiredPermissions => ({
   ...requiredPermissionsOf(spaces),
   'Query.topology': ['cluster:read'],
+  'Query.topologies': ['cluster:read'],
   'Query.leadershipHistory': ['cluster:read'],
   'Mutation.transferLeadership': ['cluster:manage'],
   'Subscription.leadershipChanged': ['cluster:read'],

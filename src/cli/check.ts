@@ -4,11 +4,12 @@ import { readConfiguration } from '../config/configuration.js';
 import { loadOperations } from '../operations/load.js';
 import { openTerminal } from '../terminal.js';
 import { clusterChecks } from './checks/cluster-checks.js';
-import { gatherClusterFacts } from './checks/cluster-facts.js';
-import { renderFindings, runChecks, summarize, toJson } from './checks/findings.js';
+import { type ClusterFacts, factsByShard, gatherClusterFacts } from './checks/cluster-facts.js';
+import { type CheckFinding, renderFindings, runChecks, summarize, toJson } from './checks/findings.js';
 import { nodeConfigChecks } from './checks/node-config-checks.js';
 import { plainChecks } from './checks/plain-checks.js';
 import { gatherSettingsFacts, settingsChecks } from './checks/settings-checks.js';
+import { shardingChecks } from './checks/sharding-checks.js';
 import { timingChecks } from './checks/timing-checks.js';
 import { readEnvironment } from './environment-file.js';
 import { readOrReport } from './run-command.js';
@@ -24,13 +25,20 @@ export async function check(options: readonly string[], environmentFile?: string
   if (facts === null) return 2;
   const findings = [...runChecks(settingsChecks, facts)];
   if (!options.includes('--settings')) {
-    const clusterFacts = await gatherClusterFacts(facts, systemClock);
-    const checks = facts.cluster.isPlain
-      ? plainChecks
-      : { ...clusterChecks, ...nodeConfigChecks, ...timingChecks };
-    findings.unshift(...runChecks(checks, clusterFacts));
+    findings.unshift(...checkCluster(await gatherClusterFacts(facts, systemClock)));
   }
   const terminal = openTerminal(process.stdout, process.env);
   terminal.say(options.includes('--json') ? toJson(findings) : renderFindings(findings, terminal.paint));
   return summarize(findings).ok ? 0 : 1;
+}
+
+/** The findings of each replica set, then those of the whole cluster. */
+export function checkCluster(facts: ClusterFacts): readonly CheckFinding[] {
+  const { isPlain, bucketCount } = facts.cluster;
+  const ofEach = isPlain ? plainChecks : { ...clusterChecks, ...nodeConfigChecks };
+  const ofAll = isPlain ? shardingChecks : { ...shardingChecks, ...timingChecks };
+  const ofShards = [...factsByShard(facts)].flatMap(([shard, own]) =>
+    runChecks(ofEach, own).map((finding) => (bucketCount === null ? finding : { shard, ...finding })),
+  );
+  return [...ofShards, ...runChecks(ofAll, facts)];
 }

@@ -1,11 +1,13 @@
 import { systemClock, timeoutSignal } from '../clock.js';
-import { readConfiguration } from '../config/configuration.js';
+import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { silentLog } from '../observability/log.js';
 import { nodeOpenerOf } from '../plain/plain-node.js';
-import { openReplicaSet } from '../replicaset/open-replica-set.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { waitForView } from '../replicaset/replica-set.js';
-import { openTerminal } from '../terminal.js';
+import { type BucketReport, reportBuckets } from '../shards/bucket-report.js';
+import { OpenShards } from '../shards/open-shards.js';
+import { openTerminal, type Paint } from '../terminal.js';
+import { renderBuckets } from './buckets-text.js';
 import { readEnvironment } from './environment-file.js';
 import { renderSummaryLine, renderTopology } from './topology-text.js';
 
@@ -21,29 +23,56 @@ export async function topology(
   options: readonly string[],
   environmentFile?: string,
 ): Promise<number> {
-  const { settings, cluster, login } = await readConfiguration(await readEnvironment(environmentFile));
-  const { nodes } = cluster;
-  const replicaSet = openReplicaSet({
+  const configuration = await readConfiguration(await readEnvironment(environmentFile));
+  const shards = await readViews(configuration, signal);
+  const { bucketCount } = configuration.cluster;
+  const report = bucketCount === null ? null : reportBuckets(bucketCount, shards);
+  const terminal = openTerminal(process.stdout, process.env);
+  terminal.say(options.includes('--json') ? toJson(shards, report) : toText(shards, report, terminal.paint));
+  return shards.every(({ view }) => explainNotWritable(view) === null) ? 0 : 1;
+}
+
+type ShardViews = readonly { readonly name: string; readonly view: ReplicaSetView }[];
+
+async function readViews(
+  { settings, cluster, login }: Configuration,
+  signal: AbortSignal,
+): Promise<ShardViews> {
+  const shards = new OpenShards({
     ...settings,
     ...login,
-    nodes,
-    openNode: nodeOpenerOf(cluster),
+    cluster,
+    createNodeOpener: () => nodeOpenerOf(cluster),
     clock: systemClock,
     log: silentLog,
   });
   try {
-    replicaSet.start();
-    await waitForView(replicaSet, isComplete, timeoutSignal(timeoutMs, signal)).catch(() => {});
+    shards.start();
+    await Promise.allSettled(
+      shards.all.map(({ replicaSet }) =>
+        waitForView(replicaSet, isComplete, timeoutSignal(timeoutMs, signal)),
+      ),
+    );
   } finally {
-    await replicaSet.stop();
+    await shards.stop();
   }
-  const { view } = replicaSet;
-  const terminal = openTerminal(process.stdout, process.env);
-  if (options.includes('--json')) {
-    terminal.say(JSON.stringify({ name: cluster.name, ...view }, null, 2));
-  } else {
-    terminal.say(`${renderTopology(cluster.name, view, terminal.paint)}\n`);
-    terminal.say(renderSummaryLine(view, terminal.paint));
-  }
-  return explainNotWritable(view) === null ? 0 : 1;
+  return shards.all.map(({ name, replicaSet: { view } }) => ({ name, view }));
+}
+
+function toText(shards: ShardViews, report: BucketReport | null, paint: Paint): string {
+  return [
+    ...shards.flatMap(({ name, view }) => [
+      renderTopology(name, view, paint),
+      renderSummaryLine(view, paint),
+    ]),
+    ...(report === null ? [] : [renderBuckets(report, paint)]),
+  ].join('\n\n');
+}
+
+function toJson(views: ShardViews, report: BucketReport | null): string {
+  const shards = views.map(({ name, view }) => ({ name, ...view }));
+  if (report === null) return JSON.stringify(shards[0], null, 2);
+  const { count, toMove, isMoving, missing, duplicated } = report;
+  const buckets = { count, toMove, isMoving, missing: missing.text, duplicated: duplicated.text };
+  return JSON.stringify({ shards, buckets }, null, 2);
 }

@@ -55,7 +55,7 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
 
   const changes = new ChangeFeed({ replicaSet, clock });
   const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
-  const leadership = createLeadershipFeed(replicaSet, clock);
+  const leadership = createLeadershipFeed(shards, clock);
 
   return ({ requestId, idempotencyKey, signal, identity, transport, byGet, traceContext = null }) => {
     const { subject } = identity;
@@ -77,7 +77,6 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
       changes,
       readModes: new Map(),
       leadership,
-      operator: replicaSet,
       idempotencyKeys: new IdempotencyKeys(idempotencyKey),
       // A replay reveals whether its values equal the first ones, so only the owner can replay what it may not read.
       repeatableBy: privatePermissions.every((each) => identity.permissions.has(each)) ? null : subject,

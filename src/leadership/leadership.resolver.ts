@@ -1,25 +1,40 @@
-import { Arg, Ctx, Int, Mutation, Query, Resolver, Root, Subscription } from 'type-graphql';
+import { Arg, Ctx, Extensions, Int, Mutation, Query, Resolver, Root, Subscription } from 'type-graphql';
 import { BadInputError } from '../errors.js';
-import type { ReplicaSetAdmin } from '../replicaset/replica-set.js';
+import type { Shard, Shards } from '../shards/shards.js';
 import type { LeadershipFeed } from './feed.js';
-import { LeadershipChange, TopologySnapshot } from './leadership.type.js';
+import { costOfShards, LeadershipChange, TopologySnapshot } from './leadership.type.js';
 import { Topology } from './topology.type.js';
 
 export interface LeadershipContext {
   readonly deadlineAt: number;
   readonly leadership: LeadershipFeed;
-  readonly operator: ReplicaSetAdmin;
+  readonly shards: Shards;
 }
 
 interface Subscriber {
   readonly context: LeadershipContext;
+  readonly args: { readonly shard?: string | null };
 }
+
+const ShardArg = () =>
+  Arg('shard', () => String, {
+    nullable: true,
+    description: 'Name of a replica set. Default: the first in `config.yaml`.',
+  });
 
 @Resolver()
 export class LeadershipResolver {
   @Query(() => Topology, { description: 'Nodes and replication, as last observed by this gateway.' })
-  topology(@Ctx() { leadership }: LeadershipContext): Topology {
-    return leadership.topology();
+  topology(@Ctx() { leadership }: LeadershipContext, @ShardArg() shard?: string | null): Topology {
+    return leadership.of(shard).topology();
+  }
+
+  @Query(() => [Topology], {
+    description: 'The topology of each shard, in the order of `config.yaml`. One entry without sharding.',
+  })
+  @Extensions({ cost: costOfShards })
+  topologies(@Ctx() { leadership }: LeadershipContext): readonly Topology[] {
+    return leadership.topologies();
   }
 
   @Query(() => [LeadershipChange], {
@@ -33,32 +48,34 @@ export class LeadershipResolver {
     })
     last: number | null,
     @Ctx() { leadership }: LeadershipContext,
+    @ShardArg() shard?: string | null,
   ): readonly LeadershipChange[] {
-    return leadership.history(last ?? 20);
+    return leadership.of(shard).history(last ?? 20);
   }
 
   @Mutation(() => Topology, {
     nullable: true,
     description:
-      'Makes a node the leader, and returns when it accepts writes. Other requests wait briefly, and do not fail. ' +
+      'Makes a node the leader of its replica set, and returns when it accepts writes. Other requests wait briefly, and do not fail. ' +
       'Fails with TRANSFER_REFUSED and a reason if the node cannot lead now.',
   })
   async transferLeadership(
     @Arg('to', () => String, { description: 'Name of the new leader.' }) to: string,
-    @Ctx() { leadership, operator, deadlineAt }: LeadershipContext,
+    @Ctx() { leadership, shards, deadlineAt }: LeadershipContext,
   ): Promise<Topology> {
-    checkTransferTarget(to, leadership.topology());
-    await operator.transferLeadership(to, { deadlineAt });
-    return leadership.topology();
+    const { name, replicaSet } = shardOfTarget(to, shards);
+    const feed = leadership.of(name);
+    await replicaSet.transferLeadership(to, { deadlineAt });
+    return feed.topology();
   }
 
   @Subscription(() => LeadershipChange, {
     description:
       'Sends the current leader, then an event whenever a leader is lost or elected, in order. ' +
       'A slow subscriber gets only the newest event.',
-    subscribe: ({ context }: Subscriber) => context.leadership.leadershipChanges(),
+    subscribe: ({ context, args }: Subscriber) => context.leadership.of(args.shard).leadershipChanges(),
   })
-  leadershipChanged(@Root() change: LeadershipChange): LeadershipChange {
+  leadershipChanged(@Root() change: LeadershipChange, @ShardArg() _shard?: string | null): LeadershipChange {
     return change;
   }
 
@@ -66,9 +83,9 @@ export class LeadershipResolver {
     description:
       'Sends the current topology, and sends it again whenever it changes. Changes of only `lsn`, lag or other times ' +
       'cause no event. A slow subscriber gets only the newest state.',
-    subscribe: ({ context }: Subscriber) => context.leadership.topologyChanges(),
+    subscribe: ({ context, args }: Subscriber) => context.leadership.of(args.shard).topologyChanges(),
   })
-  topologyChanged(@Root() topology: Topology): Topology {
+  topologyChanged(@Root() topology: Topology, @ShardArg() _shard?: string | null): Topology {
     return topology;
   }
 
@@ -84,7 +101,11 @@ export class LeadershipResolver {
 }
 
 /** @throws BadInputError */
-function checkTransferTarget(to: string, { nodes }: Topology): void {
-  const names = nodes.map(({ name }) => name);
-  if (!names.includes(to)) throw new BadInputError('to', `must be one of ${names.join(', ')}`);
+function shardOfTarget(to: string, { all }: Shards): Shard {
+  const shard = all.find((each) => nodeNamesOf(each).includes(to));
+  if (shard !== undefined) return shard;
+  throw new BadInputError('to', `must be one of ${all.flatMap(nodeNamesOf).join(', ')}`);
 }
+
+const nodeNamesOf = ({ replicaSet }: Shard): readonly string[] =>
+  replicaSet.view.nodes.map(({ name }) => name);

@@ -26,8 +26,8 @@ export function nodeNamed(name: string | null, view: ReplicaSetView): ClusterNod
   return node === undefined ? null : nodeOf(node, view);
 }
 
-/** Equal for views that differ only in what changes with every poll: log positions, lag, times and moving buckets. */
-export function digestOf({ term, leader, nodes, declarationProblems }: Topology): string {
+/** Equal for views that differ only in what changes with every poll: log positions, lag, idle times, uptimes and times of day. */
+export function digestOf({ term, leader, nodes, declarationProblems, buckets }: Topology): string {
   const facts = nodes.map(
     ({ name, uri, role, writable, readOnlyReason, version, term: own, replication }) => [
       name,
@@ -40,7 +40,7 @@ export function digestOf({ term, leader, nodes, declarationProblems }: Topology)
       replication.map(({ peer, upstream, downstream }) => [peer, upstream?.status, downstream?.status]),
     ],
   );
-  return JSON.stringify([term, leader?.name, facts, declarationProblems]);
+  return JSON.stringify([term, leader?.name, facts, declarationProblems, buckets]);
 }
 
 function nodeOf({ name, uri, reach, status, lastSeenAt }: NodeView, view: ReplicaSetView): ClusterNode {

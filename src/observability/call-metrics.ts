@@ -1,32 +1,39 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
-import type { ClusterSource } from './cluster-source.js';
+import type { ClusterSource, ReplicaSetSource } from './cluster-source.js';
 import { Children, durationBuckets, prefix } from './prometheus.js';
 
 /** Measures the calls of functions on nodes. Returns a function that stops it. */
-export function observeCalls(registry: Registry, { onCall }: Pick<ClusterSource, 'onCall'>): () => void {
+export function observeCalls(
+  registry: Registry,
+  cluster: ClusterSource<Pick<ReplicaSetSource, 'onCall'>>,
+): () => void {
   const durations = new Histogram({
     name: `${prefix}node_call_duration_seconds`,
     help: 'Time from sending a call to a node until its reply or its failure',
-    labelNames: ['node', 'function'],
+    labelNames: ['shard', 'node', 'function'],
     buckets: durationBuckets,
     registers: [registry],
   });
   const failures = new Counter({
     name: `${prefix}node_call_failures_total`,
     help: 'Failed calls to nodes, by reason; most of them are retried on the leader',
-    labelNames: ['node', 'reason'],
+    labelNames: ['shard', 'node', 'reason'],
     registers: [registry],
   });
   const retries = new Counter({
     name: `${prefix}retries_total`,
     help: 'Calls to nodes that retry a failed call',
-    labelNames: ['function'],
+    labelNames: ['shard', 'function'],
     registers: [registry],
   });
-  const durationsOf = new Children((node: string, fn: string) => durations.labels({ node, function: fn }));
-  return onCall(({ node, fn, attempt, durationMs, failure }) => {
-    durationsOf.get(node, fn).observe(durationMs / 1_000);
-    if (failure !== null) failures.inc({ node, reason: failure.code });
-    if (attempt > 1) retries.inc({ function: fn });
+  return cluster.attach((replicaSet, label) => {
+    const durationsOf = new Children((node: string, fn: string) =>
+      durations.labels({ ...label, node, function: fn }),
+    );
+    return replicaSet.onCall(({ node, fn, attempt, durationMs, failure }) => {
+      durationsOf.get(node, fn).observe(durationMs / 1_000);
+      if (failure !== null) failures.inc({ ...label, node, reason: failure.code });
+      if (attempt > 1) retries.inc({ ...label, function: fn });
+    });
   });
 }

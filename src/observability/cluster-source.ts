@@ -1,5 +1,25 @@
-/** A replica set as metrics and traces read it. */
-export interface ClusterSource {
+/** The shards as metrics and traces read them. */
+export interface ClusterSource<R> {
+  /** Calls `attach` for each shard, also for later ones, and its result when that is removed. Returns a function that detaches all. */
+  attach(attach: (replicaSet: R, label: ShardLabel) => () => void): () => void;
+  /** Null without `sharding`. */
+  readonly readBuckets: (() => ObservedBuckets) | null;
+}
+
+/** Empty without `sharding`. */
+export type ShardLabel = { readonly shard?: string };
+
+export interface ObservedBuckets {
+  readonly shards: readonly {
+    readonly name: string;
+    readonly buckets: Counts<'active' | 'sending' | 'receiving' | 'garbage'> | null;
+  }[];
+  readonly missing: Counts<'size'>;
+  readonly duplicated: Counts<'size'>;
+  readonly toMove: number;
+}
+
+export interface ReplicaSetSource {
   readonly view: {
     readonly term: number;
     readonly leader: string | null;

@@ -23,7 +23,13 @@ import {
 import { BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-base';
 import type { Logger } from 'pino';
 import { withDeprecatedKeys } from '../deprecated-names.js';
-import type { ClusterSource } from './cluster-source.js';
+import type {
+  ClusterSource,
+  FinishedCall,
+  FinishedWait,
+  ReplicaSetSource,
+  ShardLabel,
+} from './cluster-source.js';
 import type { ObservedOperation, OperationObserver } from './operation-observer.js';
 
 export interface Tracing {
@@ -36,7 +42,7 @@ export interface TracingOptions {
   /** The OTLP/HTTP endpoint of a collector. */
   readonly url: string;
   readonly logger: Logger;
-  readonly source: Pick<ClusterSource, 'onCall' | 'onWait'>;
+  readonly source: ClusterSource<Pick<ReplicaSetSource, 'onCall' | 'onWait'>>;
 }
 
 /** Less than the time after which src/cli/serve.ts forces the exit: a collector can be silent. */
@@ -110,12 +116,13 @@ export function traceOperations({ tracer, propagator, source }: OperationTracesO
     return tracer.startSpan(name, { ...options, startTime: performance.now() - durationMs }, parent);
   }
 
-  const stopCalls = source.onCall(({ node, fn, attempt, durationMs, failure }) => {
+  function traceCall({ node, fn, attempt, durationMs, failure }: FinishedCall, { shard }: ShardLabel): void {
     const span = startSpan(fn, durationMs, {
       kind: SpanKind.CLIENT,
       attributes: {
         'db.system.name': 'tarantool',
         'db.operation.name': fn,
+        'employee_gateway.shard': shard,
         'employee_gateway.node': node,
         'employee_gateway.attempt': attempt,
         'employee_gateway.outcome': failure === null ? 'answered' : failure.outcome,
@@ -124,15 +131,20 @@ export function traceOperations({ tracer, propagator, source }: OperationTracesO
     });
     if (failure !== null) span?.setStatus({ code: SpanStatusCode.ERROR });
     span?.end(performance.now());
-  });
-  const stopWaits = source.onWait(({ target, durationMs, result }) => {
+  }
+
+  function traceWait({ target, durationMs, result }: FinishedWait, { shard }: ShardLabel): void {
     startSpan(`wait for ${target}`, durationMs, {
       attributes: withDeprecatedKeys({
+        'employee_gateway.shard': shard,
         'employee_gateway.target': target,
         'employee_gateway.result': result,
       }),
     })?.end(performance.now());
-  });
+  }
+
+  const stopCalls = source.attach((replicaSet, label) => replicaSet.onCall((call) => traceCall(call, label)));
+  const stopWaits = source.attach((replicaSet, label) => replicaSet.onWait((wait) => traceWait(wait, label)));
 
   const observer: OperationObserver = {
     received(operation) {

@@ -143,6 +143,7 @@ export const builtInNames: readonly string[] = [
   'Subscription',
   'Topology',
   'Query.leadershipHistory',
+  'Query.topologies',
   'Query.topology',
   ...[...fieldScalars]
     .filter((scalar) => scalar !== jsonScalar && scalar !== base64Scalar)

@@ -64,7 +64,10 @@ export interface LeadershipEvent {
 }
 
 /** As the leader reports them, or else any reachable node; null if none does. */
-export function bucketStatusOf({ leader, nodes }: ReplicaSetView): BucketStatus | null {
+export function bucketStatusOf({
+  leader,
+  nodes,
+}: Pick<ReplicaSetView, 'leader' | 'nodes'>): BucketStatus | null {
   const reporting = nodes.filter(({ reach, status }) => reach === 'reachable' && status?.buckets);
   return (reporting.find(({ name }) => name === leader) ?? reporting[0])?.status?.buckets ?? null;
 }

@@ -48,10 +48,21 @@ export interface DiagnosedNode extends ReachableNode {
 /** Queries all nodes at once. Always resolves, within seconds. */
 export async function gatherClusterFacts(configuration: Configuration, clock: Clock): Promise<ClusterFacts> {
   const { settings, cluster, login } = configuration;
-  const access = { login, clock, openNode: nodeOpenerOf(cluster) };
-  const nodes = await Promise.all(cluster.nodes.map((node) => queryNode(node, access)));
-  return { settings, cluster, login, nodes };
+  const queries = cluster.replicaSets.flatMap(({ nodes }) => {
+    const access = { login, clock, openNode: nodeOpenerOf(cluster) };
+    return nodes.map((node) => queryNode(node, access));
+  });
+  return { settings, cluster, login, nodes: await Promise.all(queries) };
 }
+
+/** By the name of each replica set, the facts with its nodes only. */
+export const factsByShard = (facts: ClusterFacts): ReadonlyMap<string, ClusterFacts> =>
+  new Map(
+    facts.cluster.replicaSets.map(({ name, nodes: members }) => {
+      const nodes = facts.nodes.filter((node) => members.some((member) => member.name === node.name));
+      return [name, { ...facts, nodes }];
+    }),
+  );
 
 export const reachableNodes = ({ nodes }: ClusterFacts): readonly ReachableNode[] =>
   nodes.flatMap(({ name, result }) => (result.kind === 'reply' ? [{ name, ...result }] : []));

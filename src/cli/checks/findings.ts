@@ -13,8 +13,10 @@ export const warning = (text: string, fix: string): Finding => ({ level: 'warnin
 export const error = (text: string, fix: string): Finding => ({ level: 'error', text, fix });
 
 /** A finding with the id of its check. */
-interface CheckFinding extends Finding {
+export interface CheckFinding extends Finding {
   readonly item: string;
+  /** Only with `sharding`, if the finding concerns one shard. */
+  readonly shard?: string;
 }
 
 export interface Check<Facts> {
@@ -33,13 +35,13 @@ export function runChecks<Facts>(
   );
 }
 
-const colors = { ok: 'green', warning: 'yellow', error: 'red' } as const;
+export const colors = { ok: 'green', warning: 'yellow', error: 'red' } as const;
 
 /** A line for each finding, followed by its fix, and a summary. */
 export function renderFindings(findings: readonly CheckFinding[], paint: Paint): string {
   const lines = alignColumns(
-    findings.flatMap(({ level, item, text, fix }) => [
-      [level, item, text],
+    findings.flatMap(({ level, item, shard, text, fix }) => [
+      [level, item, shard === undefined ? text : `${shard}: ${text}`],
       ...(fix === null ? [] : [['', '', `Fix: ${fix}`]]),
     ]),
   ).map((line) => line.replace(/^\w+/, (level) => (isLevel(level) ? paint(colors[level], level) : level)));

@@ -1,0 +1,20 @@
+import type { BucketReport } from '../shards/bucket-report.js';
+import { type Paint, alignColumns } from '../terminal.js';
+import { colors } from './checks/findings.js';
+import { checkBuckets } from './checks/sharding-checks.js';
+
+const columns = ['active', 'target', 'sending', 'receiving', 'garbage'] as const;
+
+/** A row for each shard, then what is wrong or in progress. */
+export function renderBuckets(report: BucketReport, paint: Paint): string {
+  const [header = '', ...rows] = alignColumns([
+    [' ', 'shard', ...columns],
+    ...report.shards.map(({ name, buckets }) => [
+      ' ',
+      name,
+      ...columns.map((column) => String(buckets?.[column] ?? '-')),
+    ]),
+  ]);
+  const findings = checkBuckets(report).map(({ level, text }) => paint(colors[level], text));
+  return [paint('bold', 'Buckets'), '', paint('dim', header), ...rows, '', ...findings].join('\n');
+}

@@ -1,0 +1,91 @@
+import { type BucketReport, reportBuckets } from '../../shards/bucket-report.js';
+import type { BucketSet } from '../../shards/bucket-set.js';
+import type { Right } from '../../tarantool/node-diagnosis.js';
+import {
+  type ClusterFacts,
+  diagnosedNodes,
+  factsByShard,
+  groupBy,
+  leadershipOf,
+  namesOf,
+  reachableNodes,
+} from './cluster-facts.js';
+import { type Check, type Finding, error, ok, warning } from './findings.js';
+
+/** Of all shards together. A cluster without vshard has no finding. */
+export const shardingChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+  sharding: {
+    rule: 'Nodes and gateway have the same `sharding.bucket_count`, or none.',
+    run: (facts) => {
+      const own = describeCount(facts.cluster.bucketCount);
+      return [...groupBy(reachableNodes(facts), ({ status }) => describeCount(status.buckets?.count ?? null))]
+        .filter(([count]) => count !== own)
+        .map(([count, nodes]) =>
+          error(
+            `${count} on ${namesOf(nodes)}, but ${own} in CLUSTER_CONFIG`,
+            'use the same config.yaml for nodes and gateway, and restart the nodes before the gateways',
+          ),
+        );
+    },
+  },
+  buckets: {
+    rule: 'Every bucket is on exactly one shard, and every shard has its share.',
+    run: (facts) => {
+      const { bucketCount } = facts.cluster;
+      if (bucketCount === null) return [];
+      const shards = [...factsByShard(facts)].map(([name, own]) => {
+        const { leader, views } = leadershipOf(own);
+        return { name, view: { leader, nodes: views } };
+      });
+      return checkBuckets(reportBuckets(bucketCount, shards));
+    },
+  },
+  'vshard-rights': {
+    rule: 'The user of the gateway cannot call the functions of vshard, which run as `admin`.',
+    run: (facts) => {
+      const nodes = diagnosedNodes(facts).filter(({ diagnosis: { rights, publicRights } }) =>
+        [...rights, ...publicRights].some(isOfVshard),
+      );
+      if (nodes.length === 0) return [];
+      const { user } = facts.login;
+      return error(
+        `${user} can call vshard.storage on ${namesOf(nodes)}: its functions have the privileges of admin`,
+        `revoke them and the role sharding from ${user} and public, also in config.yaml; give iproto.advertise.sharding its own user`,
+      );
+    },
+  },
+};
+
+const describeCount = (count: number | null): string => (count === null ? 'no sharding' : `${count} buckets`);
+
+const isOfVshard = ({ name, privileges }: Right): boolean =>
+  name.startsWith('vshard.storage.') && privileges.split(',').includes('execute');
+
+const ifStuck = 'wait; without progress, see BucketMoveStuck in docs/runbook.md';
+
+/** At least one finding. `topology` prints them, too. */
+export function checkBuckets(report: BucketReport): readonly Finding[] {
+  const { count, shards, missing, duplicated, toMove, isMoving } = report;
+  const misplaced = (buckets: BucketSet, where: string, alert: string): readonly Finding[] => {
+    if (buckets.size === 0) return [];
+    const text = `${buckets.size} of ${count} buckets on ${where}: ${abbreviate(buckets.text)}`;
+    const fix = `see ${alert} in docs/runbook.md`;
+    return [
+      isMoving
+        ? warning(`${text} (they can be moving)`, `check again; if they are the same, ${fix}`)
+        : error(text, fix),
+    ];
+  };
+  const found = [
+    ...misplaced(missing, 'no reachable shard', 'BucketsMissing'),
+    ...misplaced(duplicated, 'several shards', 'BucketsDuplicated'),
+    ...shards.flatMap(({ name, buckets }) =>
+      buckets?.preparing == null ? [] : warning(`${name} is preparing: ${buckets.preparing}`, ifStuck),
+    ),
+  ];
+  if (toMove > 0) found.push(warning(`${toMove} of ${count} buckets left to move`, ifStuck));
+  else if (isMoving) found.push(warning('the last moves of buckets are not finished', ifStuck));
+  return found.length > 0 ? found : [ok(`${count} buckets, each on one shard`)];
+}
+
+const abbreviate = (ranges: string): string => ranges.replace(/^((?:[^,]+,){10}).+/, '$1...');

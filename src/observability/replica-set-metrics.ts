@@ -1,0 +1,168 @@
+import type { Registry } from 'prom-client';
+import type { Clock } from '../clock.js';
+import { withDeprecatedKeys } from '../deprecated-names.js';
+import type { ClusterSource, ReplicaSetSource, ShardLabel } from './cluster-source.js';
+import { addCounter, addGauge, type Description, type Sample } from './prometheus.js';
+
+type Source = Pick<ReplicaSetSource, 'view' | 'counts' | 'onLeadership'>;
+
+interface Metric extends Description {
+  readonly read: (source: Source, elections: Elections) => readonly Sample[];
+}
+
+/** Adds the metrics that each shard has. Returns a function that removes their listeners. */
+export function observeReplicaSets(
+  registry: Registry,
+  cluster: ClusterSource<Source>,
+  clock: Clock,
+): () => void {
+  const shards = new Map<Source, { readonly label: ShardLabel; readonly elections: Elections }>();
+  for (const { read, labelNames = [], ...description } of metrics) {
+    const add = description.name.endsWith('_total') ? addCounter : addGauge;
+    add(registry, { ...description, labelNames: ['shard', ...labelNames] }, () =>
+      [...shards].flatMap(([source, { label, elections }]) =>
+        read(source, elections).map(([value, labels]): Sample => [value, { ...label, ...labels }]),
+      ),
+    );
+  }
+  return cluster.attach((source, label) => {
+    const elections = countElections(source, clock);
+    shards.set(source, { label, elections });
+    return () => {
+      shards.delete(source);
+      elections.stop();
+    };
+  });
+}
+
+type Elections = ReturnType<typeof countElections>;
+
+function countElections(source: Source, clock: Clock) {
+  const changes = { LOST: 0, ELECTED: 0 };
+  let totalMs = 0;
+  let leaderlessSince = source.view.leader === null ? clock.now() : null;
+  const leaderlessMs = () => totalMs + (leaderlessSince === null ? 0 : clock.now() - leaderlessSince);
+  const stop = source.onLeadership(
+    ({ kind }) => {
+      changes[kind] += 1;
+      totalMs = leaderlessMs();
+      leaderlessSince = kind === 'LOST' ? clock.now() : null;
+    },
+    { isBackground: true },
+  );
+  return { changes, leaderlessMs, stop };
+}
+
+const reachable = ({ view }: Source) => view.nodes.filter(({ reach }) => reach === 'reachable');
+
+const upstreams = (source: Source) =>
+  reachable(source).flatMap(({ name, status }) =>
+    (status?.replication ?? []).map(({ peer, upstream }) => ({ upstream, labels: { node: name, peer } })),
+  );
+
+/** A name that ends in `_total` is a counter. */
+const metrics: readonly Metric[] = [
+  {
+    name: 'leadership_changes_total',
+    help: 'Leaders that this gateway saw lost and elected',
+    labelNames: ['kind'],
+    read: (_, { changes }) =>
+      Object.entries(changes).map(([kind, count]) => [count, { kind: kind.toLowerCase() }]),
+  },
+  {
+    name: 'leaderless_seconds_total',
+    help: 'Time without a writable leader, up to now',
+    read: (_, { leaderlessMs }) => [[leaderlessMs() / 1000]],
+  },
+  {
+    name: 'term',
+    help: 'Highest term that a leader or a majority has confirmed',
+    read: ({ view }) => [[view.term]],
+  },
+  {
+    name: 'node_is_leader',
+    help: '1 for the writable leader, 0 for other nodes',
+    labelNames: ['node'],
+    read: ({ view }) => view.nodes.map(({ name }) => [Number(name === view.leader), { node: name }]),
+  },
+  {
+    name: 'declaration_problems',
+    help: 'Parts of the declared spaces that the leader cannot carry out, because the data contradicts them',
+    read: ({ view }) => [[view.declarationProblems?.length ?? 0]],
+  },
+  {
+    name: 'node_reachable',
+    help: '1 if this gateway can reach the node, else 0',
+    labelNames: ['node'],
+    read: ({ view }) => view.nodes.map(({ name, reach }) => [Number(reach === 'reachable'), { node: name }]),
+  },
+  {
+    name: 'replication_up',
+    help: '1 if the node replicates from the peer, else 0',
+    labelNames: ['node', 'peer'],
+    read: (source) =>
+      upstreams(source).map(({ upstream, labels }) => [Number(upstream?.status === 'follow'), labels]),
+  },
+  {
+    name: 'replication_lag_seconds',
+    help: 'Age of the last row that the node received from the peer',
+    labelNames: ['node', 'peer'],
+    read: (source) =>
+      upstreams(source).flatMap(({ upstream, labels }) =>
+        typeof upstream?.lagSeconds === 'number' ? [[upstream.lagSeconds, labels]] : [],
+      ),
+  },
+  {
+    name: 'node_memory_used_ratio',
+    help: 'Share of memtx.memory that rows and indexes use',
+    labelNames: ['node'],
+    read: (source) =>
+      reachable(source).flatMap(({ name, status }) =>
+        status?.memory == null ? [] : [[status.memory.used / status.memory.limit, { node: name }]],
+      ),
+  },
+  {
+    name: 'node_clock_skew_seconds',
+    help: "How far the node's clock is ahead of this gateway's; negative if it is behind",
+    labelNames: ['node'],
+    read: (source) =>
+      reachable(source).flatMap(({ name, clocksAhead }) =>
+        clocksAhead === null ? [] : [[clocksAhead.wallMs / 1000, { node: name }]],
+      ),
+  },
+  {
+    name: 'requests_total',
+    help: 'Requests to the replica set, by result',
+    labelNames: Object.keys(withDeprecatedKeys({ result: '' })),
+    read: ({ counts }) => {
+      const { completed, expired, cancelled, failed, refused } = counts.requests;
+      const results = { completed, expired, cancelled, failed, refused };
+      return Object.entries(results).map(([result, count]) => [count, withDeprecatedKeys({ result })]);
+    },
+  },
+  {
+    name: 'requests_in_flight',
+    help: 'Requests to the replica set without a result yet, queued ones included',
+    read: ({ counts }) => [[counts.requests.inFlight]],
+  },
+  {
+    name: 'buffered_requests_total',
+    help: 'Requests that had to wait for a node, by outcome of the wait; refused: the queue was full',
+    labelNames: ['outcome'],
+    read: ({ counts }) => {
+      const { drained, expired, cancelled, aborted, refused } = counts.buffer;
+      const outcomes = { drained, expired, cancelled, aborted, refused };
+      return Object.entries(outcomes).map(([outcome, count]) => [count, { outcome }]);
+    },
+  },
+  {
+    name: 'waiting_requests',
+    help: 'Requests that wait for a node',
+    read: ({ counts }) => [[counts.buffer.waiting]],
+  },
+  {
+    name: 'waiting_bytes',
+    help: 'Size of the arguments of requests that wait for a node',
+    read: ({ counts }) => [[counts.buffer.waitingBytes]],
+  },
+];

@@ -1,0 +1,49 @@
+import { bucketStatusOf, type ReplicaSetView } from '../replicaset/view.js';
+import type { BucketStatus } from '../tarantool/node-status.js';
+import { BucketSet } from './bucket-set.js';
+
+/**
+ * Where the buckets are, for operators. Shards report at different moments, so a bucket that is moving can appear as missing or
+ * duplicated.
+ */
+export interface BucketReport {
+  readonly count: number;
+  /** `buckets` is null if no reachable node reports them. */
+  readonly shards: readonly { readonly name: string; readonly buckets: BucketStatus | null }[];
+  /** On no shard that reports. */
+  readonly missing: BucketSet;
+  /** On several shards. */
+  readonly duplicated: BucketSet;
+  /** How many must arrive until every shard has its share; 0 if the shards are balanced. */
+  readonly toMove: number;
+  readonly isMoving: boolean;
+}
+
+interface ShardView {
+  readonly name: string;
+  readonly view: Pick<ReplicaSetView, 'leader' | 'nodes'>;
+}
+
+export function reportBuckets(count: number, views: readonly ShardView[]): BucketReport {
+  const shards = views.map(({ name, view }) => ({ name, buckets: bucketStatusOf(view) }));
+  const reported = shards.flatMap(({ buckets }) => buckets ?? []);
+  let [found, duplicated] = [BucketSet.none, BucketSet.none];
+  for (const { readable } of reported) {
+    const own = BucketSet.parse(readable);
+    duplicated = duplicated.union(found.intersection(own));
+    found = found.union(own);
+  }
+  const lacking = reported.reduce((sum, { active, target }) => sum + Math.max(0, target - active), 0);
+  return {
+    count,
+    shards,
+    missing: BucketSet.all(count).difference(found),
+    duplicated,
+    toMove: reported.every(isBalanced) ? 0 : lacking,
+    isMoving: reported.some(({ sending, receiving, garbage }) => sending + receiving + garbage > 0),
+  };
+}
+
+/** Targets are rounded, and by default vshard moves nothing for a difference of up to 1 %. */
+const isBalanced = ({ active, target }: BucketStatus): boolean =>
+  Math.abs(active - target) <= 1 + target / 100;
