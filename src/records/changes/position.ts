@@ -20,9 +20,14 @@ export function parsePosition(value: unknown): Position | null {
   return Number.isSafeInteger(number) && number >= 0 && Number.isSafeInteger(at) ? { number, at } : null;
 }
 
+/** Of a sharded space, by the name of the shard. A shard that is missing had no buckets at that time. */
+export type Positions = ReadonlyMap<string, Position>;
+
 /** A cursor is the name of the space, and a position for each replica set. It is valid with any filter. */
-export const encodeChangesCursor = ({ name }: Space, { number, at }: Position): string =>
-  encodeList([name, [number, at]]);
+export function encodeChangesCursor({ name }: Space, position: Position | Positions): string {
+  if ('number' in position) return encodeList([name, [position.number, position.at]]);
+  return encodeList([name, ...Array.from(position, ([shard, { number, at }]) => [number, at, shard])]);
+}
 
 /** @throws BadInputError, or CursorExpiredError for a cursor of several replica sets */
 export function decodeChangesCursor({ name, names }: Space, cursor: string): Position {

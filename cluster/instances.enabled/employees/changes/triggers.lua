@@ -112,7 +112,7 @@ end
 
 -- By the current name: a space keeps its triggers when it is renamed.
 local function on_replace(previous, row, name)
-    if observers[name] ~= nil and not is_replicated() then
+    if observers[name] ~= nil and not is_replicated() and transaction_id() ~= skipped then
         notify(observers[name], previous, row)
     end
 end
@@ -141,6 +141,6 @@ return {
     resume = resume,
     count = function() return seen.count end,
     notify_if_single = notify_if_single,
-    -- Saves the examination of the open transaction, which changes no observed space.
+    -- Hides the open transaction from the observers. Must precede its statements.
     skip_transaction = function() skipped = transaction_id() end,
 }
