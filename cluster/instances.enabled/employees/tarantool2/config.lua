@@ -1,6 +1,7 @@
 -- Reads the part of Tarantool 3's config.yaml that this application needs.
 local digest = require('digest')
 local fio = require('fio')
+local fun = require('fun')
 local yaml = require('yaml')
 local context = require('tarantool2.context')
 local options = require('tarantool2.options')
@@ -132,23 +133,34 @@ local function members_of(document, replicaset, replicaset_name)
     return members
 end
 
--- Of all replica sets, by name.
-local function instances_of(document)
-    local instances = {}
-    for group_name, group in pairs(document.groups) do
-        for replicaset_name, replicaset in pairs(options.get(group, 'replicasets') or {}) do
-            for name in pairs(options.get(replicaset, 'instances') or {}) do
-                instances[name] = {
-                    instance_name = name,
-                    replicaset_name = replicaset_name,
-                    group_name = group_name,
-                    scope = (scope_of(document, name)),
-                    uri = (uris_of(document, name)),
-                }
-            end
+local function is_storage(scope)
+    return fun.index('storage', options.get(scope, 'sharding.roles') or {}) ~= nil
+end
+
+-- Returns nil for a replica set that is no storage.
+local function shard_of(document, replicaset)
+    local shard
+    for name in pairs(options.get(replicaset, 'instances') or {}) do
+        local scope = scope_of(document, name)
+        if is_storage(scope) then
+            local login = (scope.iproto.advertise.sharding or scope.iproto.advertise.peer).login
+            local password = scope.credentials.users[login].password
+            shard = shard or {weight = scope.sharding.weight or 1, replicas = {}}
+            shard.replicas[name] = {uri = ('%s:%s@%s'):format(login, password, uris_of(document, name))}
         end
     end
-    return instances
+    return shard
+end
+
+-- The argument of vshard.storage.cfg().
+local function sharding_of(document, scope)
+    local shards = {}
+    for _, group in pairs(document.groups) do
+        for name, replicaset in pairs(options.get(group, 'replicasets') or {}) do
+            shards[name] = shard_of(document, replicaset)
+        end
+    end
+    return merge({bucket_count = 3000, sharding = shards}, scope.sharding)
 end
 
 local function names_of(members)
@@ -174,7 +186,7 @@ function config.load(path, name)
         replicaset_uuid = uuid_of(replicaset_name),
         listen = listen,
         members = members,
-        instances = instances_of(document),
+        sharding = is_storage(scope) and sharding_of(document, scope) or nil,
         -- {uuid -> name}
         names = names_of(members),
         -- The variable is set to 1 to restore a backup: docs/operations.md.

@@ -16,7 +16,6 @@ local fiber = require('fiber')
 local log = require('log')
 local bootstrap = require('replicaset.bootstrap')
 local config = require('tarantool2.config')
-local config_module = require('tarantool2.config_module')
 local credentials = require('tarantool2.credentials')
 local election = require('tarantool2.election')
 local files = require('replicaset.files')
@@ -202,7 +201,7 @@ local function wait_for_starts(list)
 end
 
 local function apply_roles(configuration)
-    sharding.apply(require('config'), configuration.name)
+    sharding.apply(configuration)
     for _, name in ipairs(configuration.roles) do
         local role = require(name)
         role.validate(configuration.roles_cfg[name])
@@ -210,20 +209,24 @@ local function apply_roles(configuration)
     end
 end
 
--- For require('config'):reload(), as on Tarantool 3. It updates members, shards, users and settings of roles; everything
+-- Defines require('config'):reload(), as on Tarantool 3. It updates members, shards, users and settings of roles; everything
 -- else needs a restart. Members are added or removed one at a time, and the next one only when every node has read the
 -- file: then any two majorities, by either file, have a node in common (Ongaro's dissertation, 4.1).
-local function reload(path, configuration)
-    local next = config.load(path, configuration.name)
-    for _, key in ipairs({'members', 'instances', 'names', 'quorum', 'users', 'roles_cfg'}) do
-        configuration[key] = next[key]
-    end
-    election.set_peers(peers_of(configuration))
-    if leadership.info().writable then
-        credentials.ensure(configuration.users)
-    end
-    apply_roles(configuration)
-    log.info('Configuration reloaded: the quorum is %d of %d', next.quorum, #next.members)
+local function define_reload(path, configuration)
+    package.loaded.config = {
+        reload = function()
+            local next = config.load(path, configuration.name)
+            for _, key in ipairs({'members', 'names', 'quorum', 'sharding', 'users', 'roles_cfg'}) do
+                configuration[key] = next[key]
+            end
+            election.set_peers(peers_of(configuration))
+            if leadership.info().writable then
+                credentials.ensure(configuration.users)
+            end
+            apply_roles(configuration)
+            log.info('Configuration reloaded: the quorum is %d of %d', next.quorum, #next.members)
+        end,
+    }
 end
 
 local function start(name, path)
@@ -257,8 +260,8 @@ local function start(name, path)
     leadership.on_writable(function()
         return (pcall(credentials.ensure, configuration.users))
     end)
-    package.loaded.config = config_module(configuration, function() reload(path, configuration) end)
     apply_roles(configuration)
+    define_reload(path, configuration)
 end
 
 local done, err = pcall(function() start(parse_arguments()) end)

@@ -1,8 +1,9 @@
--- A stand-in for vshard, for tests on machines without it: what Tarantool and sharding/buckets.lua use of a storage.
+-- A stand-in for vshard, for tests on machines without it: what Tarantool and sharding/vshard.lua use of a storage.
 local fiber = require('fiber')
 local log = require('log')
 local buckets = require('vshard.buckets')
 local consts = require('vshard.consts')
+local exports = require('vshard.storage.exports')
 local leadership = require('replicaset.leadership')
 local moves = require('vshard.moves')
 
@@ -10,6 +11,7 @@ local moves = require('vshard.moves')
 local INTERVAL = 0.1
 
 local settings
+local internal = {errinj = moves.pauses}
 
 local function target_of(name)
     local total = 0
@@ -23,7 +25,7 @@ end
 local function rebalance(own)
     for name in pairs(settings.sharding) do
         while buckets.count() > target_of(own) and buckets.first('active') ~= nil
-            and moves.call(name, 'count') < target_of(name) do
+            and moves.call(name, 'has_room', target_of(name)) do
             assert(moves.send(buckets.first('active'), name))
         end
     end
@@ -32,7 +34,7 @@ end
 local function work(own)
     if buckets.has_schema() and leadership.may_write() then
         moves.recover()
-        if settings.rebalancer_mode ~= 'off' then
+        if settings.rebalancer_mode ~= 'off' and moves.is_rebalancing then
             rebalance(own)
         end
     end
@@ -52,14 +54,18 @@ end
 local function cfg(options, instance)
     for name, shard in pairs(options.sharding) do
         if shard.replicas[instance] ~= nil then
+            internal.this_replicaset = {id = name}
             moves.configure(options.sharding, name)
             if settings == nil then
                 fiber.new(work_forever, name)
             end
         end
     end
-    settings = options
+    settings, internal.current_cfg = options, options
     if not box.info.ro then
+        -- For Tarantool 2.6.
+        exports.deploy_funcs(exports.log[1])
+        box.schema.role.grant('sharding', 'execute', 'function', 'vshard.storage.serve', {if_not_exists = true})
         buckets.create_schema()
     end
 end
@@ -78,10 +84,12 @@ return {
         bucket_unrefrw = buckets.release,
         bucket_send = moves.send,
         on_bucket_event = buckets.on_event,
+        rebalancer_disable = function() moves.is_rebalancing = false end,
+        rebalancer_enable = function() moves.is_rebalancing = true end,
         rebalancer_wakeup = wake,
         recovery_wakeup = wake,
         garbage_collector_wakeup = wake,
         serve = moves.serve,
-        internal = {errinj = moves.pauses},
+        internal = internal,
     },
 }

@@ -11,7 +11,7 @@ local leadership = require('replicaset.leadership')
 local TIMEOUT = 5
 
 -- `pauses` has the names of vshard's switches for tests.
-local moves = {pauses = {}}
+local moves = {pauses = {}, is_rebalancing = true}
 
 local shards, own
 local connections = {}
@@ -37,7 +37,11 @@ local function with_lock(id, work, ...)
     return done or nil, err
 end
 
-local receiver = {count = buckets.count}
+local receiver = {}
+
+function receiver.has_room(target)
+    return moves.is_rebalancing and buckets.has_schema() and buckets.count() < target
+end
 
 function receiver.receive(id, from, rows)
     assert(with_lock(id, function()
