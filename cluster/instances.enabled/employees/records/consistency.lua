@@ -7,6 +7,7 @@
 --
 -- A node that cannot meet the options, or does not know one, replies `not_applied`: the gateway then tries another
 -- node. The leader rejects a bookmark that it does not know.
+local buckets = require('sharding.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
@@ -63,8 +64,9 @@ local function wait_for_bookmark(bookmark)
         return nil
     end
     -- A leader has every acknowledged write. If `requests` is empty, any bookmark is accepted: older versions removed all outcomes.
+    -- With sharding, too: the outcome can have left with its bucket.
     local is_known = leadership.read_as_leader(function()
-        return is_applied() or ownership.requests() == nil or ownership.requests():len() == 0
+        return is_applied() or buckets.is_on() or ownership.requests() == nil or ownership.requests():len() == 0
     end, CONFIRMATION_TIMEOUT)
     if is_known ~= nil then
         return not is_known and {status = 'rejected', code = 'BOOKMARK_UNKNOWN'} or nil

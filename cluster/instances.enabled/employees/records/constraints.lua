@@ -3,6 +3,7 @@
 --
 -- A transaction cannot read both memtx and vinyl, so references between them are checked before it.
 local binary = require('records.binary')
+local buckets = require('sharding.buckets')
 local needs = require('records.needs')
 local rejections = require('records.rejections')
 local spaces = require('records.spaces')
@@ -99,13 +100,23 @@ function constraints.check(space, row, previous, known)
     return rejection
 end
 
+-- Up to two rows that refer to a key. Skips the rows of buckets that arrive or have left: another shard answers for them.
+local function referring_rows(referrer, key)
+    local space = buckets.is_on() and #buckets.readable().strays > 0 and spaces.find(referrer.space.name)
+    if not space or space.sharding_key == nil then
+        return referrer.handle:select(key, {limit = 2})
+    end
+    local has = buckets.readable().has
+    return referrer.handle:pairs(key):filter(function(row) return has[buckets.of_row(space, row)] end):take(2):totable()
+end
+
 -- True if another row in vinyl, or else in memtx, refers to this key. Refuses the request if an index for that is missing.
 function constraints.is_referenced(space, key, in_vinyl)
     for _, referrer in ipairs(space.referrers) do
         if referrer.handle == nil then
             validation.lack(('removing a row of %s %s'):format(space.name, needs.index(referrer.space, {referrer.field})))
         end
-        for _, row in ipairs((referrer.space.engine == 'vinyl') == in_vinyl and referrer.handle:select(key, {limit = 2}) or {}) do
+        for _, row in ipairs((referrer.space.engine == 'vinyl') == in_vinyl and referring_rows(referrer, key) or {}) do
             if referrer.space.name ~= space.name or space.key_definition:compare_with_key(row, key) ~= 0 then
                 return true
             end

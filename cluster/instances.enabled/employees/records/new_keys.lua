@@ -1,9 +1,11 @@
 -- The primary key of a new row. One that is omitted is a serial id, a random uuid, or comes from the sequence of the index.
 local binary = require('records.binary')
+local buckets = require('sharding.buckets')
 local ids = require('records.ids')
 local problems = require('records.problems')
 local rejections = require('records.rejections')
 local rows = require('records.rows')
+local sharded_ids = require('sharding.ids')
 local uuid = require('uuid')
 local validation = require('records.validation')
 local wire = require('records.wire')
@@ -13,14 +15,15 @@ local new_keys = {}
 -- An id that a client gives advances the sequence of the index. From here on, too few exact numbers would remain for its owner.
 local MAX_GIVEN_ID = 2 ^ 52
 
+-- The sequences of two shards would give the same ids.
 local function has_sequence(space, field)
     local primary = box.space[space.name].index[0]
-    return primary.sequence_id ~= nil and primary.sequence_fieldno == field.number
+    return space.sharding_key == nil and primary.sequence_id ~= nil and primary.sequence_fieldno == field.number
 end
 
 local function missing_key(space, field)
     local message = ('a new row of %s needs its %s'):format(space.name, field.name)
-    if #space.key > 1 or (field.type_name ~= 'unsigned' and field.type_name ~= 'integer') then
+    if #space.key > 1 or space.sharding_key ~= nil or (field.type_name ~= 'unsigned' and field.type_name ~= 'integer') then
         return message
     end
     local primary = box.space[space.name].index[0]
@@ -34,7 +37,7 @@ end
 function new_keys.check(space, row)
     for _, field in ipairs(space.has_serial_ids and {} or space.key) do
         local value = row[field.number]
-        if value == nil and field.type_name ~= 'uuid' and not has_sequence(space, field) then
+        if value == nil and field.type_name ~= 'uuid' and field.number ~= space.bucket_number and not has_sequence(space, field) then
             validation.lack(missing_key(space, field))
         elseif value ~= nil and has_sequence(space, field) then
             local sequence = box.space._sequence:get(box.space[space.name].index[0].sequence_id)
@@ -45,25 +48,35 @@ function new_keys.check(space, row)
     end
 end
 
--- Returns a rejection if the row has a key, and another row has the same.
-function new_keys.check_unused(space, row)
-    local other = row[space.key[1].number] ~= nil and box.space[space.name]:get(binary.pack(rows.key_of(space.key, row)))
+-- Returns a rejection if the row has a key, and another row has the same. `write.is_taken`: on another shard.
+function new_keys.check_unused(space, row, write)
+    for _, field in ipairs(space.key) do
+        if row[field.number] == nil then
+            return nil
+        end
+    end
+    local other = write.is_taken and row or box.space[space.name]:get(binary.pack(rows.key_of(space.key, row)))
     return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
 end
 
--- Adds the omitted key to a row, unless the index does. Returns a rejection, or nil.
-function new_keys.complete(space, row)
+-- Adds the omitted key to a row, unless the index does, and its bucket. Returns a rejection, or nil.
+function new_keys.complete(space, row, write)
     if space.has_serial_ids and row[1] == nil then
-        row[1] = ids.next(space)
-        return row[1] == nil and {status = 'rejected', code = 'IDS_EXHAUSTED'} or nil
+        row[1] = (space.sharding_key and sharded_ids or ids).next(space, write.bucket)
+        if row[1] == nil then
+            return {status = 'rejected', code = 'IDS_EXHAUSTED'}
+        end
+        buckets.complete(space, row)
+        return nil
     end
     local is_given = true
     for _, field in ipairs(space.key) do
-        if row[field.number] == nil then
+        if row[field.number] == nil and field.number ~= space.bucket_number then
             row[field.number], is_given = field.type_name == 'uuid' and uuid.new() or box.NULL, false
         end
     end
-    return is_given and new_keys.check_unused(space, row) or nil
+    buckets.complete(space, row)
+    return is_given and new_keys.check_unused(space, row, write) or nil
 end
 
 return new_keys

@@ -30,28 +30,40 @@ local function apply_all(writes)
 end
 
 -- One parser per operation. Each returns a function that applies the write, or nil and a message about an invalid value.
+-- With sharding, it also adds its rows to the list `targets`: sharding/targets.lua.
 local parse = {}
+
+local function add_target(targets, space, write)
+    if targets ~= nil and write ~= nil then
+        write.space, write.known = space, write.known or {}
+        table.insert(targets, write)
+    end
+end
 
 local function invalid(field, problem)
     return nil, ('this %s: it %s'):format(field.name, problem)
 end
 
-function parse.add(space, given)
-    local rows, known = {}, {}
+function parse.add(space, given, targets)
+    local rows = {}
     for i, row_values in ipairs(given.rows) do
         validation.check_keys(row_values, space.fields, 'a write')
         local row, problems = values.parse_row(space.fields, row_values)
+        if space.bucket_field ~= nil then
+            problems[space.bucket_field.number] = nil
+        end
         local number, problem = next(problems)
         if problem ~= nil then
             return invalid(space.fields[number], problem)
         end
         new_keys.check(space, row)
-        rows[i], known[i] = row, constraints.look_ahead(space, row)
+        rows[i] = {row = row, known = constraints.look_ahead(space, row)}
+        add_target(targets, space, rows[i])
     end
     if #rows < 1 or #rows > MAX_ROWS then
         validation.refuse('an add of %d rows', #rows)
     end
-    return function() return space.add_obstacle and rejections.invalid(space.add_obstacle) or row_writes.add(space, rows, known) end
+    return function() return space.add_obstacle and rejections.invalid(space.add_obstacle) or row_writes.add(space, rows) end
 end
 
 -- Returns why no row can have this id, or nil and its key.
@@ -92,6 +104,15 @@ local function parse_removal(space, given)
     return write, message
 end
 
+local function decides_bucket(space, field)
+    for _, part in ipairs(space.sharding_key) do
+        if part.number == field.number then
+            return true
+        end
+    end
+    return field.number == space.bucket_number
+end
+
 local function parse_update(space, given)
     local write, message = parse_target(space, given)
     if write == nil then
@@ -102,7 +123,7 @@ local function parse_update(space, given)
     for name, value in pairs(given.changes) do
         local field = space.by_name[name]
         local problem, stored = values.check(field, value)
-        if problem ~= nil or field.is_key then
+        if problem ~= nil or field.is_key or (space.sharding_key ~= nil and decides_bucket(space, field)) then
             return invalid(field, problem or 'belongs to the key')
         end
         changes[field.number] = stored == nil and box.NULL or stored
@@ -112,14 +133,15 @@ local function parse_update(space, given)
 end
 
 local function of_one_row(parse_row, apply)
-    return function(space, given)
+    return function(space, given, targets)
         local write, message = parse_row(space, given)
+        add_target(targets, space, write)
         return write and function() return apply(space, write) end, message
     end
 end
 
 local function of_many_rows(parse_row, apply, keys)
-    return function(space, given)
+    return function(space, given, targets)
         if #given.items < 1 or #given.items > MAX_ROWS then
             validation.refuse('a write of %d rows', #given.items)
         end
@@ -130,6 +152,7 @@ local function of_many_rows(parse_row, apply, keys)
             if message ~= nil then
                 return nil, message
             end
+            add_target(targets, space, writes[i])
         end
         return function() return apply(space, writes) end
     end
@@ -150,7 +173,7 @@ parse.remove = of_one_row(parse_removal, row_writes.remove)
 parse.update_many = of_many_rows(parse_update, row_writes.update_many, ARGUMENTS.update)
 parse.remove_many = of_many_rows(parse_removal, row_writes.remove_many, ARGUMENTS.remove)
 
-local function parse_write(write)
+local function parse_write(write, targets)
     if write.space ~= nil then
         write_pause.wait(write.space)
     end
@@ -165,7 +188,7 @@ local function parse_write(write)
     if space ~= nil and space.write_obstacle ~= nil then
         validation.lack(space.write_obstacle)
     end
-    return parse[operation](space, write.arguments)
+    return parse[operation](space, write.arguments, targets)
 end
 
 -- True if a valid write changes vinyl spaces.
@@ -177,14 +200,14 @@ end
 
 -- The gateway computes a batch from rows that can change before a retry. An invalid batch is therefore rejected inside
 -- the transaction, so that every retry gets the stored outcome of the first attempt.
-function parse.batch(_, given)
+function parse.batch(_, given, targets)
     if #given.writes > MAX_ROWS then
         return function() return {status = 'rejected', code = 'TOO_MANY_WRITES'} end
     end
     local writes = {}
     for i, write in ipairs(given.writes) do
         validation.check_keys(write, WRITE, 'a write')
-        writes[i] = parse_write(write)
+        writes[i] = parse_write(write, targets)
         if writes[i] == nil then
             return function() return {status = 'rejected', code = 'INVALID_WRITE', id = write.arguments.id} end
         elseif operations.is_vinyl(write) ~= operations.is_vinyl(given.writes[1]) then
@@ -196,8 +219,8 @@ end
 
 -- Returns the function that applies a write. The gateway validates values too, so an invalid value means that its
 -- declaration differs from this node's.
-function operations.parse(write)
-    local apply, problem = parse_write(write)
+function operations.parse(write, targets)
+    local apply, problem = parse_write(write, targets)
     return apply or validation.refuse('%s', problem)
 end
 

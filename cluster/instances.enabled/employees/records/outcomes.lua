@@ -1,20 +1,26 @@
--- Stores the outcome of each write in the space `requests`, for as long as the write can be retried.
+-- Stores the outcome of each write in the space `requests`, for as long as the write can be retried. The outcome of a write
+-- with a bucket is in a second space, whose rows move with their buckets (sharding/write_spaces.lua).
 --
 -- Expiry does not depend on the wall clock. `applied_at` resembles a timestamp, but only orders writes: it increases with
 -- each write, across leaders. Every node samples the newest `applied_at` with its monotonic clock, and the leader derives
 -- the age of an outcome from its own samples. A restarted node has no samples, so it keeps outcomes longer, never shorter.
+local bucket_states = require('sharding.bucket_states')
+local buckets = require('sharding.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local ownership = require('records.ownership')
 local triggers = require('changes.triggers')
+local write_spaces = require('sharding.write_spaces')
 
 local outcomes = {
     -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers
     -- acknowledge nothing else while they receive them: with 4 MB of rows, a busy machine elected another leader.
     MAX_BYTES = 2 * 2 ^ 20,
     NO_ROOM = 'There is no room for the outcome of another write',
+    -- The code of an outcome that only names the bucket of the real one: sharding/placement.lua.
+    FORWARDED = 'FORWARDED',
 }
 
 -- Makes the id of a part longer than any request id (records/write.lua), so that they cannot collide.
@@ -62,9 +68,26 @@ end
 
 local last_applied_at = 0
 
+-- Nil in a cluster without sharding.
+local function of_buckets()
+    return write_spaces.find(write_spaces.OUTCOMES)
+end
+
+local function space_for(bucket)
+    return bucket and of_buckets() or ownership.requests()
+end
+
+local function key_of(id, bucket)
+    return bucket and {id, bucket} or id
+end
+
 local function newest_in(requests)
-    local row = requests.index.applied_at:max()
+    local row = requests and requests.index.applied_at:max()
     return row and tonumber(row.applied_at) or 0
+end
+
+local function newest_applied_at()
+    return math.max(newest_in(ownership.requests()), newest_in(of_buckets()))
 end
 
 -- Returns `applied_at` for the next write: the wall clock in milliseconds, but above all earlier values. The caller
@@ -72,8 +95,46 @@ end
 function outcomes.next_applied_at()
     local now = math.floor(clock.time() * 1000)
     -- `last_applied_at` covers unconfirmed outcomes, which can be invisible.
-    last_applied_at = math.max(now, last_applied_at + 1, newest_in(ownership.requests()) + 1)
+    last_applied_at = math.max(now, last_applied_at + 1, newest_applied_at() + 1)
     return last_applied_at
+end
+
+-- Returns the row of an outcome from another shard as the newest of this one. The reply keeps its values, for the bookmark.
+function outcomes.restamp(row)
+    local applied_at = outcomes.next_applied_at()
+    return row:update({{'=', 4, applied_at}, {'=', 5, applied_at + row[5] - row[4]}})
+end
+
+local function restamp_received(_, row)
+    return row ~= nil and buckets.moving() == 'receive' and outcomes.restamp(row) or row
+end
+
+-- Before any row of a bucket arrives. With the `applied_at` of another shard, its outcomes could expire at once.
+buckets.on_change(function(_, state)
+    if state == 'receiving' and #of_buckets():before_replace() == 0 then
+        of_buckets():before_replace(restamp_received)
+    end
+end)
+
+-- Returns the row of an outcome, or nil. A node without `sharding` has no bucket for a write, but can lead after one with it.
+function outcomes.find(id, bucket)
+    local found, sharded = ownership.requests():get(id), of_buckets()
+    if sharded == nil then
+        return found
+    end
+    for _, row in ipairs(sharded:select({id})) do
+        if row.bucket_id == bucket then
+            return row
+        elseif row.reply.code ~= outcomes.FORWARDED and (not buckets.is_on() or buckets.readable().has[row.bucket_id]) then
+            found = found or row
+        end
+    end
+    return found
+end
+
+local function begins_after(requests, applied_at)
+    local oldest = requests and requests.index.applied_at:min()
+    return oldest ~= nil and applied_at < oldest.applied_at
 end
 
 -- True if this node has applied the write. Outcomes are added and removed in the order of `applied_at`, so a write that
@@ -83,12 +144,12 @@ function outcomes.has(id, applied_at)
     if requests == nil then
         return false
     end
-    local oldest = requests.index.applied_at:min()
-    return requests:get(id) ~= nil or (oldest ~= nil and applied_at < oldest.applied_at)
+    return outcomes.find(id) ~= nil or begins_after(requests, applied_at) or begins_after(of_buckets(), applied_at)
 end
 
 local function exceeds(fraction)
-    return tonumber(ownership.requests():bsize()) > fraction * box.cfg.memtx_memory
+    local sharded = of_buckets()
+    return tonumber(ownership.requests():bsize()) + (sharded and tonumber(sharded:bsize()) or 0) > fraction * box.cfg.memtx_memory
 end
 
 -- True if there is no room for another outcome.
@@ -101,26 +162,38 @@ local function part_id(request_id, number)
     return request_id .. PART_SEPARATOR .. number
 end
 
--- Stores a reply in the row that the open transaction has inserted. A large reply is split into parts, because tuples
+function outcomes.is_part(row)
+    return row.fingerprint == ''
+end
+
+-- Inserts the row of a write, {id, fingerprint, bucket}, without a reply. `time_left` is in seconds.
+function outcomes.reserve(write, applied_at, time_left)
+    space_for(write.bucket):insert({write.id, write.fingerprint, {}, applied_at, applied_at + math.floor(1000 * time_left), write.bucket})
+end
+
+-- Stores a reply in the row that the open transaction has reserved. A large reply is split into parts, because tuples
 -- have a maximum size. Returns false if its rows exceed MAX_BYTES. Raises an error for a large reply above the soft
 -- limit: large outcomes must not use up the memory that all writes need.
-function outcomes.store(request_id, reply)
-    local requests = ownership.requests()
+function outcomes.store(write, reply)
+    local requests, key = space_for(write.bucket), key_of(write.id, write.bucket)
+    if write.bucket ~= nil then
+        reply.shard = buckets.shard_name()
+    end
     local rows = reply.rows ~= nil and msgpack.encode(reply.rows) or ''
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     if #rows <= size then
-        requests:update(request_id, {{'=', 'reply', reply}})
+        requests:update(key, {{'=', 'reply', reply}})
         return true
     elseif #rows > outcomes.MAX_BYTES then
         return false
     elseif exceeds(SOFT_LIMIT) then
         error(outcomes.NO_ROOM, 0)
     end
-    local head = {status = reply.status, applied_at = reply.applied_at, parts = math.ceil(#rows / size)}
-    local row = requests:update(request_id, {{'=', 'reply', head}})
+    local head = {status = reply.status, applied_at = reply.applied_at, shard = reply.shard, parts = math.ceil(#rows / size)}
+    local row = requests:update(key, {{'=', 'reply', head}})
     for i = 1, head.parts do
         local part = rows:sub((i - 1) * size + 1, i * size)
-        requests:insert({part_id(request_id, i), '', part, row.applied_at, row.deadline})
+        requests:insert({part_id(write.id, i), '', part, row.applied_at, row.deadline, write.bucket})
     end
     return true
 end
@@ -133,18 +206,20 @@ function outcomes.reply_of(row)
     end
     local parts = {}
     for i = 1, reply.parts do
-        parts[i] = ownership.requests():get(part_id(row.id, i)).reply
+        parts[i] = space_for(row.bucket_id):get(key_of(part_id(row.id, i), row.bucket_id)).reply
     end
-    return {status = reply.status, applied_at = reply.applied_at, rows = (msgpack.decode(table.concat(parts)))}
+    return {status = reply.status, applied_at = reply.applied_at, shard = reply.shard, rows = (msgpack.decode(table.concat(parts)))}
 end
 
 -- {seen_at, applied_at}, oldest first: the newest `applied_at` at the monotonic time `seen_at`.
 local samples = {}
 
-local function take_sample(requests)
+local function take_sample()
     local now = clock.monotonic()
     local last = samples[#samples] or {seen_at = -math.huge, applied_at = -1}
-    local applied_at = newest_in(requests)
+    local applied_at = newest_applied_at()
+    -- The newest outcome can leave with its bucket. Later ones must still be above every sample.
+    last_applied_at = math.max(last_applied_at, applied_at)
     -- The interval keeps the list at a few hundred samples with any TTL.
     if applied_at > last.applied_at and now - last.seen_at >= math.max(1, settings.ttl / 100) then
         table.insert(samples, {seen_at = now, applied_at = applied_at})
@@ -156,16 +231,19 @@ local function take_sample(requests)
     end
 end
 
--- Returns the ids of up to SWEEP_ROWS expired outcomes, oldest first. The newest outcome stays: next_applied_at() needs it.
+-- Returns the keys of up to SWEEP_ROWS expired outcomes, oldest first. The newest outcome stays: next_applied_at() needs it.
 local function expired(requests)
     local now, newest = clock.monotonic(), newest_in(requests)
     local is_over_limit = requests:len() > settings.max_records or exceeds(SOFT_LIMIT)
-    local ids, i = {}, 1
+    local keys, i = {}, 1
     for _, row in requests.index.applied_at:pairs() do
         while samples[i] ~= nil and samples[i].applied_at < row.applied_at do
             i = i + 1
         end
-        if samples[i] == nil or row.applied_at >= newest or #ids >= SWEEP_ROWS then
+        if samples[i] == nil or row.applied_at >= newest or #keys >= SWEEP_ROWS then
+            break
+        elseif outcomes.is_part(row) and bucket_states.get()[row.bucket_id] == 'sending' then
+            -- The other shard can have its outcome already.
             break
         end
         local age = now - samples[i].seen_at
@@ -175,35 +253,39 @@ local function expired(requests)
         if age < math.max(settings.ttl, time_left) and not (is_over_limit and age >= time_left + GRACE) then
             break
         end
-        table.insert(ids, row.id)
+        table.insert(keys, key_of(row.id, row.bucket_id))
     end
-    return ids
+    return keys
 end
 
 -- Takes a sample on every node, because any node can lead next. On the leader, also removes expired outcomes. Returns
 -- true if more may have expired.
-local function sweep()
-    local requests = ownership.requests()
+local function sweep(requests)
     if requests == nil then
         return false
     end
-    take_sample(requests)
-    local ids = leadership.may_write() and expired(requests) or {}
-    if #ids == 0 then
+    take_sample()
+    local keys = leadership.may_write() and expired(requests) or {}
+    if #keys == 0 then
         return false
     end
     box.begin()
     triggers.skip_transaction()
-    for _, id in ipairs(ids) do
-        requests:delete(id)
+    for _, key in ipairs(keys) do
+        requests:delete(key)
     end
     leadership.commit(COMMIT_TIMEOUT)
-    return #ids == SWEEP_ROWS
+    return #keys == SWEEP_ROWS
+end
+
+local function sweep_all()
+    local has_more = sweep(ownership.requests())
+    return sweep(of_buckets()) or has_more
 end
 
 function outcomes.sweep_forever()
     while true do
-        local done, more = pcall(sweep)
+        local done, more = pcall(sweep_all)
         if not done then
             box.rollback()
         end

@@ -62,9 +62,9 @@ local function of_error(space, err, id)
     return rejections.invalid((err.message:gsub('^.-%.lua:%d+: ', ''):gsub('^%[string .-%]:%d+: ', ''):gsub('^eval:%d+: ', '')))
 end
 
--- Calls change(space, write, known), which returns a row, or nil and a rejection. Makes a rejection of a refusal by the space.
-function rejections.catch(change, space, write, known)
-    local done, row, rejection = pcall(change, space, write, known)
+-- Calls change(space, write), which returns a row, or nil and a rejection. Makes a rejection of a refusal by the space.
+function rejections.catch(change, space, write)
+    local done, row, rejection = pcall(change, space, write)
     if not done then
         return nil, of_error(space, row, write.id)
     elseif row == nil then

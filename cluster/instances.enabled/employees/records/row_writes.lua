@@ -3,18 +3,20 @@
 -- The transaction does not yield before its commit, so its checks still hold at the commit: a row never refers to a row
 -- that a concurrent transaction removes (test/cluster/spaces/references.test.ts). Vinyl yields, and aborts on a conflict.
 local binary = require('records.binary')
+local buckets = require('sharding.buckets')
 local constraints = require('records.constraints')
 local ids = require('records.ids')
 local new_keys = require('records.new_keys')
 local rejections = require('records.rejections')
+local sharded_ids = require('sharding.ids')
 local spaces = require('records.spaces')
 local values = require('records.values')
 local wire = require('records.wire')
 
--- add_row(), update(), delete() and remove() return the row, or nil and a rejection. `known` is from constraints.look_ahead().
-local function add_row(space, given, known)
-    local row = table.copy(given)
-    local rejection = rejections.join(new_keys.complete(space, row), constraints.check(space, row, nil, known))
+-- add_row(), update(), delete() and remove() return the row, or nil and a rejection. `write.known` is from constraints.look_ahead().
+local function add_row(space, write)
+    local row = table.copy(write.row)
+    local rejection = rejections.join(new_keys.complete(space, row, write), constraints.check(space, row, nil, write.known))
     if rejection ~= nil then
         return nil, rejection
     end
@@ -48,8 +50,14 @@ local function check_json(space, row, changes)
     return nil
 end
 
-local function update(space, write)
+-- An id without the sharding key can match a row of a bucket that arrives or has left.
+local function find(space, write)
     local row = box.space[space.name]:get(write.key)
+    return row and (space.sharding_key == nil or write.held[buckets.of_row(space, row)]) and row
+end
+
+local function update(space, write)
+    local row = find(space, write)
     local rejection = row and check_json(space, row, write.changes)
     if rejection ~= nil then
         return nil, rejection
@@ -70,13 +78,14 @@ local function check_unreferenced(space, write)
 end
 
 local function delete(space, write)
-    local row = box.space[space.name]:get(write.key)
+    local row = find(space, write)
     if row == nil or not has_values(row, write.expected) then
         return nil, rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
     end
     box.space[space.name]:delete(write.key)
     if space.has_serial_ids then
-        ids.retire(space, row[1])
+        local generator = space.sharding_key and sharded_ids or ids
+        generator.retire(space, row[1])
     end
     -- A trigger can keep the row.
     return not (space.is_existing and box.space[space.name]:get(write.key)) and row or nil
@@ -91,17 +100,18 @@ local function remove(space, write)
 end
 
 -- Adds the conflicts of the rows after a rejected one. They are not inserted: that would use up ids, and call triggers.
-local function check_remaining(space, rows, known, rejection)
+local function check_remaining(space, writes, rejection)
     local is_listed = {}
-    for i, row in ipairs(rows) do
+    for i, write in ipairs(writes) do
+        local row = write.row
         if i - 1 > rejection.place then
-            local has_target = table.copy(known[i] or {})
+            local has_target = table.copy(write.known or {})
             for _, field in ipairs(space.fields) do
                 if field.references == space.name then
-                    has_target[field] = is_listed[values.key_of({field}, row)]
+                    has_target[field] = is_listed[values.key_of({field}, row)] or has_target[field]
                 end
             end
-            rejections.join(rejection, new_keys.check_unused(space, row), i - 1)
+            rejections.join(rejection, new_keys.check_unused(space, row, write), i - 1)
             rejections.join(rejection, constraints.check(space, row, nil, has_target), i - 1)
         end
         local key = values.key_of(space.key, row)
@@ -112,12 +122,12 @@ local function check_remaining(space, rows, known, rejection)
     return rejection
 end
 
-local function add(space, rows, known)
+local function add(space, writes)
     local added, rejection = {}, nil
-    for i, row in ipairs(rows) do
-        added[i], rejection = rejections.catch(add_row, space, row, known[i])
+    for i, write in ipairs(writes) do
+        added[i], rejection = rejections.catch(add_row, space, write)
         if rejection ~= nil then
-            return check_remaining(space, rows, known, rejections.join(nil, rejection, i - 1))
+            return check_remaining(space, writes, rejections.join(nil, rejection, i - 1))
         end
     end
     return {status = 'ok', rows = wire.rows(space, added)}

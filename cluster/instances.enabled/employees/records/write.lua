@@ -1,6 +1,7 @@
 -- records.write: one call is one synchronous transaction, which stores the change, the request id and the reply. A
 -- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
 -- finished request therefore changes nothing.
+local buckets = require('sharding.buckets')
 local clock = require('clock')
 local digest = require('digest')
 local fiber = require('fiber')
@@ -9,19 +10,20 @@ local leadership = require('replicaset.leadership')
 local operations = require('records.operations')
 local outcomes = require('records.outcomes')
 local ownership = require('records.ownership')
+local placement = require('sharding.placement')
 local readiness = require('replicaset.readiness')
 local recorder = require('changes.recorder')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
 local vinyl_writes = require('records.vinyl_writes')
 
-local write = {}
-
 -- errcode.h
 local TUPLE_FOUND, MAX_TUPLE_SIZE, VINYL_MAX_TUPLE_SIZE = 3, 110, 139
 local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id` and `deadline` must be part of the fingerprint.
-local REQUEST = validation.set({'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity'})
+-- Every key except `request_id`, `deadline` and those of sharding must be part of the fingerprint.
+local REQUEST = validation.set({
+    'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings',
+})
 -- Bytes.
 local MAX_KEY_BYTES = 128
 -- Seconds.
@@ -29,13 +31,15 @@ local PENDING_PAUSE = 0.001
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
 local MANY_ROWS = 20
 
-local function parse(request, options)
+local function parse(request, options, targets)
     validation.check_keys(request, REQUEST, 'a write')
     validation.check_keys(options, OPTIONS, 'the options of a write')
     if readiness.problem() then
         validation.lack(readiness.problem())
+    elseif request.bucket ~= nil and targets == nil then
+        validation.explain('The config.yaml of this node has no sharding')
     end
-    return operations.parse(request)
+    return operations.parse(request, targets)
 end
 
 local function not_applied(code, message)
@@ -128,52 +132,54 @@ local function reply_to_error(err, stage)
     return not_applied(NOT_APPLIED[code] or 'NODE_FAILURE', tostring(err)), false
 end
 
--- Returns the reply that an earlier attempt stored, but only after a quorum has confirmed it.
-local function stored_reply(stored, fingerprint)
-    if not leadership.confirm_reads() then
+-- Returns the reply that an earlier attempt stored, but only after a quorum has confirmed it. Nil if there is none.
+local function stored_reply(write)
+    local stored = outcomes.find(write.id, write.bucket)
+    if stored == nil then
+        return nil
+    elseif not leadership.confirm_reads() then
         return unconfirmed('The stored outcome is not confirmed yet')
     end
-    if stored.fingerprint ~= fingerprint then
+    if stored.fingerprint ~= write.fingerprint then
         return {status = 'rejected', code = 'IDEMPOTENCY_KEY_REUSED'}
     end
     return outcomes.reply_of(stored)
 end
 
 -- Applies the write and stores its outcome, in the open transaction. A rejection changes no rows, but is stored too.
-local function apply(request_id, apply_operation, applied_at)
+local function apply(write, applied_at)
     local before = box.savepoint()
-    local reply = apply_operation()
+    local reply = write.apply()
     if reply.status ~= 'ok' then
         box.rollback_to_savepoint(before)
     end
     reply.applied_at = applied_at
-    if not outcomes.store(request_id, reply) then
+    if not outcomes.store(write, reply) then
         box.rollback_to_savepoint(before)
         reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES, applied_at = applied_at}
-        outcomes.store(request_id, reply)
+        outcomes.store(write, reply)
     end
     return reply
 end
 
 -- Returns the reply, and true if an unconfirmed transaction is in the way, so that a retry can succeed soon.
-local function attempt(request_id, fingerprint, apply_operation, expires_at)
-    local requests = ownership.requests()
-    local stored = requests:get(request_id)
+local function attempt(write)
+    local stored = stored_reply(write)
     if stored ~= nil then
-        return stored_reply(stored, fingerprint), false
+        return stored, false
     end
     if outcomes.is_full() then
         return not_applied('OUT_OF_MEMORY', outcomes.NO_ROOM), false
     end
     local applied_at = outcomes.next_applied_at()
-    local time_left = math.max(0, expires_at - clock.monotonic())
+    local time_left = math.max(0, write.expires_at - clock.monotonic())
     local stage = 'request'
     local transaction = recorder.begin()
     local done, reply = pcall(function()
         -- Inserted first, so that a concurrent attempt at the same request fails here.
-        requests:insert({request_id, fingerprint, {}, applied_at, applied_at + math.floor(1000 * time_left)})
+        outcomes.reserve(write, applied_at, time_left)
         stage = 'row'
-        local outcome = apply(request_id, apply_operation, applied_at)
+        local outcome = apply(write, applied_at)
         stage = 'commit'
         if outcome.status == 'ok' then
             recorder.commit(transaction, time_left)
@@ -190,10 +196,10 @@ local function attempt(request_id, fingerprint, apply_operation, expires_at)
 end
 
 -- Like attempt(), in the two transactions of records/vinyl_writes.lua.
-local function attempt_in_vinyl(request_id, fingerprint, apply_operation, expires_at)
-    local stage, err = vinyl_writes.apply(request_id, fingerprint, apply_operation, expires_at)
+local function attempt_in_vinyl(write)
+    local stage, err = vinyl_writes.apply(write)
     if stage == nil then
-        return stored_reply(ownership.requests():get(request_id), fingerprint), false
+        return stored_reply(write), false
     elseif stage == 'request' or stage == 'outcome' then
         return unconfirmed(tostring(err)), stage == 'request'
     end
@@ -201,13 +207,27 @@ local function attempt_in_vinyl(request_id, fingerprint, apply_operation, expire
     return reply, reply.code == 'TRY_AGAIN'
 end
 
+-- `write` is {id, fingerprint, apply, expires_at, is_vinyl}, and with sharding {targets, bucket}.
+local function run(write)
+    local attempt_once = write.is_vinyl and attempt_in_vinyl or attempt
+    local reply, is_pending
+    repeat
+        reply, is_pending = attempt_once(write)
+        if is_pending then
+            fiber.sleep(PENDING_PAUSE)
+        end
+    until not is_pending or clock.monotonic() > write.expires_at or not leadership.may_write()
+    return reply
+end
+
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds.
-function write.write(request, options)
+local function serve(request, options)
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
-    local apply_operation, refusal = validation.parse(parse, request, options)
+    local targets = buckets.is_on() and {} or nil
+    local apply_operation, refusal = validation.parse(parse, request, options, targets)
     if refusal ~= nil then
         return refusal
     end
@@ -225,15 +245,11 @@ function write.write(request, options)
     if not leadership.may_write() or ownership.requests() == nil then
         return not_applied('READ_ONLY', 'This node may not write now')
     end
-    local attempt_once = operations.is_vinyl(request) and attempt_in_vinyl or attempt
-    local reply, is_pending
-    repeat
-        reply, is_pending = attempt_once(key, fingerprint, apply_operation, expires_at)
-        if is_pending then
-            fiber.sleep(PENDING_PAUSE)
-        end
-    until not is_pending or clock.monotonic() > expires_at or not leadership.may_write()
-    return reply
+    local write = {
+        id = key, fingerprint = fingerprint, apply = apply_operation, expires_at = expires_at, is_vinyl = operations.is_vinyl(request),
+        targets = targets,
+    }
+    return targets and placement.run(request, write, run, stored_reply) or run(write)
 end
 
-return write
+return {write = serve}
