@@ -9,6 +9,7 @@ export const instant = (second: number): number => Date.parse(at(second));
 const named = (name: string | null) => (name === null ? null : { name });
 
 export const lost = (sequence: number, name: string, { second = sequence, term = 1 } = {}): Change => ({
+  shard: null,
   sequence,
   kind: 'LOST',
   term,
@@ -30,6 +31,7 @@ export const elected = (
   name: string,
   { second = sequence, term = sequence, after = null, ms = null }: Elected = {},
 ): Change => ({
+  shard: null,
   sequence,
   kind: 'ELECTED',
   term,
@@ -71,6 +73,8 @@ export function topology(names: readonly string[], changes: Partial<TopologyStat
   return {
     term: 1,
     writable: true,
+    shard: null,
+    buckets: null,
     quorum: Math.floor(names.length / 2) + 1,
     declarationProblems: [],
     leader: named(names[0] ?? null),

@@ -1,13 +1,16 @@
 import { expect, test } from 'vitest';
-import { type LiveState, leaderlessSince } from '../../../web/console/state/live-state.js';
+import { leaderlessSince, ofShard } from '../../../web/console/state/live-state.js';
 import { at, lost, topology } from './cluster-fixtures.js';
 
-const live: LiveState = {
-  link: 'live',
-  problem: '',
-  snapshot: { topology: topology(['a'], { leader: null }), history: [lost(1, 'a')], at: at(4) },
-  receivedAt: 10_000,
-};
+const live = ofShard(
+  {
+    link: 'live',
+    problem: '',
+    snapshot: { topologies: [topology(['a'], { leader: null })], history: [lost(1, 'a')], at: at(4) },
+    receivedAt: 10_000,
+  },
+  null,
+);
 
 test('the time without a leader does not depend on the difference between two clocks', () => {
   expect(leaderlessSince(live)).toBe(7_000);

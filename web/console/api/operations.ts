@@ -34,7 +34,20 @@ export interface NodeState {
   readonly replication: readonly LinkState[];
 }
 
+export interface BucketsState {
+  readonly total: number;
+  readonly active: number;
+  readonly target: number;
+  readonly sending: number;
+  readonly receiving: number;
+  readonly garbage: number;
+  readonly preparing: string | null;
+}
+
 export interface TopologyState {
+  /** Null without sharding. */
+  readonly shard: string | null;
+  readonly buckets: BucketsState | null;
   readonly term: number;
   readonly writable: boolean;
   readonly quorum: number;
@@ -44,6 +57,7 @@ export interface TopologyState {
 }
 
 export interface Change {
+  readonly shard: string | null;
   readonly sequence: number;
   readonly kind: 'CURRENT' | 'ELECTED' | 'LOST';
   readonly term: number;
@@ -55,7 +69,8 @@ export interface Change {
 
 /** All that the page shows of the cluster. Its times are of the clock of one gateway. */
 export interface Snapshot {
-  readonly topology: TopologyState;
+  /** One for each replica set. */
+  readonly topologies: readonly TopologyState[];
   /** Oldest first. */
   readonly history: readonly Change[];
   readonly at: string;
@@ -63,17 +78,18 @@ export interface Snapshot {
 
 const stream = '{ status lagSeconds message }';
 const topology = `{
+  shard buckets { total active target sending receiving garbage preparing }
   term writable quorum leader { name } declarationProblems { path message }
   nodes {
     name uri role reachable writable readOnlyReason term version uptimeSeconds lastSeenAt
     replication { peer upstream ${stream} downstream ${stream} }
   }
 }`;
-const change = '{ sequence kind term at leaderlessMs leader { name } previousLeader { name } }';
+const change = '{ shard sequence kind term at leaderlessMs leader { name } previousLeader { name } }';
 
 export const Snapshots: Operation<{ readonly snapshot: Snapshot }, never> = {
   name: 'Snapshots',
-  text: `subscription Snapshots { snapshot: topologySnapshots { at topology ${topology} history ${change} } }`,
+  text: `subscription Snapshots { snapshot: topologySnapshots { at topologies ${topology} history ${change} } }`,
 };
 
 export const TransferLeadership: Operation<object, { readonly to: string }> = {

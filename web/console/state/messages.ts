@@ -1,4 +1,4 @@
-import type { Change, NodeState, TopologyState } from '../api/operations.js';
+import type { Change, NodeState, Snapshot, TopologyState } from '../api/operations.js';
 import type { ApiError } from '../api/response.js';
 import { formatDuration } from './format.js';
 import type { LiveState } from './live-state.js';
@@ -18,7 +18,18 @@ export function clusterStatusOf({ link, snapshot }: LiveState): ClusterStatus {
       tone: 'unknown',
       headline: link === 'lost' ? 'Cluster status unknown' : 'Loading cluster status…',
     };
-  const { topology } = snapshot;
+  const { topologies } = snapshot;
+  if (topologies[0]?.shard === null) return replicaSetStatusOf(topologies[0], link);
+  if (link !== 'live') return { tone: 'unknown', headline: 'Last known state of the shards' };
+  const leaderless = topologies.filter(({ leader }) => leader === null);
+  if (leaderless.length === 0) return { tone: 'good', headline: 'Every shard has a leader' };
+  return {
+    tone: leaderless.every(hasQuorum) ? 'electing' : 'bad',
+    headline: `No leader${inShards(leaderless)}`,
+  };
+}
+
+export function replicaSetStatusOf(topology: TopologyState, link: LiveState['link']): ClusterStatus {
   if (link !== 'live')
     return { tone: 'unknown', headline: `Last known leader: ${topology.leader?.name ?? 'none'}` };
   if (topology.leader !== null) return { tone: 'good', headline: `Leader: ${topology.leader.name}` };
@@ -27,13 +38,32 @@ export function clusterStatusOf({ link, snapshot }: LiveState): ClusterStatus {
     : { tone: 'bad', headline: 'No leader: quorum lost' };
 }
 
-const countReachable = ({ nodes }: TopologyState): number =>
+/** Empty without sharding. */
+function inShards(all: readonly { readonly shard: string | null }[]): string {
+  const names = all.flatMap(({ shard }) => shard ?? []);
+  return names.length === 0 ? '' : ` in ${names.join(', ')}`;
+}
+
+/** Null if no request has to wait for a leader. A shard that has never reported is usually new, and has no data. */
+export function describeLeaderless(snapshot: Snapshot | null): string | null {
+  const leaderless = (snapshot?.topologies ?? []).filter(
+    ({ leader, shard, buckets }) => leader === null && (shard === null || (buckets?.active ?? 0) > 0),
+  );
+  return leaderless.length === 0 ? null : `no leader${inShards(leaderless)}`;
+}
+
+const countReachable = ({ nodes }: Pick<TopologyState, 'nodes'>): number =>
   nodes.filter(({ reachable }) => reachable).length;
 
 export const hasQuorum = (topology: TopologyState): boolean => countReachable(topology) >= topology.quorum;
 
-export const detailsOf = (topology: TopologyState): string =>
-  `term ${topology.term} · ${countReachable(topology)} of ${topology.nodes.length} nodes reachable · quorum ${topology.quorum}`;
+export function detailsOf(topologies: readonly TopologyState[]): string {
+  const nodes = topologies.flatMap((each) => each.nodes);
+  const reachable = `${countReachable({ nodes })} of ${nodes.length} nodes reachable`;
+  const [only] = topologies;
+  if (only === undefined || topologies.length > 1) return `${topologies.length} shards · ${reachable}`;
+  return `term ${only.term} · ${reachable} · quorum ${only.quorum}`;
+}
 
 export function roleOf({ role, writable }: NodeState): string {
   switch (role) {

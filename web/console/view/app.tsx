@@ -1,11 +1,12 @@
 import { useEffect, useState } from 'preact/hooks';
 import { wordsOf } from '../../spaces.js';
 import { watchCluster } from '../api/live.js';
-import { initialLiveState } from '../state/live-state.js';
+import { initialLiveState, type LiveState, ofShard } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
 import { Header } from './header.js';
 import { LeadershipPanel } from './leadership-panel.js';
 import { RecordsPanel } from './records-panel.js';
+import { ShardsPanel } from './shards-panel.js';
 import { TokenForm } from './token-form.js';
 import { TopologyPanel } from './topology-panel.js';
 import { useSpaces, useToken } from './hooks.js';
@@ -17,6 +18,20 @@ export function App() {
     <Console key={token} />
   ) : (
     <TokenForm rejectedToken={token} rejection={rejection} />
+  );
+}
+
+/** All shards at a glance, and one replica set in detail. */
+function ClusterPanels({ live, onAnnounce }: { live: LiveState; onAnnounce: (message: string) => void }) {
+  const [chosen, choose] = useState<string | null>(null);
+  const shown = ofShard(live, chosen);
+  const shard = shown.snapshot?.topology.shard;
+  return (
+    <>
+      {shard != null && <ShardsPanel live={live} chosen={shard} onChoose={choose} />}
+      <TopologyPanel key={shard ?? ''} live={shown} onAnnounce={onAnnounce} />
+      <LeadershipPanel live={shown} />
+    </>
   );
 }
 
@@ -33,7 +48,7 @@ function Console() {
   const lastChange = live.snapshot?.history.at(-1);
   useEffect(() => {
     if (lastChange !== undefined) announce(describeChange(lastChange));
-  }, [lastChange?.kind, lastChange?.term]);
+  }, [lastChange?.shard, lastChange?.kind, lastChange?.term]);
 
   return (
     <>
@@ -48,8 +63,7 @@ function Console() {
       )}
       <Header live={live} />
       <main>
-        <TopologyPanel live={live} onAnnounce={announce} />
-        <LeadershipPanel live={live} />
+        <ClusterPanels live={live} onAnnounce={announce} />
         {space !== undefined && <RecordsPanel spaces={[space, ...others]} live={live} />}
       </main>
       <p class="visually-hidden" role="status" aria-live="polite">

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { LiveState } from '../state/live-state.js';
 import { describeMarks } from '../state/marked-rows.js';
+import { describeLeaderless } from '../state/messages.js';
 import type { RecordsState } from './use-records.js';
 
 /** Screen readers hear of changes at most this often. */
@@ -25,7 +26,7 @@ export function FeedStatus({ live, records }: { live: LiveState; records: Record
 /** A subscription to changes does not report these: it waits. */
 function interruptionOf({ link, snapshot }: LiveState): string | null {
   if (link === 'lost') return 'no connection';
-  return snapshot?.topology.leader === null ? 'no leader' : null;
+  return describeLeaderless(snapshot);
 }
 
 /** Holds a text for the interval, and skips those that come and go meanwhile. */

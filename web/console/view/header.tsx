@@ -17,7 +17,7 @@ const pages = [
 
 export function Header({ live }: { live: LiveState }) {
   const { tone, headline } = clusterStatusOf(live);
-  const problems = live.snapshot?.topology.declarationProblems ?? [];
+  const problems = problemsOf(live);
   return (
     <header class="top">
       <div class="bar">
@@ -56,6 +56,12 @@ export function Header({ live }: { live: LiveState }) {
   );
 }
 
+/** Each once: the shards share their declaration. */
+function problemsOf({ snapshot }: LiveState): TopologyState['declarationProblems'] {
+  const all = snapshot?.topologies.flatMap(({ declarationProblems }) => declarationProblems) ?? [];
+  return [...new Map(all.map((problem) => [problem.path + problem.message, problem])).values()];
+}
+
 /** All pages until the response of the gateway: usually all are served. */
 function useServedPages(): readonly (typeof pages)[number][] {
   const [served, setServed] = useState<ReadonlySet<string> | null>(null);
@@ -64,7 +70,7 @@ function useServedPages(): readonly (typeof pages)[number][] {
 }
 
 function detailsOfAll({ snapshot, link }: LiveState): string {
-  if (snapshot !== null) return detailsOf(snapshot.topology);
+  if (snapshot !== null) return detailsOf(snapshot.topologies);
   return link === 'forbidden' ? 'Requires the permission cluster:read' : 'Connecting to the gateway…';
 }
 

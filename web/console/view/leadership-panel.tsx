@@ -1,6 +1,6 @@
-import type { Change, Snapshot } from '../api/operations.js';
+import type { Change } from '../api/operations.js';
 import { formatDuration, formatTime, splitDuration } from '../state/format.js';
-import { leaderlessSince, type LiveState } from '../state/live-state.js';
+import { leaderlessSince, type LiveState, type ShardSnapshot } from '../state/live-state.js';
 import {
   lastLeaderlessInterval,
   leaderIntervalsOf,
@@ -12,11 +12,13 @@ import { useNow } from './hooks.js';
 /** Number of changes in the list. */
 const listLength = 8;
 
-export function LeadershipPanel({ live }: { live: LiveState }) {
+export function LeadershipPanel({ live }: { live: LiveState<ShardSnapshot> }) {
   const { snapshot, link } = live;
   return (
     <section class="panel leadership" aria-labelledby="leadership-title">
-      <h2 id="leadership-title">Leadership</h2>
+      <h2 id="leadership-title">
+        Leadership{snapshot?.topology.shard != null && ` of ${snapshot.topology.shard}`}
+      </h2>
       {snapshot === null ? (
         <p class="muted">
           {link === 'forbidden' ? 'No permission to view the leader.' : 'Waiting for the gateway…'}
@@ -43,7 +45,7 @@ function LeaderlessTime({
   snapshot: { topology, history },
   since,
 }: {
-  snapshot: Snapshot;
+  snapshot: ShardSnapshot;
   since: number | null;
 }) {
   const now = useNow(since === null ? null : 100);
@@ -78,7 +80,7 @@ function Large(props: { value: string; unit: string; caption: string; class?: st
   );
 }
 
-function Timeline({ snapshot: { history, at } }: { snapshot: Snapshot }) {
+function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
   const now = Date.parse(at);
   const intervals = leaderIntervalsOf(history);
   const spanMs = timelineSpanOf(intervals, now);

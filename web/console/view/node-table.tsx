@@ -1,6 +1,7 @@
 import type { LocalAction, LocalNode } from '../api/local-nodes.js';
-import type { NodeState, Snapshot } from '../api/operations.js';
+import type { NodeState } from '../api/operations.js';
 import { formatTime, formatUptime } from '../state/format.js';
+import type { ShardSnapshot } from '../state/live-state.js';
 import { roleOf } from '../state/messages.js';
 import { Button } from './button.js';
 
@@ -12,7 +13,7 @@ interface Actions {
 }
 
 interface Props extends Actions {
-  readonly snapshot: Snapshot;
+  readonly snapshot: ShardSnapshot;
   readonly isReadOnly: boolean;
   readonly localNodes: readonly LocalNode[] | null;
 }

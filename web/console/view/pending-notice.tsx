@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { formatDuration } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
+import { describeLeaderless, sentence } from '../state/messages.js';
 import { useNow } from './hooks.js';
 
 /** Fast requests show no notice, also after the pause for typing. */
@@ -29,5 +30,6 @@ export function PendingNotice({ live, action }: Props) {
 
 function reasonOf({ link, problem, snapshot }: LiveState): string | null {
   if (link === 'lost') return problem;
-  return snapshot?.topology.leader === null ? 'No leader. The request is queued.' : null;
+  const leaderless = describeLeaderless(snapshot);
+  return leaderless && `${sentence(leaderless)} The request is queued.`;
 }

@@ -35,7 +35,7 @@ export function RecordList({ spaces, live, onReload, ...list }: Props) {
     <>
       <ReadSourceSelect
         address={address}
-        nodes={live.snapshot?.topology.nodes ?? []}
+        nodes={live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? []}
         answeredBy={page?.answeredBy ?? null}
       />
       <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />

@@ -145,12 +145,13 @@ function useWatcher({ link, snapshot }: LiveState): ChangeWatcher {
     watcher.start(unmounted.signal);
     return () => unmounted.abort();
   }, []);
-  const leader = link === 'live' ? snapshot?.topology.leader?.name : undefined;
+  const leaders =
+    link === 'live' ? snapshot?.topologies.flatMap(({ leader }) => leader?.name ?? []).join() : '';
   const isFirst = useRef(true);
   useEffect(() => {
-    if (leader !== undefined && !isFirst.current) watcher.wake();
+    if (leaders !== '' && !isFirst.current) watcher.wake();
     if (link !== 'connecting') isFirst.current = false;
-  }, [leader, link]);
+  }, [leaders, link]);
   return watcher;
 }
 

@@ -1,3 +1,4 @@
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { wordsOf, type SpaceDescription } from '../../spaces.js';
 import { removeManyOperation, type Row, writeOperation, type Written } from '../api/records.js';
 import { describeError } from '../state/messages.js';
@@ -31,28 +32,47 @@ function removalOf(space: SpaceDescription, rows: readonly Row[]) {
   };
 }
 
-/** Removes all of the rows, or none. */
-export function RemoveDialog({ space, rows, live, onFinish, onCancel }: Props) {
+/** Removes all of the rows, or none. Rows of several shards have no common transaction: those are removed one by one. */
+function useRemoval({ space, rows, onFinish }: Props) {
   const { operation, input, name, details } = removalOf(space, rows);
   const { isPending, error, submit } = useMutation<Written>(
     operation,
     `${space.many} remove ${rows.map(({ id }) => id).join()}`,
   );
-  const close = () => (isPending ? onFinish(`Stopped waiting. ${name} may still be removed.`) : onCancel());
-  // The field is such as `input.tasks[3].id`.
-  const refused = rows.find((_, index) => error?.field?.includes(`[${index}]`));
+  /** The number of rows that were removed one by one. */
+  const [removed, setRemoved] = useState<number | null>(null);
 
-  async function remove(): Promise<void> {
-    const written = await submit(async () => input);
+  async function removeFrom(index: number): Promise<Written | null> {
+    setRemoved(index);
+    const written = await submit(async () => ({ [space.many]: [{ id: rows[index]?.id }] }));
+    return written === null || index === rows.length - 1 ? written : removeFrom(index + 1);
+  }
+  async function remove(from = removed): Promise<void> {
+    const written = await (from === null ? submit(async () => input) : removeFrom(from));
     if (written !== null) onFinish(`${name} ${rows.length > 1 ? 'were' : 'was'} removed`, written);
   }
+  useLayoutEffect(() => {
+    if (error?.code === 'SEVERAL_SHARDS' && removed === null) void remove(0);
+  }, [error]);
+
+  // The field is such as `input.tasks[3].id`.
+  const refused =
+    removed === null ? rows.find((_, index) => error?.field?.includes(`[${index}]`)) : rows[removed];
+  const outcome = removed === null ? 'Nothing was removed.' : `Removed ${removed} of ${name}.`;
+  return { name, details, isPending, error, refused, outcome, remove };
+}
+
+export function RemoveDialog(props: Props) {
+  const { space, live, onFinish, onCancel } = props;
+  const { name, details, isPending, error, refused, outcome, remove } = useRemoval(props);
+  const close = () => (isPending ? onFinish(`Stopped waiting. ${name} may still be removed.`) : onCancel());
 
   return (
     <Dialog title={`Remove ${name}?`} onClose={close}>
       <p>This deletes {details.join(', ')}.</p>
       {error !== null && (
         <p class="problem" role="alert">
-          {refused !== undefined && `Nothing was removed. ${nameOf(space, refused)}: `}
+          {refused !== undefined && `${outcome} ${nameOf(space, refused)}: `}
           {describeError(error)}
         </p>
       )}

@@ -3,7 +3,7 @@ import { actOnNode, type LocalAction } from '../api/local-nodes.js';
 import { TransferLeadership } from '../api/operations.js';
 import { query } from '../api/query.js';
 import { ApiError } from '../api/response.js';
-import { leaderlessSince, type LiveState } from '../state/live-state.js';
+import { leaderlessSince, type LiveState, type ShardSnapshot } from '../state/live-state.js';
 import { describeError } from '../state/messages.js';
 import { NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
@@ -11,7 +11,7 @@ import { TopologyDrawing } from './topology-drawing.js';
 import { useIsReadOnly, useLocalNodes } from './hooks.js';
 
 interface Props {
-  readonly live: LiveState;
+  readonly live: LiveState<ShardSnapshot>;
   readonly onAnnounce: (message: string) => void;
 }
 
@@ -55,7 +55,7 @@ export function TopologyPanel({ live, onAnnounce }: Props) {
   return (
     <section class="panel topology" aria-labelledby="topology-title">
       <h2 id="topology-title" tabIndex={-1}>
-        Topology
+        Topology{snapshot?.topology.shard != null && ` of ${snapshot.topology.shard}`}
       </h2>
       {snapshot === null ? (
         live.link === 'forbidden' ? (
