@@ -3,6 +3,7 @@ import type { Address } from '../address.js';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import type { DisposeStack } from '../dispose-stack.js';
+import { OperatorError } from '../errors.js';
 import type { Terminal } from '../terminal.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
 import { createNodeDirectories } from './data-directory.js';
@@ -12,6 +13,7 @@ import { nodeCommand } from './node-command.js';
 import { findParentDeathWrapper, noParentDeathSignal } from './parent-death-signal.js';
 import { checkPlan } from './preflight.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
+import { checkVshard } from './vshard.js';
 
 /** What is going to run: the nodes of a configuration, and the gateway at an address, unless that is null. */
 export interface NodePlan {
@@ -45,10 +47,10 @@ export async function prepareNodes(
       'setpriv (util-linux) is missing: after a SIGKILL of this process, the nodes continue to run',
     );
   const place = await placeConfig({ configuration, gateway }, await readConfigText(cluster.path));
-  return new LocalNodes(
-    names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env)),
-    wrapper,
-  );
+  const commands = names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env));
+  if (cluster.bucketCount !== null && commands[0] !== undefined)
+    await checkVshard(tarantool, { ...place, ...commands[0] });
+  return new LocalNodes(commands, wrapper);
 }
 
 /**
@@ -59,9 +61,12 @@ export async function addNewNodes(
   nodes: LocalNodes,
   { plan, tarantool }: { plan: NodePlan; tarantool: TarantoolBinary },
 ): Promise<readonly string[]> {
-  const { path } = plan.configuration.cluster;
+  const { path, bucketCount } = plan.configuration.cluster;
   const text = await readConfigText(path);
-  const names = parseClusterConfig(path, text).nodes.map(({ name }) => name);
+  const cluster = parseClusterConfig(path, text);
+  if (cluster.bucketCount !== bucketCount)
+    throw new OperatorError(`The sharding has changed in ${path}`, ['stop, and start again']);
+  const names = cluster.nodes.map(({ name }) => name);
   const added = names.filter((name) => !nodes.names.includes(name));
   if (added.length === 0) return names;
   const place = await placeConfig(plan, text);

@@ -24,6 +24,7 @@ local log_position = require('tarantool2.log_position')
 local members = require('replicaset.members')
 local peers = require('replicaset.peers')
 local restart = require('tarantool2.restart')
+local sharding = require('tarantool2.sharding')
 local term_store = require('tarantool2.term_store')
 local transfer = require('replicaset.transfer')
 
@@ -200,6 +201,7 @@ local function wait_for_starts(list)
 end
 
 local function apply_roles(configuration)
+    sharding.apply(configuration)
     for _, name in ipairs(configuration.roles) do
         local role = require(name)
         role.validate(configuration.roles_cfg[name])
@@ -207,14 +209,14 @@ local function apply_roles(configuration)
     end
 end
 
--- Defines require('config'):reload(), as on Tarantool 3. It updates members, users and settings of roles; everything
+-- Defines require('config'):reload(), as on Tarantool 3. It updates members, shards, users and settings of roles; everything
 -- else needs a restart. Members are added or removed one at a time, and the next one only when every node has read the
 -- file: then any two majorities, by either file, have a node in common (Ongaro's dissertation, 4.1).
 local function define_reload(path, configuration)
     package.loaded.config = {
         reload = function()
             local next = config.load(path, configuration.name)
-            for _, key in ipairs({'members', 'names', 'quorum', 'users', 'roles_cfg'}) do
+            for _, key in ipairs({'members', 'names', 'quorum', 'sharding', 'users', 'roles_cfg'}) do
                 configuration[key] = next[key]
             end
             election.set_peers(peers_of(configuration))
