@@ -32,6 +32,7 @@ local function copy_of(declared, collation_of)
         return map(fields, function(field) return space.fields[field.number] end)
     end
     space.key, space.sorted_by, space.unique = copies_of(declared.key), map(declared.sorted_by, copies_of), map(declared.unique, copies_of)
+    space.sharding_key = declared.sharding_key and copies_of(declared.sharding_key)
     return space
 end
 

@@ -1,10 +1,12 @@
 -- Finds rows that violate a constraint that was declared later: dangling references, duplicates, and values that an enum lacks.
 -- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
 local binary = require('records.binary')
+local buckets = require('sharding.buckets')
 local fiber = require('fiber')
 local garbage = require('records.garbage')
 local indexes = require('records.indexes')
 local problems = require('records.problems')
+local spaces = require('records.spaces')
 local values = require('records.values')
 
 local contradictions = {}
@@ -66,13 +68,24 @@ local function find_by_scan(primary, field, is_wrong)
     return wrong, count
 end
 
--- Returns a message if rows refer to a missing row, or nil.
+-- True if the row with this id would be on this shard.
+local function belongs_here(name, id)
+    local target = buckets.is_on() and spaces.declared[name]
+    if not target or target.sharding_key == nil then
+        return buckets.is_home()
+    elseif #target.sharding_key > 1 or not target.sharding_key[1].is_key then
+        return buckets.has_all()
+    end
+    return buckets.readable().has[buckets.of_row(target, {[target.key[1].number] = id})]
+end
+
+-- Returns a message if rows refer to a row that is missing on this shard, or nil.
 function contradictions.in_reference(space, field)
     local index, target = indexes.beginning_with(box.space[space.name], {field}), box.space[field.references]
     if target == nil then
-        return ('%s refers to %s, which does not exist yet'):format(field.name, field.references)
+        return buckets.is_home() and ('%s refers to %s, which does not exist yet'):format(field.name, field.references) or nil
     end
-    local dangling, count = find_by_index(index, field, function(_, key) return target:get(key) == nil end)
+    local dangling, count = find_by_index(index, field, function(id, key) return target:get(key) == nil and belongs_here(target.name, id) end)
     return count > 0
         and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
 end

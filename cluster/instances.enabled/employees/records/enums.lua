@@ -1,6 +1,7 @@
 -- Compares stored rows with the `values` of their fields, on the leader. The database knows nothing of these values, so a new
 -- one changes no schema.
 local attempts = require('records.attempts')
+local bucket_field = require('sharding.bucket_field')
 local contradictions = require('records.contradictions')
 local leadership = require('replicaset.leadership')
 local problems = require('records.problems')
@@ -21,6 +22,7 @@ end
 function enums.check_rows(declared, found)
     local term = leadership.info().term
     for _, space in pairs(declared) do
+        space = bucket_field.placed(space)
         for number, field in ipairs(space.fields) do
             if field.values ~= nil and valid_in[field] ~= term and is_stored(space) then
                 local message = attempts.run(('values %s %d'):format(space.name, number), function()
@@ -35,9 +37,9 @@ end
 
 -- Adds a problem for each field in which `saved` (records/reload.lua) would make values invalid that are valid now.
 function enums.check_change(saved, found)
-    local space = spaces.declared[saved.name]
+    local space = spaces.declared[saved.name] and bucket_field.placed(spaces.declared[saved.name])
     for number, field in ipairs(space and is_stored(space) and space.fields or {}) do
-        local values = (saved.format[number] or {}).values
+        local values = (saved.format[field.declared_number or number] or {}).values
         if values ~= nil and field.type_name == 'string' then
             local is_kept = validation.set(values)
             local message = contradictions.in_values(space, field, function(value)

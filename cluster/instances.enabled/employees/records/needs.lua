@@ -1,9 +1,12 @@
 -- Compares a space of another program with its declaration. Only its owner may change it, so each message has the line to add.
+local bucket_field = require('sharding.bucket_field')
+local buckets = require('sharding.buckets')
 local indexes = require('records.indexes')
 local layout = require('records.layout')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.ownership')
 local problems = require('records.problems')
+local vshard = require('sharding.vshard')
 
 local needs = {}
 
@@ -60,6 +63,16 @@ local function conflict_in_field(field, format)
     return not is_possible and ('declared as %s, but the space has type: %s'):format(field.type_name, stored) or nil
 end
 
+local function conflict_in_sharding(space)
+    local index = bucket_field.index_of(space.name)
+    if space.sharding_key == nil then
+        return index ~= nil and not buckets.has_all() and 'vshard spreads its rows over the shards; declare its sharding_key'
+    end
+    return (index == nil or index.parts[1].fieldno ~= space.bucket_field.number)
+        and ("needs an index: %s:create_index('%s', {unique = false, parts = {{%d, 'unsigned'}}})")
+            :format(problems.in_lua(space), vshard.index_name(), space.bucket_field.number)
+end
+
 -- The problems that keep a space from being served.
 function needs.conflicts(space, existing)
     if existing == nil or existing.index[0] == nil then
@@ -67,7 +80,7 @@ function needs.conflicts(space, existing)
     elseif space.name == ownership.requests_name() then
         return {problems.new(space, nil, 'the role keeps the outcomes of writes in it')}
     end
-    local format, of_key = existing:format(), conflict_in_key(space, existing.index[0])
+    local format, of_key = existing:format(), conflict_in_key(space, existing.index[0]) or buckets.is_on() and conflict_in_sharding(space) or nil
     local found = {of_key and problems.new(space, nil, of_key)}
     for number, field in ipairs(space.fields) do
         local message = conflict_in_field(field, format)
@@ -76,15 +89,14 @@ function needs.conflicts(space, existing)
     return found
 end
 
--- vshard moves the rows of every space with this index, and only its routers know the bucket of a row.
-local function is_sharded(existing)
-    local storage = package.loaded['vshard.storage']
-    return box.space._bucket ~= nil and existing.index[storage and storage.internal.shard_index or 'bucket_id'] ~= nil
+-- True if vshard moves the rows, and only its routers know the bucket of each.
+local function lacks_sharding_key(space)
+    return box.space._bucket ~= nil and bucket_field.index_of(space.name) ~= nil and space.sharding_key == nil
 end
 
 -- Why no row can be written, or nil.
 function needs.for_writes(space, existing)
-    if is_sharded(existing) then
+    if lacks_sharding_key(space) then
         return ('vshard shards %s, so only its routers may write to it; declare read_only: true'):format(space.name)
     end
     for _, fields in ipairs(space.unique) do
@@ -137,7 +149,7 @@ function needs.of_served(space, existing)
         local has_index = is_constraint and indexes.beginning_with(existing, fields) or can_sort(space, fields)
         report(fields[1].number, not has_index and needs.index(space, fields, kind))
     end
-    report(nil, not space.is_read_only and (is_sharded(existing) and space.write_obstacle or space.add_obstacle))
+    report(nil, not space.is_read_only and (lacks_sharding_key(space) and space.write_obstacle or space.add_obstacle))
     report(nil, space.existing == nil and not space.is_vinyl
         and 'another program has created it; declare existing: true, or existing: false to let the leader extend it')
     if not space.is_replicated then

@@ -58,10 +58,25 @@ function ownership.is_existing(space)
     return found ~= nil and not ownership.is_claimed(space.name) and not has_older_marks(space)
 end
 
+local function is_internal(name)
+    return name == 'election_terms' or name == '_bucket' or name == 'records.changes' or name == 'records.handovers'
+end
+
+-- True if a space of this replica set has a row.
+function ownership.has_rows()
+    for _, space in box.space._space:pairs({FIRST_USER_SPACE}, {iterator = 'GE'}) do
+        local primary = box.space[space.id].index[0]
+        if not is_internal(space.name) and primary ~= nil and primary:len() > 0 then
+            return true
+        end
+    end
+    return false
+end
+
 -- True if this cluster has a space, besides those that precede the space of the outcomes.
 function ownership.has_spaces()
     for _, space in box.space._space:pairs({FIRST_USER_SPACE}, {iterator = 'GE'}) do
-        if space.name ~= 'election_terms' and space.name ~= 'records.changes' then
+        if not is_internal(space.name) then
             return true
         end
     end

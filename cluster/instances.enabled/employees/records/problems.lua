@@ -20,6 +20,8 @@ end
 
 -- A problem of the field `number`, or of the whole space if that is nil.
 function problems.new(space, number, message)
+    -- The declaration lacks the field of sharding/bucket_field.lua.
+    number = number and space.bucket_rule and number > space.bucket_number and number - 1 or number
     return problems.at('spaces.' .. space.name .. (number and ('.fields[%d]'):format(number - 1) or ''), message)
 end
 

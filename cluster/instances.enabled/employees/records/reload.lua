@@ -1,5 +1,6 @@
 -- The steps by which `start` applies a saved config.yaml (src/local/node-reloader.ts). They are called on the console
 -- of a node, and only in development. A position is {id, lsn} in the log of the leader.
+local bucket_field = require('sharding.bucket_field')
 local enums = require('records.enums')
 local fiber = require('fiber')
 local json = require('json')
@@ -39,7 +40,7 @@ local function problems_of_incomplete_spaces()
     for _, problem in ipairs(schema.problems()) do
         local existing, declared = box.space[problem.space], spaces.declared[problem.space]
         local is_served = existing ~= nil and declared ~= nil and not spaces.differences()[problem.space]
-        if not is_served or (not ownership.is_existing(declared) and #existing:format() < #declared.fields) then
+        if not is_served or (not ownership.is_existing(declared) and #existing:format() < #bucket_field.placed(declared).fields) then
             table.insert(found, problem)
         end
     end
@@ -52,7 +53,9 @@ local steps = {}
 function steps.prepare(all)
     local wanted, found = {}, {}
     for _, space in ipairs(all) do
-        wanted[#wanted + 1] = not space.is_existing and ownership.is_claimed(space.name) and space or nil
+        -- Other shards can use a field that is unused here.
+        local can_drop = not space.is_existing and ownership.is_claimed(space.name) and not bucket_field.find(space.name)
+        wanted[#wanted + 1] = can_drop and space or nil
         enums.check_change(space, found)
     end
     for _, space in ipairs(wanted) do

@@ -1,5 +1,6 @@
 -- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
 -- start at once, a leader can fail between two steps, and a later version can add an index.
+local buckets = require('sharding.buckets')
 local enums = require('records.enums')
 local fiber = require('fiber')
 local globals = require('records.globals')
@@ -12,6 +13,7 @@ local problems = require('records.problems')
 local public_role = require('records.public_role')
 local readiness = require('replicaset.readiness')
 local recorder = require('changes.recorder')
+local shard = require('sharding.shard')
 local space_schema = require('records.space_schema')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
@@ -160,7 +162,7 @@ local function for_each_space(declared, step, found)
 end
 
 -- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
--- problem; the other spaces are still served.
+-- problem; the other spaces are still served. Returns nil while a new shard waits for the others, with its grants pending.
 function schema.ensure(function_names, renamed)
     if pause.declared == spaces.declared and fiber.clock() < pause.ends_at then
         return false
@@ -171,6 +173,11 @@ function schema.ensure(function_names, renamed)
         return false
     end
     wait_for_first_joins()
+    if not shard.join() and not buckets.is_undivided() then
+        -- The status says what this shard waits for.
+        ensure_functions({'replicaset.status'}, {})
+        return nil
+    end
     public_role.revoke_public_privileges(spaces.declared)
     recorder.ensure()
     ensure_requests()
@@ -188,7 +195,7 @@ function schema.ensure(function_names, renamed)
     report(found)
     migrate()
     ensured = declared
-    return #found == 0 and not has_differences and next(spaces.differences()) == nil
+    return #found == 0 and not has_differences and next(spaces.differences()) == nil and shard.is_prepared()
 end
 
 -- ensure() repeats while a space has a problem, and would restore what records/reload.lua drops for the next declaration.

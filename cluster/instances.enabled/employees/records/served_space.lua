@@ -7,6 +7,10 @@
 --   text_types          {field number -> type} of the values that travel as text
 --   is_filled           the set of the fields whose default the leader has written into older rows
 --   write_obstacle, add_obstacle   messages, if such writes are refused
+--   sharding_key        only on a node with `sharding`
+--   bucket_number, bucket_index    the field that has the bucket of a row, and its index of Tarantool, once they exist
+local bucket_field = require('sharding.bucket_field')
+local buckets = require('sharding.buckets')
 local collated_fields = require('records.collated_fields')
 local indexes = require('records.indexes')
 local layout = require('records.layout')
@@ -57,8 +61,10 @@ end
 local function new(space, existing, count)
     space.fields, space.by_name = {unpack(space.fields, 1, count)}, {}
     for _, field in ipairs(space.fields) do
-        space.by_name[field.name] = field
+        space.by_name[field.name] = not field.is_hidden and field or nil
     end
+    space.sharding_key = buckets.is_on() and space.sharding_key or nil
+    space.bucket_index = space.sharding_key and bucket_field.index_of(space.name)
     space.orders, space.referrers, space.text_types, space.is_filled = {}, {}, {}, {}
     space.is_vinyl, space.is_replicated = existing.engine == 'vinyl', not existing.temporary and not existing.is_local
     space.write_obstacle = space.is_read_only and space.name .. ' is declared with read_only: true' or nil
@@ -73,13 +79,13 @@ end
 
 function served_space.of_other_program(declared, existing)
     local space = new(collated_fields.as_declared(declared), existing, #declared.fields)
-    space.is_existing = true
+    space.is_existing, space.bucket_number = true, space.sharding_key and space.bucket_field.number
     space.write_obstacle = space.write_obstacle or needs.for_writes(space, existing)
     space.add_obstacle = needs.for_adding(space, existing)
     return with_indexes(space, existing)
 end
 
--- Nil until the leader has added the key.
+-- Nil until the leader has added the key; and, where rows must be told apart by their buckets, the index of those.
 function served_space.of_this_project(declared, existing)
     local format = existing:format()
     for _, field in ipairs(declared.key) do
@@ -88,6 +94,9 @@ function served_space.of_this_project(declared, existing)
         end
     end
     local space = new(collated_fields.as_stored(declared), existing, math.min(#format, #declared.fields))
+    if space.sharding_key ~= nil and space.bucket_index == nil and not buckets.has_all() then
+        return nil
+    end
     for number, part in ipairs(format) do
         space.text_types[number] = types[part.type] and types[part.type].text and types[part.type]
     end
@@ -96,7 +105,7 @@ function served_space.of_this_project(declared, existing)
             space.is_filled[field] = true
         end
     end
-    space.is_sent_as_stored, space.has_serial_ids = next(space.text_types) == nil, space.key[1].is_serial
+    space.is_sent_as_stored, space.has_serial_ids = next(space.text_types) == nil and space.bucket_number == nil, space.key[1].is_serial
     return with_indexes(space, existing)
 end
 

@@ -1,7 +1,10 @@
 -- Applies the declaration of a space, on the leader: creates the space, or adds what it lacks. Each step is idempotent,
 -- because a leader can fail between two steps. A failed step is reported, and the other steps still run.
 local attempts = require('records.attempts')
+local backfill = require('sharding.backfill')
 local binary = require('records.binary')
+local bucket_field = require('sharding.bucket_field')
+local buckets = require('sharding.buckets')
 local collated_fields = require('records.collated_fields')
 local contradictions = require('records.contradictions')
 local fiber = require('fiber')
@@ -12,6 +15,7 @@ local leadership = require('replicaset.leadership')
 local ownership = require('records.ownership')
 local problems = require('records.problems')
 local spaces = require('records.spaces')
+local wire = require('records.wire')
 local write_pause = require('records.write_pause')
 
 local space_schema = {}
@@ -103,7 +107,11 @@ local function ensure_composite_index(space, fields)
     ensure_index(space, wanted)
 end
 
--- Inserts the initial rows, only once and only into an empty space.
+local function is_sharded(space)
+    return buckets.is_on() and space.sharding_key ~= nil
+end
+
+-- Inserts the initial rows that belong to this shard, only once and only into an empty space.
 local function ensure_first_rows(space)
     local mark = space.name .. '_sample'
     if #space.rows == 0 or box.space._schema:get(mark) ~= nil then
@@ -113,9 +121,11 @@ local function ensure_first_rows(space)
     box.space._schema:insert({mark})
     if box.space[space.name]:len() == 0 then
         for _, row in ipairs(space.rows) do
-            row = table.copy(row)
+            row = table.copy(wire.parse_row(space, row))
             row[1] = row[1] == nil and space.fields[1].is_serial and ids.next(space) or row[1]
-            box.space[space.name]:insert(binary.pack(row))
+            if not buckets.is_on() or buckets.readable().has[is_sharded(space) and buckets.of_row(space, row) or buckets.HOME] then
+                box.space[space.name]:insert(binary.pack(buckets.complete(space, row)))
+            end
         end
     end
     leadership.commit(COMMIT_TIMEOUT)
@@ -227,12 +237,26 @@ local function report_other_collations(declared, space, found)
     end
 end
 
+-- Returns false while the home shard has not completed the space.
+local function copy_format_of_home(space)
+    local format = backfill.format_elsewhere(space.name)
+    if format ~= nil then
+        ownership.claim(space.name)
+        local existing = space_schema.create(space.name)
+        write_pause.alter(space.name, function() existing:format(format) end)
+    end
+    return format ~= nil and spaces.differences()[space.name] == nil
+end
+
 -- Creates the space with its fields, indexes and initial rows. Adds problems to `found`.
 function space_schema.ensure(declared, found)
-    local space = collated_fields.as_wanted(declared)
-    report_other_collations(declared, space, found)
+    local is_new = box.space[declared.name] == nil
+    if is_sharded(declared) and not buckets.is_home() and not bucket_field.find(declared.name) and not copy_format_of_home(declared) then
+        return
+    end
+    local space = collated_fields.as_wanted(bucket_field.placed(declared))
+    report_other_collations(bucket_field.placed(declared), space, found)
     local is_created = try(found, space, nil, 'space', function()
-        local is_new = box.space[space.name] == nil
         ownership.claim(space.name)
         space_schema.create(space.name)
         ensure_index(space, layout.sort_index(space, space.key))
@@ -245,13 +269,15 @@ function space_schema.ensure(declared, found)
             try(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
         end
         try(found, space, nil, 'collation', function() switch_collations(space) end)
-        try(found, space, nil, 'rows', function() ensure_first_rows(space) end)
+        if not is_sharded(space) or try(found, space, nil, 'buckets', function() backfill.ensure(declared) end) then
+            try(found, space, nil, 'rows', function() ensure_first_rows(bucket_field.placed(declared)) end)
+        end
     end
 end
 
 -- Checks existing rows against references and unique fields, and creates the unique indexes. Adds problems to `found`.
 function space_schema.check_rows(declared, found)
-    local space = collated_fields.as_stored(declared)
+    local space = collated_fields.as_stored(bucket_field.placed(declared))
     for number, field in ipairs(space.fields) do
         try(found, space, number, 'references', function() return check_references(space, field) end)
     end

@@ -1,5 +1,7 @@
 -- The declared spaces, compared with the database. The database decides what is served: while config.yaml is changed node
 -- by node, a node's declaration can be older or newer than the spaces that the leader has created (records/schema.lua).
+local bucket_field = require('sharding.bucket_field')
+local buckets = require('sharding.buckets')
 local indexes = require('records.indexes')
 local layout = require('records.layout')
 local needs = require('records.needs')
@@ -24,7 +26,8 @@ local served = {}
 local differences = {}
 -- The mistakes, the differences, and what served spaces lack, as one sorted list.
 local all_problems = {}
-local schema_version
+-- At the last comparison. `share` says which buckets this shard had.
+local schema_version, share
 
 function spaces.configure(declared, found)
     spaces.declared, mistakes, schema_version = declared, found, nil
@@ -32,12 +35,16 @@ end
 
 -- Returns the served space or nil, and its problems.
 local function compare(space, existing)
-    if ownership.is_existing(space) then
+    if existing == nil and space.sharding_key == nil and not buckets.is_home() then
+        return nil, {}
+    elseif ownership.is_existing(space) then
         local conflicts = needs.conflicts(space, existing)
         local found = #conflicts == 0 and served_space.of_other_program(space, existing) or nil
         return found, found and needs.of_served(found, existing) or conflicts
     end
-    local conflicts = existing and layout.conflicts(space, existing) or {}
+    space = bucket_field.placed(space)
+    local of_sharding = existing and bucket_field.conflict(space)
+    local conflicts = of_sharding and {problems.new(space, nil, of_sharding)} or existing and layout.conflicts(space, existing) or {}
     return existing and #conflicts == 0 and served_space.of_this_project(space, existing) or nil, conflicts
 end
 
@@ -76,9 +83,10 @@ end
 
 local function refresh_if_changed()
     local version = spaces.schema_version()
-    if version ~= schema_version then
+    local current = buckets.is_on() and (buckets.has_all() and 'all' or buckets.is_home() and 'home' or 'others')
+    if version ~= schema_version or current ~= share then
         refresh()
-        schema_version = version
+        schema_version, share = version, current
     end
 end
 

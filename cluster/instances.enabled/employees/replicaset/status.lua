@@ -1,5 +1,6 @@
 -- replicaset.status(): the state of this node and of its replication. The gateway polls it on every node.
 local clock = require('clock')
+local shard = require('sharding.shard')
 local uuid = require('uuid')
 local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
@@ -77,6 +78,7 @@ local function status()
         schema_version = schema.stored_version(),
         awaits_grants = grants.are_pending(leader.term),
         declaration_problems = declaration_problems(),
+        buckets = shard.status(),
         -- Seconds. Deadlines are measured by the monotonic clock; the gateway compares the wall clock with its own.
         monotonic_time = clock.monotonic(),
         wall_time = clock.time(),

@@ -17,6 +17,7 @@ local read_changes = require('changes.read')
 local recorder = require('changes.recorder')
 local retention = require('changes.retention')
 local schema = require('records.schema')
+local shard = require('sharding.shard')
 local spaces = require('records.spaces')
 local status = require('replicaset.status')
 local transfer = require('replicaset.transfer')
@@ -101,6 +102,7 @@ local function configure(config)
     local declared, mistakes = declaration.parse(config.spaces)
     local published, unpublished = publish(declared)
     running.mistakes, running.functions = validation.set(problems.texts(mistakes)), entries.sorted_keys(published)
+    shard.configure({is_ensured = schema.is_ensured, ensure_again = function() running.ensure_again() end})
     outcomes.configure(config)
     spaces.configure(declared, problems.sorted(mistakes, unpublished))
     older_leaders.start()
@@ -123,9 +125,9 @@ function role.apply_as(name, config)
     running.stop, running.ensure_again = leadership.on_writable(function()
         local term = leadership.info().term
         local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed)
-        if done then
+        if done and result ~= nil then
             grants.mark_granted(term)
-        else
+        elseif not done then
             box.rollback()
             log.warn('The schema could not be updated; trying again: %s', result)
         end
@@ -146,6 +148,7 @@ end
 function role.stop()
     running.stop()
     running.stop_watching()
+    shard.stop()
     for sweeper in pairs(SWEEPERS) do
         pcall(running[sweeper].cancel, running[sweeper])
     end

@@ -10,7 +10,7 @@ local RELOAD_INTERVAL = 1
 local states, version = {}, 0
 -- {space, is_read_only, at} of the last load().
 local loaded = {}
-local listeners = {}
+local guard
 
 local function set(bucket, state)
     if states[bucket] ~= state then
@@ -20,10 +20,8 @@ end
 
 local function on_replace(old, new)
     local bucket, state = (new or old)[1], new and new[2]
-    if box.session.type() ~= 'applier' then
-        for _, listener in ipairs(listeners) do
-            listener(bucket, state, old and old[2])
-        end
+    if guard ~= nil and box.session.type() ~= 'applier' then
+        guard(old, new)
     end
     box.on_commit(function() set(bucket, state) end)
 end
@@ -46,7 +44,7 @@ end
 -- Returns {bucket -> state}, and a number that changes with it.
 function bucket_states.get()
     local space = box.space._bucket
-    local is_current = loaded.space == space and loaded.is_read_only == box.info.ro
+    local is_current = loaded.space == space and loaded.is_read_only == box.info.ro and next(states) ~= nil
         and (fiber.clock() < loaded.at + RELOAD_INTERVAL or box.is_in_txn())
     if not is_current and space ~= nil and space.index[0] ~= nil then
         load(space)
@@ -54,9 +52,9 @@ function bucket_states.get()
     return states, version
 end
 
--- Calls `listener(bucket, state, previous)` on the leader, in the transaction that changes a bucket. An error prevents the change.
-function bucket_states.on_change(listener)
-    table.insert(listeners, listener)
+-- Calls `check(old, new)` on the leader, in the transaction that changes a bucket. An error prevents the change.
+function bucket_states.guard_with(check)
+    guard = check
 end
 
 return bucket_states

@@ -13,7 +13,6 @@ local buckets = {
     is_on = vshard.is_on,
     count = vshard.bucket_count,
     shard_name = vshard.shard_name,
-    on_change = bucket_states.on_change,
 }
 
 local IS_READABLE = {active = true, pinned = true, readonly = true, sending = true}
@@ -37,8 +36,9 @@ end
 
 -- `row` has the stored values by field number. For a space with `bucket_number`, this works without `sharding`, too.
 function buckets.of_row(space, row)
-    local fields, count = space.stored_sharding_key or space.sharding_key, space.bucket_count or buckets.count()
-    if #fields == 1 and fields[1].is_serial and not space.is_existing then
+    local rule = space.bucket_rule or {fields = space.sharding_key, is_by_id = space.is_sharded_by_id, count = buckets.count()}
+    local fields, count = rule.fields, rule.count
+    if rule.is_by_id then
         return tonumber(row[fields[1].number] % count) + 1
     end
     local text = ''
@@ -105,7 +105,7 @@ function buckets.has_all(count)
         return buckets.readable().has_all
     end
     local states = bucket_states.get()
-    return count == nil or buckets.is_undivided() or summarize(function(bucket) return states[bucket] end, count).has_all
+    return buckets.is_undivided() or summarize(function(bucket) return states[bucket] end, count).has_all
 end
 
 function buckets.is_home()
@@ -138,7 +138,7 @@ function buckets.mark_transaction(kind)
     marked.id, marked.kind = triggers.transaction_id(), kind
 end
 
--- 'receive' or 'collect' if the open transaction moves rows, 'fill' if it stores their buckets; otherwise nil.
+-- 'receive' or 'collect' if the open transaction moves rows; otherwise nil.
 function buckets.moving()
     return marked.id ~= nil and marked.id == triggers.transaction_id() and marked.kind or nil
 end

@@ -1,5 +1,6 @@
 -- The only module that calls vshard. Tarantool loads and configures vshard before the roles, if config.yaml has `sharding`.
 local members = require('replicaset.members')
+local validation = require('records.validation')
 
 local vshard = {}
 
@@ -29,8 +30,11 @@ function vshard.attach(on_event)
     end
     storage = loaded.storage
     storage.on_bucket_event(function(event) on_event(event == 'bucket_data_recv_txn' and 'receive' or 'collect') end)
+end
+
+function vshard.shorten_waits()
     for name, seconds in pairs(TIMES) do
-        loaded.consts[name] = seconds
+        _G.vshard.consts[name] = seconds
     end
 end
 
@@ -54,6 +58,17 @@ end
 -- {name -> {weight, replicas = {name -> {uri}}}}
 function vshard.shards()
     return storage.internal.current_cfg.sharding
+end
+
+-- True if config.yaml has an instance with the sharding role `router`. Tarantool 2.6 runs none.
+function vshard.has_routers()
+    local config = package.loaded.config
+    for name in pairs(config and config.instances and config:instances() or {}) do
+        if validation.set(config:get('sharding.roles', {instance = name}) or {}).router then
+            return true
+        end
+    end
+    return false
 end
 
 function vshard.hold(bucket)

@@ -1,0 +1,182 @@
+-- This replica set as a shard: decides when buckets may move, and reports them in the status.
+local bucket_field = require('sharding.bucket_field')
+local bucket_states = require('sharding.bucket_states')
+local buckets = require('sharding.buckets')
+local entries = require('records.entries')
+local fiber = require('fiber')
+local founding = require('sharding.founding')
+local leadership = require('replicaset.leadership')
+local log = require('log')
+local members = require('replicaset.members')
+local readiness = require('replicaset.readiness')
+local spaces = require('records.spaces')
+local vshard = require('sharding.vshard')
+
+local shard = {}
+
+-- Seconds.
+local INTERVAL = 0.1
+
+-- The last result of founding.ensure().
+local awaited
+-- {is_ensured, ensure_again} of the schema, and the fiber of tend(), while the role runs.
+local schema, worker
+local cached = {}
+
+local function find_unprepared_space()
+    for _, name in ipairs(entries.sorted_keys(spaces.declared)) do
+        if spaces.declared[name].sharding_key ~= nil and bucket_field.index_of(name) == nil then
+            return ('%s has no index of its buckets yet'):format(name)
+        end
+    end
+    for _, row in box.space._space:pairs() do
+        if bucket_field.find_in(row.format) and (spaces.declared[row.name] or {}).sharding_key == nil then
+            return ('%s is sharded: declare it with its sharding_key, or drop it'):format(row.name)
+        end
+    end
+    return nil
+end
+
+-- Why no bucket may leave or arrive, or nil.
+local function preparing()
+    local count = founding.stored_count()
+    if readiness.problem() then
+        -- The role only reads, and leaves the buckets to the application.
+        return nil
+    elseif count == nil then
+        return awaited or 'waiting for the buckets to be created'
+    elseif count ~= buckets.count() then
+        return ('sharding.bucket_count must stay %d'):format(count)
+    end
+    -- That list is replaced whenever a space or its declaration changes.
+    if cached.problems ~= spaces.problems() then
+        cached = {problems = spaces.problems(), text = find_unprepared_space()}
+    end
+    return cached.text or (leadership.may_write() and not schema.is_ensured() and 'updating the schema' or nil)
+end
+
+-- vshard makes a bucket read-only, and then waits for every member.
+local function absent_member()
+    for _, peer in ipairs(members.peers()) do
+        local downstream = (members.replica_of(peer.name) or {}).downstream
+        if downstream == nil or downstream.status ~= 'follow' then
+            return ('%s does not follow its leader'):format(peer.name)
+        end
+    end
+    return nil
+end
+
+-- Pausing the rebalancer stops neither a plan that is in progress, nor a move by hand.
+local function guard(old, new)
+    if worker == nil or new == nil then
+        return
+    end
+    local is_leaving = old ~= nil and old[2] == 'active' and (new[2] == 'readonly' or new[2] == 'sending')
+    local is_arriving = old == nil and new[3] ~= nil
+    local obstacle = (is_leaving or is_arriving) and preparing() or is_leaving and absent_member()
+    if obstacle then
+        error(('Bucket %d cannot move now: %s'):format(new[1], obstacle), 0)
+    end
+end
+
+local function tend()
+    -- On every node, so that the trigger on `_bucket` is set before a move.
+    local is_empty = next((bucket_states.get())) == nil
+    if not leadership.info().writable or box.space._bucket == nil then
+        return
+    elseif box.space._bucket.is_sync then
+        vshard.skip_wait_for_members()
+        founding.pin_home()
+    end
+    if preparing() == nil then
+        return vshard.resume_rebalancer()
+    end
+    vshard.pause_rebalancer()
+    if is_empty and not buckets.is_undivided() then
+        -- A new shard waits for others, and has no rows that would make this slow.
+        schema.ensure_again()
+    end
+end
+
+local function tend_forever()
+    while true do
+        local done, err = pcall(tend)
+        fiber.testcancel()
+        if not done then
+            box.rollback()
+            log.warn('The buckets could not be checked: %s', err)
+        end
+        fiber.sleep(INTERVAL)
+    end
+end
+
+-- Called with each configuration, before the spaces are compared with it.
+function shard.configure(given)
+    schema = given
+    vshard.attach(buckets.mark_transaction)
+    if buckets.is_on() and worker == nil and not readiness.problem() then
+        vshard.shorten_waits()
+        bucket_states.guard_with(guard)
+        worker = fiber.new(tend_forever)
+        worker:name('shard')
+    end
+end
+
+function shard.stop()
+    if worker ~= nil then
+        worker:cancel()
+        worker = nil
+        vshard.resume_rebalancer()
+    end
+end
+
+-- On the leader. Returns true without `sharding`, and when the cluster has its buckets.
+function shard.join()
+    if not buckets.is_on() then
+        return true
+    end
+    local obstacle = founding.ensure()
+    if obstacle ~= nil and obstacle ~= awaited then
+        log.warn('This shard has no buckets: %s', obstacle)
+    end
+    awaited = obstacle
+    founding.pin_home()
+    return obstacle == nil
+end
+
+function shard.is_prepared()
+    return not buckets.is_on() or preparing() == nil
+end
+
+-- The share of this shard by weight. vshard stops within `rebalancer_disbalance_threshold` of it.
+local function target(pinned)
+    local all, total = vshard.shards(), 0
+    for _, other in pairs(all) do
+        total = total + (other.weight or 1)
+    end
+    local share = total > 0 and (all[buckets.shard_name()].weight or 1) / total or 0
+    return math.max(pinned, math.floor(buckets.count() * share + 0.5))
+end
+
+-- Nil without `sharding`.
+function shard.status()
+    if not buckets.is_on() then
+        return nil
+    end
+    local readable = buckets.readable()
+    local function count(state)
+        return readable.counts[state] or 0
+    end
+    return {
+        readable = readable.text,
+        count = buckets.count(),
+        active = count('active') + count('pinned'),
+        sending = count('readonly') + count('sending'),
+        receiving = count('receiving'),
+        garbage = count('sent') + count('garbage'),
+        target = target(count('pinned')),
+        preparing = preparing() or box.NULL,
+    }
+end
+
+return shard
