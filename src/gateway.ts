@@ -27,17 +27,14 @@ import type { createMetrics, Metrics } from './observability/metrics.js';
 import { DisposeStack } from './dispose-stack.js';
 import { nodeOpenerOf } from './plain/plain-node.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
-import type { ReplicaSetObserver } from './replicaset/replica-set.js';
 import { clusterSourceOf } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
-import { firstShard, type Shards } from './shards/shards.js';
+import type { Shards } from './shards/shards.js';
 import { tracesUrlOf } from './config/settings.js';
 import type { Tracing, TracingOptions } from './observability/tracing.js';
 
 export interface Gateway {
   readonly shards: Shards<OpenReplicaSet>;
-  readonly observer: ReplicaSetObserver;
-  readonly counts: OpenReplicaSet['counts'];
   /** Checks the cluster configuration now; this also happens every second. Never rejects. */
   readConfigAgain(): Promise<void>;
   /**
@@ -82,7 +79,6 @@ export async function createGateway(
     clock,
     log: logger,
   });
-  const { replicaSet } = firstShard(shards);
   const metrics =
     metricsAddress === null
       ? null
@@ -137,10 +133,6 @@ export async function createGateway(
 
   return {
     shards,
-    observer: replicaSet,
-    get counts() {
-      return replicaSet.counts;
-    },
     readConfigAgain: () => configWatcher.checkNow(),
     importedFiles,
     reload: async (next, reloadNodes) => {

@@ -10,7 +10,7 @@ import { executePrepared } from '../../src/graphql/execute-prepared.js';
 import { fieldTypeOf, fieldTypes, typeNames } from '../../src/records/field-types.js';
 import type { Space, SpaceField } from '../../src/records/space.js';
 import { FakeRecords, type Row, type Value } from '../support/fake-records.js';
-import { FakeReplicaSet } from '../support/fake-replica-set.js';
+import { FakeReplicaSet, unsharded } from '../support/fake-replica-set.js';
 import { identityWith } from '../support/identities.js';
 import { ManualClock } from '../support/manual-clock.js';
 import { declare, spaces as shippedSpaces } from '../support/spaces.js';
@@ -35,7 +35,7 @@ class World {
     this.#spaces = spaces;
     this.#pipeline = new Pipeline({
       spaces,
-      replicaSet: this.#replicaSet,
+      shards: unsharded(this.#replicaSet),
       clock: this.#clock,
       logger: pino({ enabled: false }),
       requestTimeoutMs: 1_000,

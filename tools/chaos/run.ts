@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createGateway } from '../../src/gateway.js';
+import { firstShard } from '../../src/shards/shards.js';
 import { openLogFile } from '../../src/observability/log.js';
 import { DisposeStack } from '../../src/dispose-stack.js';
 import { EmployeesApi } from '../testkit/employees-api.js';
@@ -85,11 +86,16 @@ async function startGateway({ target: { configuration }, directory }: RunOptions
   const client = new GraphQLClient(url);
   const prefix = `Chaos ${randomBytes(3).toString('hex')} `;
   releases.push(() => client.stop());
-  return { gateway, url, client, createApi: () => new EmployeesApi(client, requestTimeoutMs, prefix) };
+  return {
+    shard: firstShard(gateway.shards),
+    url,
+    client,
+    createApi: () => new EmployeesApi(client, requestTimeoutMs, prefix),
+  };
 }
 
 async function startLoad({ plan, target }: RunOptions, served: Served, releases: DisposeStack) {
-  const { gateway, client } = served;
+  const { shard, client } = served;
   const api = served.createApi();
   const history = new History<Action>(() => performance.now());
   const clientsEnd = new AbortController();
@@ -104,20 +110,20 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
   };
   releases.push(async () => {
     await stopClients();
-    await clients.unsubscribe(gateway.observer.view.leader);
+    await clients.unsubscribe(shard.replicaSet.view.leader);
   });
-  return { gateway, client, api, history, hasDepartments, clients, stopClients };
+  return { shard, client, api, history, hasDepartments, clients, stopClients };
 }
 
 async function injectFaults({ plan, target: { cluster }, signal, progress }: RunOptions, load: Load) {
-  const { gateway, api, clients, history } = load;
+  const { shard, api, clients, history } = load;
   // Each step of a drill adds one until its time limit.
   setMaxListeners(0, signal);
   const events: TimelineEvent[] = [];
   let phase: string | (() => string) = '';
   const context: RunContext = {
     cluster,
-    gateway,
+    shard,
     api,
     clients,
     injector: new Injector(cluster),
@@ -131,7 +137,7 @@ async function injectFaults({ plan, target: { cluster }, signal, progress }: Run
   };
   const { injector } = context;
   const describe = () => {
-    const { leader, term } = gateway.observer.view;
+    const { leader, term } = shard.replicaSet.view;
     const counts = `${injector.injected.length} faults, ${history.operations.length} operations`;
     return `${typeof phase === 'string' ? phase : phase()}; ${counts}, ${leader ?? 'no leader'} in term ${term}`;
   };
@@ -149,7 +155,7 @@ async function injectFaults({ plan, target: { cluster }, signal, progress }: Run
 
 /** Restarts the nodes, stops the clients, and reads the final state. */
 async function recover({ cluster, configuration }: Target, load: Load) {
-  const { gateway, clients } = load;
+  const { shard, clients } = load;
   const { requestTimeoutMs } = configuration.settings;
   await cluster.restart(...cluster.names);
   const recoveredAt = performance.now();
@@ -159,8 +165,8 @@ async function recover({ cluster, configuration }: Target, load: Load) {
   const finalState = await readFinalState({ ...load, cluster, recoveredAt, requestTimeoutMs });
   await clients.unsubscribe(finalState.kind === 'read' ? finalState.topology.leader : null);
   return {
-    clusterName: configuration.cluster.name,
-    engine: `Tarantool ${gateway.observer.view.nodes[0]?.status?.version}`,
+    clusterName: shard.name,
+    engine: `Tarantool ${shard.replicaSet.view.nodes[0]?.status?.version}`,
     /** When the clients stopped. */
     endedAt,
     requestTimeoutMs,
@@ -168,16 +174,16 @@ async function recover({ cluster, configuration }: Target, load: Load) {
     /** Nodes that exited without a signal from the run. */
     deaths: cluster.deaths,
     logErrors: await findLogErrors(cluster.directory, cluster.names),
-    elections: gateway.observer.history.filter(({ kind }) => kind === 'ELECTED').length,
+    elections: shard.replicaSet.history.filter(({ kind }) => kind === 'ELECTED').length,
   };
 }
 
 /** A read that waits for changes outlasts its last subscriber. The checks report a request that does not end. */
-async function readFinalCounts({ gateway }: Served) {
-  await waitFor('all requests have ended', () => gateway.counts.requests.inFlight === 0).catch(
+async function readFinalCounts({ shard }: Served) {
+  await waitFor('all requests have ended', () => shard.replicaSet.counts.requests.inFlight === 0).catch(
     () => undefined,
   );
-  return gateway.counts;
+  return shard.replicaSet.counts;
 }
 
 /** Injects the faults of a seed at their times. */

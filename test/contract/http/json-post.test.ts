@@ -9,7 +9,7 @@ import { eventStream, negotiateMediaType } from '../../../src/graphql/media-type
 import { handleByApollo } from '../../../src/http/apollo-post.js';
 import { handleJsonPost } from '../../../src/http/json-post.js';
 import { parseOperation } from '../../../src/http/operation-request.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
+import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
 import { hostileOperations, type HostileOperation } from '../../support/hostile-operations.js';
 import { ManualClock } from '../../support/manual-clock.js';
 import { spaces } from '../../support/spaces.js';
@@ -57,7 +57,7 @@ async function openPath(kind: 'fast' | 'Apollo Server'): Promise<FastifyInstance
   const replicaSet = new FakeReplicaSet(clock, [[1, 'John Doe', 'Manager', 5000]]);
   const pipeline = new Pipeline({
     spaces,
-    replicaSet,
+    shards: unsharded(replicaSet),
     clock,
     logger,
     requestTimeoutMs: 1_000,
