@@ -34,12 +34,16 @@ function backfill.format_elsewhere(name)
     return nil
 end
 
+-- No change for subscribers. It sees the writes that wait for their quorum, which would otherwise abort it.
+local function begin()
+    box.begin({txn_isolation = 'read-committed'})
+    triggers.skip_transaction()
+end
+
 local function fill(space, existing)
     local key, last = indexes.definition_of(existing.index[0]), nil
     repeat
-        -- Sees the writes that wait for their quorum, which would otherwise abort it.
-        box.begin({txn_isolation = 'read-committed'})
-        triggers.skip_transaction()
+        begin()
         local rows = existing:select(last and key:extract_key(last), {iterator = 'GT', limit = BATCH})
         for _, row in ipairs(rows) do
             local bucket, stored = buckets.of_row(space, row), row[space.bucket_number]
@@ -68,6 +72,31 @@ function backfill.ensure(declared)
         fill(space, existing)
         local parts = {{field = space.bucket_number, type = 'unsigned', is_nullable = false}}
         write_pause.alter(space.name, function() existing:create_index(vshard.index_name(), {unique = false, parts = parts}) end)
+    end
+end
+
+local function fill_default(space, field, bucket)
+    local function lacks_value(row)
+        return row[field.number] == nil
+    end
+    while space.bucket_index:pairs(bucket):any(lacks_value) do
+        begin()
+        for _, row in ipairs(space.bucket_index:pairs(bucket):filter(lacks_value):take(BATCH):totable()) do
+            box.space[space.name]:replace(spaces.change(row, {[field.number] = field.default}))
+        end
+        leadership.commit(COMMIT_TIMEOUT)
+    end
+end
+
+-- A bucket can come from a shard with an older declaration. Indexes sort its rows correctly only with their defaults.
+function backfill.fill_defaults(bucket)
+    for name in pairs(spaces.declared) do
+        local space = bucket_field.index_of(name) and spaces.differences()[name] == nil and spaces.find(name)
+        for field in pairs(space and space.bucket_index and space.is_filled or {}) do
+            if field.default ~= nil then
+                fill_default(space, field, bucket)
+            end
+        end
     end
 end
 

@@ -1,4 +1,5 @@
 -- This replica set as a shard: decides when buckets may move, and reports them in the status.
+local backfill = require('sharding.backfill')
 local bucket_field = require('sharding.bucket_field')
 local bucket_states = require('sharding.bucket_states')
 local buckets = require('sharding.buckets')
@@ -22,6 +23,8 @@ local awaited
 -- {is_ensured, ensure_again} of the schema, and the fiber of tend(), while the role runs.
 local schema, worker
 local cached = {}
+-- The set of the buckets that have arrived since the last tend().
+local arrived = {}
 
 local function find_unprepared_space()
     for _, name in ipairs(entries.sorted_keys(spaces.declared)) do
@@ -76,6 +79,8 @@ local function guard(old, new)
     local obstacle = (is_leaving or is_arriving) and preparing() or is_leaving and absent_member()
     if obstacle then
         error(('Bucket %d cannot move now: %s'):format(new[1], obstacle), 0)
+    elseif old ~= nil and old[2] == 'receiving' and old[3] ~= nil and new[2] == 'active' then
+        arrived[new[1]] = true
     end
 end
 
@@ -87,6 +92,10 @@ local function tend()
     elseif box.space._bucket.is_sync then
         vshard.skip_wait_for_members()
         founding.pin_home()
+    end
+    for bucket in pairs(table.copy(arrived)) do
+        backfill.fill_defaults(bucket)
+        arrived[bucket] = nil
     end
     if preparing() == nil then
         return vshard.resume_rebalancer()
