@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
-import { isSamePosition, type Position } from './position.js';
+import { beginning, CursorExpiredError, isSamePosition, type Position } from './position.js';
 import type { SegmentRequest } from './read-segment.js';
 import { bytesOf, endOf, entriesAfter, join, type Entry, type Segment } from './segment.js';
 
@@ -58,9 +58,18 @@ export class ChangeLog {
 
   /** The next entries; none if there are none yet. Rejects with CursorExpiredError, and like a read. */
   async entriesAfter(position: Position): Promise<readonly Entry[]> {
+    if (position === beginning) return this.entriesAfter(await this.#first());
     const { number } = position;
     const isRecent = number >= this.#recent.start.number && number <= this.end.number;
     return entriesAfter(isRecent ? this.#recent : await this.#segmentAt(number), position);
+  }
+
+  /** Never from the cache: a shard withdraws its first entry when its last bucket leaves. */
+  async #first(): Promise<Position> {
+    this.#older.delete(0);
+    const { start } = await this.#segmentFrom(0, 0);
+    if (start.number !== 1) throw new CursorExpiredError();
+    return start;
   }
 
   /** Tries the block of the number first, which other positions share. With large rows, that ends too soon. */

@@ -74,7 +74,8 @@ export class ChangeFeed {
       await (entries.length === 0 ? woken : this.#turns.take(entries.length));
       for (const entry of entries) {
         if (!followed.subscribers.has(subscriber)) return;
-        if (entry.previous === null && entry.row === null) throw new CursorExpiredError();
+        const isLink = entry.link !== undefined && this.#source.isShard === true;
+        if (entry.previous === null && entry.row === null && !isLink) throw new CursorExpiredError();
         subscriber.position = entry;
         const event = eventOf(entry);
         if (event !== null) yield event;

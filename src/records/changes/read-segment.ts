@@ -18,6 +18,8 @@ export interface SegmentRequest {
 export interface LogSource {
   readonly replicaSet: Pick<ReplicaSet, 'read'>;
   readonly clock: Clock;
+  /** True if the subscribers follow links to other shards. For all others, a link is a gap. */
+  readonly isShard?: boolean;
 }
 
 /** A call is repeated then. If another node leads sooner, the router repeats it at once. */
@@ -30,11 +32,12 @@ const overheadBytes = 500;
 export async function readSegment(
   space: Space,
   changes: SegmentRequest,
-  { replicaSet, clock, signal }: LogSource & { readonly signal: AbortSignal },
+  { replicaSet, clock, isShard, signal }: LogSource & { readonly signal: AbortSignal },
 ): Promise<Segment> {
+  const request = { space: space.name, changes, ...(isShard && { buckets: true }) };
   for (;;) {
     try {
-      const reply = await replicaSet.read('records.get', [{ space: space.name, changes }], {
+      const reply = await replicaSet.read('records.get', [request], {
         target: { kind: 'leader' },
         deadlineAt: clock.now() + callTimeoutMs,
         signal,
@@ -48,7 +51,7 @@ export async function readSegment(
   }
 }
 
-function parseSegment(space: Space, reply: Reply): Segment {
+export function parseSegment(space: Space, reply: Reply): Segment {
   if (reply.status === 'rejected') {
     if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
     throw reply.code === 'NOT_RECORDED'
@@ -64,6 +67,15 @@ function parseSegment(space: Space, reply: Reply): Segment {
     start: positionOf(start),
     entries: entries.map((entry) => {
       const { number, at } = positionOf(entry.slice(1, 3));
+      if (entry[3] === 'link')
+        return {
+          number,
+          at,
+          previous: null,
+          row: null,
+          bytes,
+          link: { shard: entry[4][0], number: entry[4][1] },
+        };
       return { number, at, previous: rowOf(entry[4]), row: rowOf(entry[5]), bytes };
     }),
   };

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Row } from '../row.js';
 import type { Space, SpaceField } from '../space.js';
-import { encodeChangesCursor } from './position.js';
+import { encodeChangesCursor, type Positions } from './position.js';
 import type { Entry } from './segment.js';
 
 type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
@@ -14,8 +14,8 @@ export class RowChange {
   readonly row: Row | null;
   readonly previous: Row | null;
 
-  constructor(space: Space, entry: Entry, kind: ChangeKind) {
-    this.cursor = encodeChangesCursor(space, entry);
+  constructor(cursor: string, entry: Entry, kind: ChangeKind) {
+    this.cursor = cursor;
     this.kind = kind;
     this.at = new Date(entry.at / 1000);
     this.row = kind === 'REMOVED' ? null : entry.row;
@@ -38,12 +38,16 @@ export interface Visible {
 const events = new WeakMap<Entry, Partial<Record<ChangeKind, RowChange>>>();
 
 /** Null if nothing has changed that the subscriber sees. */
-export function changeOf(entry: Entry, visible: Visible): RowChange | null {
+export function changeOf(entry: Entry, visible: Visible, positions?: Positions): RowChange | null {
   const kind = kindOf(entry, visible);
   if (kind === null) return null;
   const byKind = events.get(entry) ?? {};
   events.set(entry, byKind);
-  return (byKind[kind] ??= new RowChange(visible.space, entry, kind));
+  const known = byKind[kind];
+  if (known !== undefined && positions === undefined) return known;
+  // Subscribers of a sharded space can differ in their positions on the other shards.
+  const cursor = encodeChangesCursor(visible.space, positions ?? entry);
+  return known?.cursor === cursor ? known : (byKind[kind] = new RowChange(cursor, entry, kind));
 }
 
 function kindOf({ previous, row }: Entry, { fields, matches }: Visible): ChangeKind | null {

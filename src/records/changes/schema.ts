@@ -4,12 +4,13 @@ import { avoiding } from '../names.js';
 import { parseFilter } from '../parse-filter.js';
 import type { Space } from '../space.js';
 import type { ChangeFeed } from './feed.js';
-import { decodeChangesCursor } from './position.js';
+import { decodeChangesCursor, onlyPosition } from './position.js';
 import { changeOf, type RowChange } from './row-change.js';
+import type { ShardedFeed } from './sharded-feed.js';
 
 /** The part of an operation's context that subscriptions to changes use. */
 export interface ChangesContext {
-  readonly changes: ChangeFeed;
+  readonly changes: { readonly home: ChangeFeed; readonly sharded: ShardedFeed | null };
   readonly identity: { readonly permissions: ReadonlySet<string> };
 }
 
@@ -58,7 +59,9 @@ function subscribe(space: Space, { after, filter }: ChangesArgs, { changes, iden
     matches: matcherOf(space, parseFilter(space, filter, null)),
   };
   const position = after == null ? null : decodeChangesCursor(space, after);
-  return changes.subscribe(space, position, (entry) => changeOf(entry, visible));
+  return changes.sharded !== null && space.shardingKey !== null
+    ? changes.sharded.subscribe(space, position, (entry, all) => changeOf(entry, visible, all))
+    : changes.home.subscribe(space, position && onlyPosition(position), (entry) => changeOf(entry, visible));
 }
 
 const defineKind = (name: string): string => `
@@ -71,7 +74,10 @@ enum ${name} {
   REMOVED
 }`;
 
-const defineChange = ({ names, isSync }: Space, { name, kind }: { name: string; kind: string }): string => `
+const defineChange = (
+  { names, isSync, shardingKey }: Space,
+  { name, kind }: { name: string; kind: string },
+): string => `
 "A committed change of one ${names.one}. Relations of its rows are read when it is sent."
 type ${name} {
   "Pass it as \`after\` to continue behind this change, on any gateway."
@@ -88,7 +94,7 @@ type ${name} {
 
 extend type Subscription {
   """
-  Sends every change of ${names.many} once, in commit order, also through a change of the leader. Ends with
+  Sends every change of ${names.many} once, in commit order${shardingKey === null ? '' : ' for each row'}, also through a change of the leader. Ends with
   CURSOR_EXPIRED if it cannot: load the list again.${isSync ? '' : ' The space is asynchronous: Tarantool 3 does not record its changes.'}
   """
   ${names.changed}(

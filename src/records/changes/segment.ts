@@ -1,10 +1,12 @@
 import type { Row } from '../row.js';
 import { CursorExpiredError, isSamePosition, type Position } from './position.js';
 
-/** An entry of the change log. Without either row, it is a reset: the space has changed in a way that is not recorded. */
+/** An entry of the change log. Without a row or a link, it is a reset: the space has changed in a way that is not recorded. */
 export interface Entry extends Position {
   readonly previous: Row | null;
   readonly row: Row | null;
+  /** A bucket has moved: the later entries come after this number in the log of that shard. */
+  readonly link?: { readonly shard: string; readonly number: number };
   /** An estimate of its memory. */
   readonly bytes: number;
 }

@@ -6,6 +6,7 @@
 --
 --   'change', previous, row   either row can be null
 --   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows
+--   'link', target, bucket    a bucket has moved: read the log of target = {shard, number} too, and up to that number first
 --   'reset'                   earlier entries do not lead to the rows that the space has now
 --
 -- While a space is recorded, _schema has the number of its last reset. Removing that row needs no memory.
@@ -90,6 +91,10 @@ end
 
 function log.append_reset(name)
     return box.space._schema:replace({RESET_PREFIX .. name, append(name, 'reset')})[2]
+end
+
+function log.append_link(name, target, bucket)
+    return append(name, 'link', target, bucket)
 end
 
 -- `previous` and `row` are tuples or nil.

@@ -1,6 +1,8 @@
 -- Reads the change log of a space, on the leader: {space, changes = {from, wait}}. The reply has `start`, the first position
 -- from the number `from` on, or else the newest; and the `entries` after it. The gateway compares `start` with its cursor.
 -- If `from` is the newest number, the call first waits for a commit, for up to `wait` seconds.
+-- A gateway that follows links adds `buckets = true`; without `from`, it gets the readable buckets.
+local buckets = require('sharding.buckets')
 local consistency = require('records.consistency')
 local garbage = require('records.garbage')
 local leadership = require('replicaset.leadership')
@@ -18,7 +20,7 @@ local LIMITS = {entries = 500, bytes = 2 ^ 20}
 -- Seconds.
 local MAX_WAIT = 5
 
-local REQUEST = validation.set({'space', 'changes'})
+local REQUEST = validation.set({'space', 'changes', 'buckets'})
 local CHANGES = validation.set({'from', 'wait'})
 
 local function parse(request)
@@ -35,7 +37,7 @@ local function to_wire(space, entries)
     for i, entry in ipairs(not space.is_sent_as_stored and entries or {}) do
         entries[i] = box.tuple.is(entry) and entry:totable() or entry
         for number = 5, 6 do
-            if entries[i][number] ~= nil then
+            if entry[4] == 'change' and entries[i][number] ~= nil then
                 entries[i][number] = wire.row(space, entries[i][number])
             end
         end
@@ -47,6 +49,8 @@ local function read_entries(request)
     local space, refusal = validation.parse(parse, request)
     if space == nil then
         return refusal
+    elseif not has_all_changes(space, request) then
+        return buckets.wrong_bucket()
     elseif not recorder.is_recorded(space.name) or readiness.problem() then
         local need = readiness.problem() or (space.is_existing and needs.for_changes(space))
         return need and validation.not_available(need) or {status = 'rejected', code = 'NOT_RECORDED'}
@@ -57,7 +61,8 @@ local function read_entries(request)
     local start = from ~= nil and log.find(space.name, from) or log.last(space.name)
     local entries, bytes = log.read(space.name, start.number, LIMITS)
     garbage.collect_after(#entries)
-    return {status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), bytes = bytes}
+    local readable = request.buckets and from == nil and buckets.readable().text or nil
+    return {status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), bytes = bytes, buckets = readable}
 end
 
 local function read(request)

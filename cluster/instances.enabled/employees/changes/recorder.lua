@@ -1,8 +1,10 @@
 -- Records the changes of the declared spaces in the log, from any client. Where a change cannot be recorded, the log
 -- gets a reset, so that no reader passes the gap.
+local buckets = require('sharding.buckets')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
+local moves = require('changes.moves')
 local older_leaders = require('changes.older_leaders')
 local ownership = require('records.ownership')
 local triggers = require('changes.triggers')
@@ -75,9 +77,32 @@ local function record_or_invalidate(name, ...)
     end
 end
 
+local function record_link(name, ...)
+    record(name, log.append_link, ...)
+end
+
+-- Never fails: a shard without free memory must be able to send buckets.
+local function record_move(previous, row)
+    local names = {}
+    for name, space in pairs(previous and row and wanted or {}) do
+        names[#names + 1] = space.declared.sharding_key and recorder.is_recorded(name) and name or nil
+    end
+    if #names > 0 and not pcall(moves.record, previous, row, names, record_link) then
+        for _, name in ipairs(names) do
+            log.invalidate(name)
+        end
+    end
+end
+
+local function attach_to_buckets()
+    triggers.set('_bucket', next(wanted) and record_move)
+end
+
 local function attach(name)
     triggers.set(name, recorder.is_recorded(name) and function(previous, row)
-        (row == nil and record_or_invalidate or record)(name, log.append_change, previous, row)
+        if not buckets.moving() then
+            (row == nil and record_or_invalidate or record)(name, log.append_change, previous, row)
+        end
     end or nil)
 end
 
@@ -120,6 +145,8 @@ local SCHEMA_TRIGGERS = {
 local function attach_when_created(_, row)
     if row ~= nil and wanted[row.name] ~= nil then
         fiber.new(attach, row.name)
+    elseif row ~= nil and row.name == '_bucket' then
+        fiber.new(attach_to_buckets)
     end
 end
 
@@ -170,6 +197,7 @@ function recorder.configure(declared)
     for name, on_change in pairs(SCHEMA_TRIGGERS) do
         triggers.set(name, next(wanted) and on_change)
     end
+    attach_to_buckets()
     space_trigger = space_trigger or box.space._space:on_replace(attach_when_created)
     if not box.info.ro and log.index() ~= nil then
         -- A reload: the mark must precede the first write that is not recorded.
@@ -184,6 +212,7 @@ function recorder.ensure()
         older_leaders.remember(COMMIT_TIMEOUT)
         log.create()
     end
+    moves.ensure()
     recorder.mark_spaces()
 end
 
