@@ -33,7 +33,7 @@ export async function check(options: readonly string[], environmentFile?: string
 }
 
 /** The findings of each replica set, then those of the whole cluster. */
-export function checkCluster(facts: ClusterFacts): readonly CheckFinding[] {
+function checkCluster(facts: ClusterFacts): readonly CheckFinding[] {
   const { isPlain, bucketCount } = facts.cluster;
   const ofEach = isPlain ? plainChecks : { ...clusterChecks, ...nodeConfigChecks };
   const ofAll = isPlain ? shardingChecks : { ...shardingChecks, ...timingChecks };

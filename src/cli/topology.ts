@@ -3,8 +3,8 @@ import { type Configuration, readConfiguration } from '../config/configuration.j
 import { silentLog } from '../observability/log.js';
 import { nodeOpenerOf } from '../plain/plain-node.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
-import { waitForView } from '../replicaset/replica-set.js';
 import { type BucketReport, reportBuckets } from '../shards/bucket-report.js';
+import { waitForViews } from '../shards/observed-shards.js';
 import { OpenShards } from '../shards/open-shards.js';
 import { openTerminal, type Paint } from '../terminal.js';
 import { renderBuckets } from './buckets-text.js';
@@ -48,11 +48,7 @@ async function readViews(
   });
   try {
     shards.start();
-    await Promise.allSettled(
-      shards.all.map(({ replicaSet }) =>
-        waitForView(replicaSet, isComplete, timeoutSignal(timeoutMs, signal)),
-      ),
-    );
+    await waitForViews(shards, isComplete, timeoutSignal(timeoutMs, signal)).catch(() => {});
   } finally {
     await shards.stop();
   }
@@ -73,6 +69,6 @@ function toJson(views: ShardViews, report: BucketReport | null): string {
   const shards = views.map(({ name, view }) => ({ name, ...view }));
   if (report === null) return JSON.stringify(shards[0], null, 2);
   const { count, toMove, isMoving, missing, duplicated } = report;
-  const buckets = { count, toMove, isMoving, missing: missing.text, duplicated: duplicated.text };
+  const buckets = { count, toMove, isMoving, missing: missing.toString(), duplicated: duplicated.toString() };
   return JSON.stringify({ shards, buckets }, null, 2);
 }

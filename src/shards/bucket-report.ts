@@ -27,18 +27,19 @@ interface ShardView {
 export function reportBuckets(count: number, views: readonly ShardView[]): BucketReport {
   const shards = views.map(({ name, view }) => ({ name, buckets: bucketStatusOf(view) }));
   const reported = shards.flatMap(({ buckets }) => buckets ?? []);
-  let [found, duplicated] = [BucketSet.none, BucketSet.none];
+  const all = BucketSet.range(1, count);
+  let [missing, atMostOnce] = [all, all];
   for (const { readable } of reported) {
     const own = BucketSet.parse(readable);
-    duplicated = duplicated.union(found.intersection(own));
-    found = found.union(own);
+    atMostOnce = atMostOnce.difference(own.difference(missing));
+    missing = missing.difference(own);
   }
   const lacking = reported.reduce((sum, { active, target }) => sum + Math.max(0, target - active), 0);
   return {
     count,
     shards,
-    missing: BucketSet.all(count).difference(found),
-    duplicated,
+    missing,
+    duplicated: all.difference(atMostOnce),
     toMove: reported.every(isBalanced) ? 0 : lacking,
     isMoving: reported.some(({ sending, receiving, garbage }) => sending + receiving + garbage > 0),
   };

@@ -34,6 +34,10 @@ export class BucketSet {
     return this.#edges.length === 0;
   }
 
+  get size(): number {
+    return this.#edges.reduce((sum, edge, index) => sum + (index % 2 === 0 ? -edge : edge), 0);
+  }
+
   has(bucket: number): boolean {
     let [low, high] = [0, this.#edges.length];
     while (low < high) {

@@ -13,8 +13,14 @@ import { waitForLinks } from '../support/replication.js';
 
 /* The rules of deploy/prometheus, evaluated by promtool on the metrics of a real cluster. */
 
-type Samples = Readonly<Record<string, number>>;
-type Alert = { readonly alertname: string; readonly node?: string; readonly peer?: string };
+/** A text is a series in the notation of promtool. */
+type Samples = Readonly<Record<string, number | string>>;
+type Alert = {
+  readonly alertname: string;
+  readonly node?: string;
+  readonly peer?: string;
+  readonly shard?: string;
+};
 
 const cluster = useCluster({ links: 'proxied' });
 let gateway: GatewayProcess;
@@ -56,20 +62,20 @@ function scrapeWhen({ nodes, links }: { nodes: number; links: number }): Promise
   return waitFor('the metrics show the state', scrape, { timeoutMs: 30_000 });
 }
 
-/** Exactly these alerts fire if the gateways report the same samples for ten minutes. */
+/** Exactly these alerts fire if the gateways report the samples for ten minutes. */
 async function expectAlerts(gateways: readonly Samples[], alerts: readonly Alert[]): Promise<void> {
   const series = gateways.flatMap((samples, index) =>
     Object.entries(samples).map(([key, value]) => {
       const [name, labels = '}'] = key.split('{');
       return {
         series: `employee_gateway_${name}{instance="gateway${index}",${labels}`,
-        values: `${value.toFixed(6)}+0x10`,
+        values: typeof value === 'string' ? value : `${value.toFixed(6)}+0x10`,
       };
     }),
   );
   const expected = alerts.map((alert) => Object.entries(alert).map(([name, value]) => `${name}="${value}"`));
   const query = {
-    expr: 'count by (alertname, node, peer) (ALERTS{alertstate="firing"})',
+    expr: 'count by (alertname, shard, node, peer) (ALERTS{alertstate="firing"})',
     eval_time: '10m',
     exp_samples: expected.map((labels) => ({ labels: `{${labels.join()}}`, value: 1 })),
   };
@@ -136,3 +142,42 @@ test('a lag is reported, unless the clock of the leader explains it', async () =
   const skewed = { ...lagging, [`node_clock_skew_seconds{node="${leader}"}`]: -60 };
   await expectAlerts([skewed], [{ alertname: 'ClockSkew', node: leader }]);
 });
+
+const twoShards: Samples = {
+  'node_is_leader{shard="a",node="a1"}': 1,
+  'node_is_leader{shard="b",node="b1"}': 1,
+  'buckets{shard="b",state="active"}': 15,
+};
+
+test.each<[string, Samples, Alert[]]>([
+  ['a healthy cluster', {}, []],
+  [
+    'one without a leader',
+    { 'node_is_leader{shard="b",node="b1"}': 0, buckets_missing: 15 },
+    [{ alertname: 'NoLeader', shard: 'b' }],
+  ],
+  ['missing buckets', { buckets_missing: 2 }, [{ alertname: 'BucketsMissing' }]],
+  ['duplicated buckets', { buckets_duplicated: 2 }, [{ alertname: 'BucketsDuplicated' }]],
+  ['a move that does not begin', { buckets_to_move: 5 }, [{ alertname: 'BucketMoveStuck' }]],
+  [
+    'a move that does not end',
+    { 'buckets{shard="b",state="sending"}': 1 },
+    [{ alertname: 'BucketMoveStuck' }],
+  ],
+  [
+    'a move with progress',
+    {
+      'buckets{shard="b",state="active"}': '0+1x10',
+      buckets_to_move: 5,
+      buckets_missing: 1,
+      buckets_duplicated: 1,
+    },
+    [],
+  ],
+])('alerts with shards: %s', (_, samples, alerts) => expectAlerts([{ ...twoShards, ...samples }], alerts));
+
+test('a gateway that cannot reach the leader of one shard is reported', () =>
+  expectAlerts(
+    [twoShards, { ...twoShards, 'node_is_leader{shard="b",node="b1"}': 0 }],
+    [{ alertname: 'GatewayCannotReachLeader', shard: 'b' }],
+  ));

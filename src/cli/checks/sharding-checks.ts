@@ -67,8 +67,8 @@ const ifStuck = 'wait; without progress, see BucketMoveStuck in docs/runbook.md'
 export function checkBuckets(report: BucketReport): readonly Finding[] {
   const { count, shards, missing, duplicated, toMove, isMoving } = report;
   const misplaced = (buckets: BucketSet, where: string, alert: string): readonly Finding[] => {
-    if (buckets.size === 0) return [];
-    const text = `${buckets.size} of ${count} buckets on ${where}: ${abbreviate(buckets.text)}`;
+    if (buckets.isEmpty) return [];
+    const text = `${buckets.size} of ${count} buckets on ${where}: ${abbreviate(buckets.toString())}`;
     const fix = `see ${alert} in docs/runbook.md`;
     return [
       isMoving

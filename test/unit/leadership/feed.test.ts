@@ -1,7 +1,8 @@
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createLeadershipFeed, type LeadershipFeed } from '../../../src/leadership/feed.js';
 import type { LeadershipChange } from '../../../src/leadership/leadership.type.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
+import { ChangingShards } from '../../support/changing-shards.js';
+import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';
 
 let clock: ManualClock;
@@ -10,7 +11,7 @@ let feed: LeadershipFeed;
 beforeEach(() => {
   clock = new ManualClock();
   replicaSet = new FakeReplicaSet(clock);
-  feed = createLeadershipFeed(replicaSet, clock);
+  feed = createLeadershipFeed(unsharded(replicaSet), clock);
 });
 
 /** The next value of either kind. */
@@ -30,7 +31,7 @@ const summary = ({ sequence, kind, term, leader, previousLeader, leaderlessMs }:
 
 describe('leadership changes', () => {
   test('begin with the current state, even before the first election', async () => {
-    expect(summary(await next(feed.leadershipChanges()))).toEqual({
+    expect(summary(await next(feed.of().leadershipChanges()))).toEqual({
       sequence: 0,
       kind: 'CURRENT',
       term: 1,
@@ -41,7 +42,7 @@ describe('leadership changes', () => {
   });
 
   test('arrive in order: the loss, then the election', async () => {
-    const changes = feed.leadershipChanges();
+    const changes = feed.of().leadershipChanges();
     await next(changes);
     const loss = next(changes);
     replicaSet.loseLeader();
@@ -67,7 +68,7 @@ describe('leadership changes', () => {
   test('begin with the leaderless time if there is no leader', async () => {
     replicaSet.loseLeader();
     clock.advance(250);
-    expect(summary(await next(feed.leadershipChanges()))).toMatchObject({
+    expect(summary(await next(feed.of().leadershipChanges()))).toMatchObject({
       sequence: 1,
       kind: 'CURRENT',
       leader: null,
@@ -78,11 +79,11 @@ describe('leadership changes', () => {
 
   test('have no leaderless time if it began before the gateway started', async () => {
     replicaSet.observe({ state: 'electing', leader: null });
-    expect(await next(feed.leadershipChanges())).toMatchObject({ leader: null, leaderlessMs: null });
+    expect(await next(feed.of().leadershipChanges())).toMatchObject({ leader: null, leaderlessMs: null });
   });
 
   test('give a slow subscriber only the newest one, with a gap in the sequence', async () => {
-    const changes = feed.leadershipChanges();
+    const changes = feed.of().leadershipChanges();
     await next(changes);
     replicaSet.loseLeader();
     replicaSet.elect('instance002');
@@ -102,9 +103,9 @@ describe('leadership changes', () => {
   });
 
   test('remove all listeners, wherever the subscribers stop', async () => {
-    const waiting = feed.leadershipChanges();
-    const busy = feed.leadershipChanges();
-    const unused = feed.leadershipChanges();
+    const waiting = feed.of().leadershipChanges();
+    const busy = feed.of().leadershipChanges();
+    const unused = feed.of().leadershipChanges();
     await Promise.all([next(waiting), next(busy)]);
     const pending = waiting.next();
     expect(replicaSet.listenerCount).toBe(1);
@@ -116,7 +117,7 @@ describe('leadership changes', () => {
 
 describe('topology changes', () => {
   test('begin with the current state, and arrive when a node is lost', async () => {
-    const topologies = feed.topologyChanges();
+    const topologies = feed.of().topologyChanges();
     expect((await next(topologies)).nodes.map(({ role }) => role)).toEqual([
       'LEADER',
       'FOLLOWER',
@@ -128,7 +129,7 @@ describe('topology changes', () => {
   });
 
   test('arrive when a replication stream stops, not when lag or log positions change', async () => {
-    const topologies = feed.topologyChanges();
+    const topologies = feed.of().topologyChanges();
     await next(topologies);
     const changed = next(topologies);
     const stream = { status: 'follow', lagSeconds: 2, idleSeconds: 3, message: null };
@@ -165,7 +166,7 @@ describe('topology changes', () => {
   });
 
   test('arrive when the problems of declared spaces change, not when the same ones are reported again', async () => {
-    const topologies = feed.topologyChanges();
+    const topologies = feed.of().topologyChanges();
     expect((await next(topologies)).declarationProblems).toEqual([]);
     const problem = {
       space: 'rooms',
@@ -187,7 +188,7 @@ describe('topology changes', () => {
   });
 
   test('give a slow subscriber only the newest one', async () => {
-    const topologies = feed.topologyChanges();
+    const topologies = feed.of().topologyChanges();
     await next(topologies);
     replicaSet.observeNode('instance003', { reach: 'unreachable' });
     replicaSet.loseLeader();
@@ -200,13 +201,13 @@ describe('topology changes', () => {
   });
 
   test('need one listener for all subscribers, and none without subscribers', async () => {
-    const sources = Array.from({ length: 100 }, () => feed.topologyChanges());
+    const sources = Array.from({ length: 100 }, () => feed.of().topologyChanges());
     await Promise.all(sources.map(next));
     expect(replicaSet.listenerCount).toBe(1);
     await Promise.all(sources.map((source) => source.return(undefined)));
     expect(replicaSet.listenerCount).toBe(0);
 
-    const late = feed.topologyChanges();
+    const late = feed.of().topologyChanges();
     await next(late);
     const changed = next(late);
     replicaSet.loseLeader();
@@ -219,12 +220,17 @@ describe('the history', () => {
     replicaSet.loseLeader();
     replicaSet.elect('instance002');
     replicaSet.loseLeader();
-    expect(feed.history(2).map(({ sequence }) => sequence)).toEqual([2, 3]);
-    expect(feed.history(1000)).toHaveLength(3);
+    expect(
+      feed
+        .of()
+        .history(2)
+        .map(({ sequence }) => sequence),
+    ).toEqual([2, 3]);
+    expect(feed.of().history(1000)).toHaveLength(3);
   });
 
   test.each([0, -1, 1001])('rejects a request for %d changes', (last) => {
-    expect(() => feed.history(last)).toThrow('last must be from 1 to 1000');
+    expect(() => feed.of().history(last)).toThrow('last must be from 1 to 1000');
   });
 });
 
@@ -240,4 +246,43 @@ test('snapshots arrive at once, after a change, and every second, until the last
   expect(await next(snapshots)).toMatchObject(elected);
   await snapshots.return(undefined);
   expect([replicaSet.listenerCount, vi.getTimerCount()]).toEqual([0, 0]);
+});
+
+describe('with shards', () => {
+  let other: FakeReplicaSet;
+  let shards: ChangingShards<FakeReplicaSet>;
+  beforeEach(() => {
+    other = new FakeReplicaSet(clock);
+    shards = new ChangingShards({ a: replicaSet });
+    feed = createLeadershipFeed(shards, clock);
+  });
+
+  test('snapshots follow a shard that is added, and have the history of all in order', async () => {
+    const snapshots = feed.snapshots();
+    await next(snapshots);
+    shards.add('b', other);
+    other.elect('instance002');
+    expect(await next(snapshots)).toMatchObject({
+      topologies: [
+        { shard: 'a', term: 1 },
+        { shard: 'b', term: 2 },
+      ],
+    });
+    clock.advance(1);
+    replicaSet.loseLeader();
+    expect(await next(snapshots)).toMatchObject({ history: [{ shard: 'b' }, { shard: 'a' }] });
+    await snapshots.return(undefined);
+    expect(other.listenerCount).toBe(0);
+  });
+
+  test('a subscription ends when its shard is removed', async () => {
+    shards.add('b', other);
+    const changes = feed.of('b').leadershipChanges();
+    expect(await next(changes)).toMatchObject({ shard: 'b' });
+    const waiting = changes.next();
+    shards.remove('b');
+    expect(await waiting).toMatchObject({ done: true });
+    expect(other.listenerCount).toBe(0);
+    expect(() => feed.of('b')).toThrow('shard must be one of a');
+  });
 });

@@ -11,8 +11,10 @@ import { createMetrics, type Metrics } from '../../../src/observability/metrics.
 import { packageRoot } from '../../../src/package-root.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import type { FinishedCall } from '../../../src/observability/cluster-source.js';
+import { clusterSourceOf } from '../../../src/shards/cluster-source.js';
+import { ChangingShards } from '../../support/changing-shards.js';
 import { readDeployed, readYaml } from '../../support/deploy.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
+import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
 
 let now = 0;
 const clock = { now: () => now, date: () => new Date(now) };
@@ -33,20 +35,25 @@ const counts = {
 const calls = new Set<(call: FinishedCall) => void>();
 let replicaSet: FakeReplicaSet;
 let metrics: Metrics;
+const onCall = (listener: (call: FinishedCall) => void) => {
+  calls.add(listener);
+  return () => calls.delete(listener);
+};
+const measured = (fake: FakeReplicaSet) => Object.assign(fake, { counts, onCall });
+const options = { clock, logOutput: { dropped: 4 }, errorCodes: Object.keys(errorCodes) };
 beforeEach(() => {
   now = 0;
   replicaSet = new FakeReplicaSet(clock);
   calls.clear();
-  const onCall = (listener: (call: FinishedCall) => void) => {
-    calls.add(listener);
-    return () => calls.delete(listener);
-  };
-  metrics = createMetrics(Object.assign(replicaSet, { counts, onCall }), {
-    clock,
-    logOutput: { dropped: 4 },
-    errorCodes: Object.keys(errorCodes),
-  });
+  metrics = createMetrics(clusterSourceOf(unsharded(measured(replicaSet))), options);
 });
+
+function useSharding() {
+  metrics.stop();
+  const shards = new ChangingShards({ a: measured(replicaSet) });
+  metrics = createMetrics(clusterSourceOf(shards), options);
+  return shards;
+}
 afterEach(() => metrics.stop());
 
 /** The metrics of the gateway without their prefix. */
@@ -166,6 +173,25 @@ describe('metrics of the cluster', () => {
     });
   });
 
+  test('have a label for each shard while it exists, and only with sharding', async () => {
+    expect(await metrics.text()).not.toMatch(/shard|gateway_buckets/);
+    const shards = useSharding();
+    const other = measured(new FakeReplicaSet(clock));
+    shards.add('b', other);
+    other.loseLeader();
+    for (const listener of calls)
+      listener({ node: 'n', fn: 'records.get', attempt: 2, failure: null, durationMs: 4 });
+    expect(await read()).toMatchObject({
+      'leadership_changes_total{shard="a",kind="lost"}': 0,
+      'leadership_changes_total{shard="b",kind="lost"}': 1,
+      'node_call_duration_seconds_count{shard="b",node="n",function="records.get"}': 1,
+      'retries_total{shard="b",function="records.get"}': 1,
+    });
+    shards.remove('b');
+    expect(await read()).not.toHaveProperty('term{shard="b"}');
+    expect(other.listenerCount).toBe(0);
+  });
+
   test('remove their listeners on stop()', () => {
     metrics.stop();
     expect(replicaSet.listenerCount + calls.size).toBe(0);
@@ -277,6 +303,8 @@ function namesIn(expression: string): readonly string[] {
 }
 
 describe('deploy/prometheus and deploy/grafana', () => {
+  beforeEach(() => void useSharding());
+
   test('use only metrics that the gateway has', async () => {
     const existing = new Set(
       [...(await metrics.text()).matchAll(/^# TYPE (\S+) (\S+)$/gm)].flatMap(([, name, type]) =>

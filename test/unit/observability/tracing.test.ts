@@ -11,7 +11,7 @@ import type { FinishedCall, FinishedWait } from '../../../src/observability/clus
 import type { TraceContext } from '../../../src/observability/operation-observer.js';
 import { traceOperations } from '../../../src/observability/tracing.js';
 
-function trace() {
+function trace(label = {}) {
   const exporter = new InMemorySpanExporter();
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   const calls = new Set<(call: FinishedCall) => void>();
@@ -20,14 +20,21 @@ function trace() {
     tracer: provider.getTracer('test'),
     propagator: new W3CTraceContextPropagator(),
     source: {
-      onCall: (listener) => {
-        calls.add(listener);
-        return () => calls.delete(listener);
-      },
-      onWait: (listener) => {
-        waits.add(listener);
-        return () => waits.delete(listener);
-      },
+      readBuckets: null,
+      attach: (attach) =>
+        attach(
+          {
+            onCall: (listener) => {
+              calls.add(listener);
+              return () => calls.delete(listener);
+            },
+            onWait: (listener) => {
+              waits.add(listener);
+              return () => waits.delete(listener);
+            },
+          },
+          label,
+        ),
     },
   });
   const begin = (traceContext: TraceContext | null = null) =>
@@ -77,6 +84,17 @@ test('calls and waits of concurrent operations belong to the trace of their own 
     'employee_gateway.result': 'expired',
     'employee_gateway.ending': 'expired',
   });
+});
+
+test.each([{}, { shard: 'b' }])('calls and waits name their shard, if any: %j', async (label) => {
+  const { begin, call, wait, spans } = trace(label);
+  await run(begin(), '{ __typename }', () => {
+    wait();
+    call('first');
+  });
+  const entries = spans().flatMap(({ attributes }) => Object.entries(attributes));
+  const shards = entries.filter(([key]) => key === 'employee_gateway.shard').map(([, shard]) => shard);
+  expect(shards).toEqual('shard' in label ? ['b', 'b'] : []);
 });
 
 test('an operation belongs to the trace in `traceparent`; without a valid one it starts a trace', () => {

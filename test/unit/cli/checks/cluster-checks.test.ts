@@ -11,6 +11,7 @@ import type {
 } from '../../../../src/cli/checks/cluster-facts.js';
 import { clusterChecks } from '../../../../src/cli/checks/cluster-checks.js';
 import { runChecks } from '../../../../src/cli/checks/findings.js';
+import { shardingChecks } from '../../../../src/cli/checks/sharding-checks.js';
 import { timingChecks } from '../../../../src/cli/checks/timing-checks.js';
 import { calledFunctions, nodeConfigChecks } from '../../../../src/cli/checks/node-config-checks.js';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
@@ -130,7 +131,7 @@ const publicRights = [
   { privileges: 'read', object: 'function', name: 'LUA' },
 ];
 
-const all = { ...clusterChecks, ...nodeConfigChecks, ...timingChecks };
+const all = { ...clusterChecks, ...nodeConfigChecks, ...shardingChecks, ...timingChecks };
 
 const problemsOf = (tested: ClusterFacts): readonly string[] =>
   runChecks(all, tested).flatMap(({ item, level, text, fix }) =>
@@ -140,6 +141,43 @@ const problemsOf = (tested: ClusterFacts): readonly string[] =>
 /** A node that takes no rows from the leader. */
 const stopped = (peer: string) => ({
   status: { replication: [linkTo(first, { status: 'stopped' }), linkTo(peer)] },
+});
+
+describe('the checks of sharding', () => {
+  const share = { count: 30, active: 10, target: 10, sending: 0, receiving: 0, garbage: 0, preparing: null };
+  const holding = (readable: string, changes = {}) => ({
+    status: { buckets: { ...share, readable, ...changes } },
+  });
+  const replicaSets = cluster.nodes.map((node) => ({ name: `of-${node.name}`, nodes: [node] }));
+
+  test.each([
+    [holding('21-30'), 'ok: 30 buckets, each on one shard'],
+    [holding('21-30', { target: 11 }), 'ok: 30 buckets, each on one shard'],
+    [holding('21-30', { target: 15 }), 'warning: 5 of 30 buckets left to move'],
+    [holding('21-30', { preparing: 'filling' }), `warning: of-${third} is preparing: filling`],
+    [holding('21-30', { count: 40 }), `error: 40 buckets on ${third}, but 30 buckets in CLUSTER_CONFIG`],
+    [holding('22-28'), 'error: 3 of 30 buckets on no reachable shard: 21,29-30'],
+    [
+      holding('22-30', { receiving: 1 }),
+      'warning: 1 of 30 buckets on no reachable shard: 21 (they can be moving)',
+    ],
+    [holding('3,19-30'), 'error: 3 of 30 buckets on several shards: 3,19-20'],
+    [failure('TIMEOUT'), 'error: 10 of 30 buckets on no reachable shard: 21-30'],
+  ])('report the state of the last shard: %#', (last, expected) => {
+    const tested = facts({ [first]: holding('1-10'), [second]: holding('11-20'), [third]: last });
+    const [found] = runChecks(shardingChecks, {
+      ...tested,
+      cluster: { ...cluster, bucketCount: 30, replicaSets },
+    });
+    expect(`${found?.level}: ${found?.text}`).toBe(expected);
+  });
+
+  test('find nothing without sharding, unless a node has it', () => {
+    expect(runChecks(shardingChecks, facts())).toEqual([]);
+    expect(problemsOf(facts({ [first]: holding('1-30') })).join()).toContain(
+      'but no sharding in CLUSTER_CONFIG',
+    );
+  });
 });
 
 describe('the checks of the cluster', () => {
