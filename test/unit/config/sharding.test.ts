@@ -19,12 +19,15 @@ groups:
 const [a, b] = ['groups/g/replicasets/a', 'groups/g/replicasets/b'];
 const storage = { roles: ['storage'] };
 
-/** Values by their paths. */
+/** Values by their paths; null deletes. */
 type Changes = Readonly<Record<string, unknown>>;
 
 function parse(changes: Changes) {
   const document = parseDocument(text);
-  for (const [path, value] of Object.entries(changes)) document.setIn(path.split('/'), value);
+  for (const [path, value] of Object.entries(changes)) {
+    if (value === null) document.deleteIn(path.split('/'));
+    else document.setIn(path.split('/'), value);
+  }
   return parseClusterConfig('config.yaml', String(document));
 }
 
