@@ -1,8 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { OperatorError } from '../../src/errors.js';
-import type { Gateway } from '../../src/gateway.js';
 import type { ReplicaSetView } from '../../src/replicaset/view.js';
-import { waitForView } from '../../src/replicaset/replica-set.js';
+import { type ReplicaSetObserver, waitForView } from '../../src/replicaset/replica-set.js';
 import { timeoutSignal } from '../../src/clock.js';
 import { waitFor } from '../testkit/wait-for.js';
 import type { EmployeesApi } from '../testkit/employees-api.js';
@@ -23,7 +22,7 @@ export interface TimelineEvent {
 /** What a schedule works with. */
 export interface RunContext {
   readonly cluster: Target['cluster'];
-  readonly gateway: Gateway;
+  readonly observer: ReplicaSetObserver;
   readonly api: EmployeesApi;
   readonly clients: ClientPool;
   readonly injector: Injector;
@@ -56,8 +55,7 @@ const recentRows = 20;
 
 /** A schedule that kills the leader when all nodes are healthy, and waits for each step of the failover. */
 export async function runDrill({ kills, kind, writingMs }: DrillPlan, run: RunContext): Promise<void> {
-  const { cluster, clients, injector, signal, record, setPhase } = run;
-  const { observer } = run.gateway;
+  const { cluster, observer, clients, injector, signal, record, setPhase } = run;
   const startedAt = performance.now();
   /** Resolves to false if the condition is not met in time. */
   const reach = async (condition: (view: ReplicaSetView) => boolean, timeoutMs: number): Promise<boolean> =>

@@ -123,7 +123,7 @@ async function injectFaults({ plan, target: { cluster }, signal, progress }: Run
   let phase: string | (() => string) = '';
   const context: RunContext = {
     cluster,
-    shard,
+    observer: shard.replicaSet,
     api,
     clients,
     injector: new Injector(cluster),
