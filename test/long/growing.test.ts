@@ -34,7 +34,7 @@ const reload = "require('config'):reload()";
 /** Adds a node to config.yaml, starts it, and reloads the file on the others. */
 async function grow(name: string): Promise<void> {
   const others = cluster().names;
-  await cluster().addNode(name);
+  await cluster().addNodes([name]);
   await cluster().restart(name);
   const hasJoined = async () => {
     // On Tarantool 3 a join fails if rows wait for their quorum at its end. docs/operations.md: remove the data and restart.
@@ -53,7 +53,7 @@ async function grow(name: string): Promise<void> {
 async function shrinkBy(name: string): Promise<void> {
   const id = await cluster().evaluate(name, 'return box.info.id');
   await cluster().kill(name, 'SIGTERM');
-  await cluster().removeNode(name);
+  await cluster().removeNodes([name]);
   for (const other of cluster().names) await cluster().evaluate(other, reload);
   await cluster().evaluate(await cluster().waitForLeader(), 'box.space._cluster:delete(...)', id);
   await waitForLinks(cluster());

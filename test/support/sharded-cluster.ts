@@ -69,7 +69,7 @@ export class ShardedCluster {
   /** Starts a replica set without buckets, and reloads the others. */
   async addShard(shard: string, nodeCount = 1): Promise<void> {
     const [others, names] = [this.nodes.running, nodeNames(shard, nodeCount)];
-    for (const name of names) await this.nodes.addNode(name);
+    await this.nodes.addNodes(names);
     await startShardNodes(this.nodes, names);
     for (const name of others) await this.nodes.evaluate(name, "require('config'):reload()");
     await this.#waitUntilPrepared(shard);

@@ -10,6 +10,7 @@ export type BenchArguments =
   | ({ readonly kind: 'changes' } & ChangesPlan)
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
   | { readonly kind: 'filters'; readonly rounds: number }
+  | ({ readonly kind: 'shards' } & ComparePlan)
   | { readonly kind: 'soak'; readonly minutes: number }
   | { readonly kind: 'help' };
 
@@ -21,6 +22,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --changes [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
        npm run bench -- --filters [--rounds N]
+       npm run bench -- --shards [--rounds N] [--seconds S]
        npm run bench -- --soak [--minutes N]
 
 Compares this gateway with other servers on one cluster of three private nodes with 10,000
@@ -34,6 +36,7 @@ Then measures the change feed: its cost for writes, its latency, and many subscr
   --fan-out       measures how fast subscribers receive a change of leader instead
   --subscribers N up to 20,000 (default 10,000)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
+  --shards        compares requests by key without sharding, on one shard and on two, instead
   --soak          runs a long load instead; fails if the heap of the gateway grows
   --minutes N     its duration, up to 600 (default 10); under 3, the warm-up counts as growth
   --help          prints this text
@@ -47,6 +50,7 @@ const optionsByMode = {
   changes: ['subscribers', 'rounds', 'seconds'],
   'fan-out': ['subscribers', 'rounds'],
   filters: ['rounds'],
+  shards: ['rounds', 'seconds'],
   soak: ['minutes'],
 };
 
@@ -54,8 +58,9 @@ const optionsByMode = {
 export function parseArguments(args: readonly string[]): BenchArguments {
   const problems: string[] = [];
   const mode =
-    (['fan-out', 'soak', 'changes', 'filters'] as const).find((name) => args.includes(`--${name}`)) ??
-    'compare';
+    (['fan-out', 'soak', 'changes', 'filters', 'shards'] as const).find((name) =>
+      args.includes(`--${name}`),
+    ) ?? 'compare';
   const isQuick = mode === 'compare' && args.includes('--quick');
   const flags = [`--${mode}`, ...(isQuick ? ['--quick'] : [])];
   const rest = args.filter((arg) => !flags.includes(arg));
@@ -75,6 +80,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (mode === 'fan-out') return { kind: mode, subscribers, rounds };
   const measureMs = seconds * 1_000;
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
+  if (mode === 'shards') return { kind: mode, ...plan };
   const changes = { ...plan, subscribers };
   return mode === 'changes'
     ? { kind: mode, ...changes }

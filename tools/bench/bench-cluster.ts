@@ -2,6 +2,15 @@ import { join } from 'node:path';
 import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
 import { encodeList } from '../../src/records/cursor.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
+import type { Adjust } from '../testkit/private-config.js';
+import {
+  groupByShard,
+  nodeNames,
+  startShardNodes,
+  waitForBalance,
+  waitForShardLeader,
+  withSharding,
+} from '../testkit/sharded-nodes.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { employeeCount, employees, firstNewId } from './dataset.js';
 
@@ -26,14 +35,16 @@ const addAndRemove = `local space, rows = box.space.employees, ...
 const newestPositions = `return box.space['records.changes']:pairs('employees', {iterator = 'REQ'})
   :take(...):map(function(entry) return {entry[2], entry[3]} end):totable()`;
 
-/** Three nodes with the same employees on every run. */
+/** Replica sets of three nodes, with the same employees on every run. */
 export class BenchCluster {
   readonly #cluster: PrivateCluster;
   readonly #leader: string;
+  readonly leaderPids: readonly number[];
 
-  private constructor(cluster: PrivateCluster, leader: string) {
+  private constructor(cluster: PrivateCluster, leaders: readonly string[]) {
     this.#cluster = cluster;
-    this.#leader = leader;
+    this.#leader = leaders[0] ?? '';
+    this.leaderPids = leaders.map((name) => cluster.process(name).pid);
   }
 
   /** Resolves when the employees are stored; data and logs are below `directory`. `settings` are for `roles.records`. */
@@ -54,7 +65,35 @@ export class BenchCluster {
     try {
       const leader = await cluster.waitForLeader();
       await fill(cluster, leader);
-      return new BenchCluster(cluster, leader);
+      return new BenchCluster(cluster, [leader]);
+    } catch (error) {
+      await cluster.stop();
+      throw error;
+    }
+  }
+
+  /** Resolves when the employees are spread over the shards. */
+  static async startSharded(
+    tarantool: TarantoolBinary,
+    directory: string,
+    shards: readonly string[],
+  ): Promise<BenchCluster> {
+    const names = shards.flatMap((shard) => nodeNames(shard, 3));
+    const cluster = await PrivateCluster.prepare({
+      tarantool,
+      names,
+      directory: join(directory, 'cluster'),
+      adjust: sharded('off'),
+    });
+    try {
+      await startShardNodes(cluster, names);
+      const findLeaders = () => Promise.all(shards.map((shard) => waitForShardLeader(cluster, shard)));
+      const [home = ''] = await findLeaders();
+      await fill(cluster, home);
+      await cluster.reconfigure(sharded('auto'));
+      for (const name of names) await cluster.evaluate(name, "require('config'):reload()");
+      await waitForBalance(cluster, { timeoutMs: 300_000 });
+      return new BenchCluster(cluster, await findLeaders());
     } catch (error) {
       await cluster.stop();
       throw error;
@@ -77,10 +116,6 @@ export class BenchCluster {
 
   get tarantool(): TarantoolBinary {
     return this.#cluster.tarantool;
-  }
-
-  get leaderPid(): number {
-    return this.#cluster.process(this.#leader).pid;
   }
 
   /** Calls that the leader has received since its start. */
@@ -111,6 +146,15 @@ export class BenchCluster {
     return this.#cluster.stop();
   }
 }
+
+const sharded =
+  (rebalancerMode: 'off' | 'auto'): Adjust =>
+  (config) => {
+    groupByShard(config);
+    withSharding({ bucket_count: 3_000, rebalancer_mode: rebalancerMode })(config);
+    Object(config['replication']).timeout = replicationTimeout;
+    Object(config['roles_cfg'])['roles.records'].spaces.employees.sharding_key = ['id'];
+  };
 
 async function fill(cluster: PrivateCluster, leader: string): Promise<void> {
   // The schema and the two sample employees are created after the election.

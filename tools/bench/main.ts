@@ -17,15 +17,17 @@ import { describeEnvironment } from './environment.js';
 import { measureFanOut } from './fan-out.js';
 import { filterSpaces, measureFilters } from './filters.js';
 import {
+  renderClusters,
   renderDelivery,
   renderFanOut,
   renderFilters,
   renderResults,
+  renderShards,
   renderSoak,
   renderSummary,
-  renderWriteCost,
 } from './report.js';
 import { summarize } from './results.js';
+import { measureShards } from './shards.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { workloads } from './workloads.js';
 
@@ -82,6 +84,7 @@ async function measure(
   if (plan.kind === 'changes') return measureChanges(plan, options, output);
   if (plan.kind === 'fan-out') return renderFanOut(await measureFanOut(options, plan, output));
   if (plan.kind === 'filters') return renderFilters(await measureFilters(options, plan.rounds, output));
+  if (plan.kind === 'shards') return renderShards(await measureShards(options, plan, output));
   if (plan.kind === 'soak') {
     const results = await soak(options, plan.minutes * 60_000, output);
     const report = renderSoak(results);
@@ -104,7 +107,7 @@ async function runPart<T>(options: TargetOptions, part: (own: TargetOptions) => 
 
 async function measureChanges(plan: ChangesPlan, options: TargetOptions, output: Output): Promise<string> {
   const costs = await runPart(options, (own) => measureWriteCost(own, plan, output));
-  return `${renderWriteCost(costs)}\n${renderDelivery(await measureDelivery(options, plan, output))}`;
+  return `${renderClusters('writes', costs)}\n${renderDelivery(await measureDelivery(options, plan, output))}`;
 }
 
 async function compareServers(plan: ComparePlan, options: TargetOptions, output: Output): Promise<string> {

@@ -3,7 +3,7 @@ import { percentile } from '../testkit/percentile.js';
 import { baselineName, gatewayName } from './bench-targets.js';
 import { type DeliveryResults, cursorCount } from './changes/delivery.js';
 import { probeFilters } from './changes/probes.js';
-import type { WriteCost } from './changes/write-cost.js';
+import type { ClusterResults } from './leader-cpu.js';
 import type { FanOutResults } from './fan-out.js';
 import { type FilterResult, taskCount } from './filters.js';
 import type { Results, Spread } from './results.js';
@@ -55,19 +55,29 @@ export function renderFanOut(results: FanOutResults): string {
   ].join('\n');
 }
 
-export function renderWriteCost(costs: readonly WriteCost[]): string {
+export function renderClusters(title: string, costs: readonly ClusterResults[]): string {
   const table = alignColumns([
-    ['change feed', 'writes/s', 'relative', 'leader CPU µs', 'gateway CPU µs'],
+    [title, 'per second', 'relative', 'leader CPU µs', 'gateway CPU µs'],
     ...costs.map(({ target, perSecond, ratio, leaderCpuMicros, cpuMicros }) => [
       target,
       format(perSecond),
       formatRatio(ratio),
-      format(leaderCpuMicros),
+      leaderCpuMicros.map(format).join(' + '),
       format(cpuMicros),
     ]),
   ]);
   return ['', ...table].join('\n');
 }
+
+export const renderShards = (results: readonly ClusterResults[]): string =>
+  [...new Set(results.map(({ workload }) => workload))]
+    .map((name) =>
+      renderClusters(
+        name,
+        results.filter(({ workload }) => workload === name),
+      ),
+    )
+    .join('\n');
 
 export function renderDelivery({ latenciesMs, audiences }: DeliveryResults): string {
   const [p50, p99] = [0.5, 0.99].map((share) => percentile(latenciesMs, share).toFixed(2));

@@ -29,6 +29,33 @@ export const workloads: readonly [Workload, ...Workload[]] = [
   { name: '90 % reads', requests: many(mixed) },
 ];
 
+/** Spread evenly over 3,000 buckets. The responses have no new ids, whose length depends on the sharding. */
+export const workloadsByKey: readonly Workload[] = [
+  { name: 'read by id', requests: many((index) => readOf(spread(index))) },
+  {
+    name: 'update by id',
+    requests: many((index) =>
+      writeOf('Update', { id: spread(index % (pointReads / 2)).id + 1, salary: index }),
+    ),
+  },
+  { name: 'add', requests: [writeOf('Add', { name: 'New Employee', position: 'Newcomer', salary: 4_000 })] },
+];
+
+/** Only every second employee: the updates alternate the salaries of the others. */
+function spread(index: number): EmployeeFixture {
+  return employeeAt((index * 1_854) % 9_000);
+}
+
+function writeOf(kind: 'Add' | 'Update', input: Partial<EmployeeFixture>): CheckedRequest {
+  const name = `${kind.toLowerCase()}Employee`;
+  return request({
+    operationName: kind,
+    query: `mutation ${kind}($input: ${kind}EmployeeInput!) { ${name}(input: $input) { employee { salary } } }`,
+    variables: { input },
+    data: { [name]: { employee: { salary: input.salary } } },
+  });
+}
+
 function many(make: (index: number) => CheckedRequest): Workload['requests'] {
   return [make(0), ...Array.from({ length: pointReads - 1 }, (_, index) => make(index + 1))];
 }
@@ -46,7 +73,10 @@ function mixed(index: number): CheckedRequest {
 }
 
 function pointRead(index: number): CheckedRequest {
-  const employee = employeeAt((index * 19) % pointReads);
+  return readOf(employeeAt((index * 19) % pointReads));
+}
+
+function readOf(employee: EmployeeFixture): CheckedRequest {
   return request({
     operationName: 'PointRead',
     query: pointQuery,

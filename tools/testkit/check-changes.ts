@@ -47,7 +47,12 @@ export interface ChangeHistory {
  * gaps, so a missing event shows in the next `previous` of its row, in the final rows, or in the acknowledged writes.
  */
 export function checkChanges(history: ChangeHistory): readonly string[] {
-  return [checkOrder, checkShapes, checkReplay, checkWrites].flatMap((check) => [...check(history)]);
+  return [...checkOrder(history), ...checkChangesByRow(history)];
+}
+
+/** For a sharded space, where only the changes of one row have an order. */
+export function checkChangesByRow(history: ChangeHistory): readonly string[] {
+  return [checkShapes, checkReplay, checkWrites].flatMap((check) => [...check(history)]);
 }
 
 export const numberOf = (cursor: string): number => Number(Object(decodeList(cursor)[1])[0]);

@@ -224,30 +224,36 @@ export class PrivateCluster {
   }
 
   /**
-   * Adds a node to the configuration of all nodes and of the gateway. `restart` starts it; the others must reload their
+   * Adds nodes to the configuration of all nodes and of the gateway. `restart` starts them; the others must reload their
    * configuration. Only without proxies.
    */
-  async addNode(name: string): Promise<void> {
+  async addNodes(names: readonly string[], adjust = this.#deps.adjust): Promise<void> {
     const { directory, tarantool, nodes, definition, links } = this.#deps;
     if (links !== null) throw new Error('Nodes cannot be added behind proxies');
-    const [port = 0] = await findFreePorts(1);
-    await this.#rewrite([...definition.nodes, { name, port }]);
+    const ports = await findFreePorts(names.length);
+    await this.#rewrite(
+      [...definition.nodes, ...names.map((name, index) => ({ name, port: ports[index] ?? 0 }))],
+      adjust,
+    );
     const dataDir = join(directory, 'data');
-    await createNodeDirectories(dataDir, [name]);
-    nodes.add(nodeCommand(tarantool, { name, dataDir, configPath: definition.path }, process.env));
+    await createNodeDirectories(dataDir, names);
+    for (const name of names)
+      nodes.add(nodeCommand(tarantool, { name, dataDir, configPath: definition.path }, process.env));
   }
 
   /** Adjusts the configuration of all nodes, each from its next start, and of the gateway. Only without proxies. */
   async reconfigure(adjust: Adjust): Promise<void> {
-    this.#deps = { ...this.#deps, adjust };
-    await this.#rewrite(this.definition.nodes);
+    await this.#rewrite(this.definition.nodes, adjust);
   }
 
-  /** Removes a node from the configuration. Its process must have exited; the others must reload. Only without proxies. */
-  async removeNode(name: string): Promise<void> {
+  /** Removes nodes from the configuration. Their processes must have exited; the others must reload. Only without proxies. */
+  async removeNodes(names: readonly string[], adjust = this.#deps.adjust): Promise<void> {
     const { nodes, definition } = this.#deps;
-    nodes.remove(name);
-    await this.#rewrite(definition.nodes.filter((node) => node.name !== name));
+    for (const name of names) nodes.remove(name);
+    await this.#rewrite(
+      definition.nodes.filter(({ name }) => !names.includes(name)),
+      adjust,
+    );
   }
 
   /** Removes the data of a node; its process must have exited. */
@@ -322,12 +328,15 @@ export class PrivateCluster {
     if (isTemporary) await rm(directory, { recursive: true, force: true });
   }
 
-  async #rewrite(nodes: readonly { readonly name: string; readonly port: number }[]): Promise<void> {
-    const { adjust, definition } = this.#deps;
+  async #rewrite(
+    nodes: readonly { readonly name: string; readonly port: number }[],
+    adjust: Adjust | undefined,
+  ): Promise<void> {
+    const { definition } = this.#deps;
     const ports = new Map(nodes.map(({ name, port }) => [name, port]));
     await writePrivateConfig(definition.path, { reader: null, addresses: { ports }, adjust });
     const next = await readClusterConfig(definition.path);
-    this.#deps = { ...this.#deps, definition: next, gatewayDefinition: next };
+    this.#deps = { ...this.#deps, adjust, definition: next, gatewayDefinition: next };
     this.#connections.stop();
     this.#connections = new DirectConnections(next);
   }

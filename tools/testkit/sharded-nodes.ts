@@ -49,9 +49,31 @@ export async function startShardNodes(cluster: PrivateCluster, names: readonly s
   await cluster.restart(...names);
 }
 
+export const nodesOf = ({ definition }: PrivateCluster, shard: string): readonly string[] =>
+  definition.replicaSets.find(({ name }) => name === shard)?.nodes.map(({ name }) => name) ?? [];
+
+/** Resolves when each shard has its share of the buckets, within vshard's tolerance of 1 %, and no rows of others. */
+export async function waitForBalance(cluster: PrivateCluster, options: { timeoutMs: number }): Promise<void> {
+  for (const { name } of cluster.definition.replicaSets) {
+    const isBalanced = async () => {
+      const { buckets } = await cluster.status(await waitForShardLeader(cluster, name));
+      if (buckets === undefined) return false;
+      const { preparing, active, target, sending, receiving, garbage } = buckets;
+      if (
+        preparing === null &&
+        Math.abs(active - target) <= target / 100 &&
+        sending + receiving + garbage === 0
+      )
+        return true;
+      throw new Error(JSON.stringify(buckets));
+    };
+    await waitFor(`${name} has its buckets`, isBalanced, options);
+  }
+}
+
 /** Resolves to the writable leader of a shard. */
 export async function waitForShardLeader(cluster: PrivateCluster, shard: string): Promise<string> {
-  const names = cluster.names.filter((name) => shardOf(name) === shard);
+  const names = nodesOf(cluster, shard);
   const find = async () => findLeader(await cluster.truth(names), names.length);
   return waitFor(`${shard} has a leader`, find, { timeoutMs: 30_000 });
 }

@@ -2,15 +2,11 @@ import { join } from 'node:path';
 import { BenchCluster } from '../bench-cluster.js';
 import { type BenchTarget, type TargetOptions, startGateway } from '../bench-targets.js';
 import { type ComparePlan, type Output, compare } from '../compare.js';
-import { readUsage } from '../process-usage.js';
-import { type Results, median, summarize } from '../results.js';
+import { type ClusterResults, LeaderCpu } from '../leader-cpu.js';
+import { summarize } from '../results.js';
 import { type Subscribers, startSubscribers } from '../subscribers.js';
 import { mutation } from '../workloads.js';
 import { addProbe, subscriptionTo } from './probes.js';
-
-export interface WriteCost extends Results {
-  readonly leaderCpuMicros: number;
-}
 
 /** The default. The log is filled first, so that the leader removes an entry for each write. */
 const limit = { max_rows: 200_000 };
@@ -27,48 +23,38 @@ export async function measureWriteCost(
   options: TargetOptions,
   plan: ComparePlan,
   output: Output,
-): Promise<readonly WriteCost[]> {
-  const targets: Variant[] = [];
+): Promise<readonly ClusterResults[]> {
+  const targets: BenchTarget[] = [];
+  const cpu = new LeaderCpu();
   for (const [index, variant] of variants.entries()) {
     output.signal.throwIfAborted();
-    const starting = startVariant(variant, {
+    const starting = startVariant(variant, cpu, {
       ...options,
       directory: join(options.directory, `writes-${index}`),
     });
     targets.push(await output.terminal.during(`Starting a cluster (${variant.name})`, starting));
   }
   const measurements = await compare(targets, { ...plan, workloads: [mutation] }, output);
-  return summarize(measurements, variants[0].name).map((results, index) => ({
-    ...results,
-    leaderCpuMicros: median(targets[index]?.leaderCpuMicros.slice(-plan.rounds) ?? []),
-  }));
-}
-
-interface Variant extends BenchTarget {
-  /** Per write, for the warm-up and each round. */
-  readonly leaderCpuMicros: readonly number[];
+  return summarize(measurements, variants[0].name).map((results) => cpu.complete(results));
 }
 
 async function startVariant(
   { name, changes, hasSubscriber }: (typeof variants)[number],
+  cpu: LeaderCpu,
   { cluster: { tarantool }, directory, releases }: TargetOptions,
-): Promise<Variant> {
+): Promise<BenchTarget> {
   const cluster = await BenchCluster.start(tarantool, directory, { changes });
   releases.push(() => cluster.stop());
   await cluster.addChanges(limit.max_rows);
   const gateway = await startGateway({ cluster, directory, releases });
   const subscriber = hasSubscriber ? await subscribe(gateway.url, { cluster, directory, releases }) : null;
-  const leaderCpuMicros: number[] = [];
   const run: BenchTarget['run'] = async (workload, limits) => {
-    const before = await readUsage(cluster.leaderPid);
     const report = await gateway.run(workload, limits);
     // Events that are still to be sent count for this run, and must not slow down the next.
     await subscriber?.waitForDelays(await addProbe(gateway.url));
-    const { cpuMs } = await readUsage(cluster.leaderPid);
-    leaderCpuMicros.push(((cpuMs - before.cpuMs) / report.latenciesMs.length) * 1_000);
     return report;
   };
-  return { ...gateway, name, run, leaderCpuMicros };
+  return cpu.watch({ ...gateway, name, run }, cluster.leaderPids);
 }
 
 async function subscribe(url: string, { cluster, releases }: TargetOptions): Promise<Subscribers> {

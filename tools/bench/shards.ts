@@ -1,0 +1,33 @@
+import { join } from 'node:path';
+import { BenchCluster } from './bench-cluster.js';
+import { type TargetOptions, startGateway } from './bench-targets.js';
+import { type ComparePlan, type Output, compare } from './compare.js';
+import { type ClusterResults, LeaderCpu } from './leader-cpu.js';
+import { summarize } from './results.js';
+import { workloadsByKey } from './workloads.js';
+
+const baseline = 'no sharding';
+const variants = { 'one shard': ['shard-a'], 'two shards': ['shard-a', 'shard-b'] };
+
+/** Compares requests by key on the cluster of `options` and on sharded ones. Rejects like `compare`. */
+export async function measureShards(
+  options: TargetOptions,
+  plan: ComparePlan,
+  output: Output,
+): Promise<readonly ClusterResults[]> {
+  const { releases } = options;
+  const cpu = new LeaderCpu();
+  const targetOf = async (name: string, own: TargetOptions) =>
+    cpu.watch({ ...(await startGateway(own)), name }, own.cluster.leaderPids);
+  const targets = [await targetOf(baseline, options)];
+  for (const [name, shards] of Object.entries(variants)) {
+    output.signal.throwIfAborted();
+    const directory = join(options.directory, `shards-${shards.length}`);
+    const starting = BenchCluster.startSharded(options.cluster.tarantool, directory, shards);
+    const cluster = await output.terminal.during(`Starting a cluster (${name})`, starting);
+    releases.push(() => cluster.stop());
+    targets.push(await targetOf(name, { cluster, directory, releases }));
+  }
+  const measurements = await compare(targets, { ...plan, workloads: workloadsByKey }, output);
+  return summarize(measurements, baseline).map((results) => cpu.complete(results));
+}
