@@ -1,0 +1,21 @@
+import type { Answer } from '../../shards/scatter.js';
+import { parsePosition, type Position, type Positions } from '../changes/position.js';
+import type { Space } from '../space.js';
+
+/** Where the change logs ended when a list was begun. Null if a shard does not know it. */
+export function positionsOf({ name }: Space, answers: readonly Answer[]): Positions | null {
+  const positions = new Map<string, Position>();
+  // A later answer is silent about the other buckets of its shard, which can have been read elsewhere, and changed since.
+  for (const { shard, result } of answers.filter(({ isWholeShard }) => isWholeShard)) {
+    const position = parsePosition(Object(result['positions'])[name]);
+    if (position === null) return null;
+    positions.set(shard.name, position);
+  }
+  return positions;
+}
+
+/** For a list that only one shard has answered. Positions from `later` miss nothing on the shards that its bucket has not reached. */
+export function positionsAround(space: Space, answer: Answer, later: readonly Answer[]): Positions | null {
+  const others = later.filter(({ buckets }) => buckets.intersection(answer.buckets).isEmpty);
+  return positionsOf(space, [...others, { ...answer, isWholeShard: true }]);
+}

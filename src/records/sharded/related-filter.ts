@@ -1,0 +1,80 @@
+import { GraphQLError } from 'graphql';
+import { allOf, combined, type Related, type RowFilter } from '../filter.js';
+import { maxListLength } from '../operators.js';
+import { fits, Row } from '../row.js';
+import { findSpace, type Space } from '../space.js';
+
+/** Of all relations of one filter. It is the number of values that a client can put in a filter itself. */
+export const maxRelatedRows = 1_000;
+
+class TooManyRelatedRowsError extends GraphQLError {
+  constructor({ names }: Space) {
+    super(
+      `The relations of a filter may match ${maxRelatedRows} rows at most where a space is sharded: narrow the filter of ${names.many}`,
+      { extensions: { code: 'LIMIT_EXCEEDED', limit: 'relatedRows', max: maxRelatedRows } },
+    );
+  }
+}
+
+/** True if the filter has a relation from or to a sharded space. No node has both sides of it. */
+export function crossesShards(space: Space, filter: RowFilter, spaces: readonly Space[]): boolean {
+  const { $and = [], $or = [], $not = [], $related = [] } = filter;
+  return (
+    [$and, $or, $not].flat().some((part) => crossesShards(space, part, spaces)) ||
+    $related.some((related) => {
+      const other = findSpace(related.space, spaces);
+      return isSharded(space) || isSharded(other) || crossesShards(other, related.filter, spaces);
+    })
+  );
+}
+
+const isSharded = ({ shardingKey }: Space): boolean => shardingKey !== null;
+
+/** Reads up to `limit` matching rows. */
+type ReadRows = (space: Space, filter: RowFilter, limit: number) => Promise<readonly Row[]>;
+
+/** Replaces those relations in one filter by the values of the rows that they match. */
+export class RelationResolver {
+  readonly #spaces: readonly Space[];
+  readonly #readRows: ReadRows;
+  #rowsLeft = maxRelatedRows;
+
+  constructor(spaces: readonly Space[], readRows: ReadRows) {
+    this.#spaces = spaces;
+    this.#readRows = readRows;
+  }
+
+  /** One relation after the other, so that a filter beyond the limit reads no more than that. */
+  async resolve(space: Space, filter: RowFilter): Promise<RowFilter> {
+    const { $and = [], $or, $not, $related = [], ...fields } = filter;
+    const parts = await this.#resolveEach(space, $and);
+    if ($or !== undefined) parts.push(combined({ $or: await this.#resolveEach(space, $or) }));
+    if ($not !== undefined) parts.push(combined({ $not: await this.resolve(space, $not) }));
+    for (const related of $related) parts.push(await this.#resolveRelation(space, related));
+    return allOf([fields, ...parts]);
+  }
+
+  async #resolveEach(space: Space, filters: readonly RowFilter[]): Promise<RowFilter[]> {
+    const resolved = [];
+    for (const filter of filters) resolved.push(await this.resolve(space, filter));
+    return resolved;
+  }
+
+  async #resolveRelation(space: Space, related: Related): Promise<RowFilter> {
+    const other = findSpace(related.space, this.#spaces);
+    const filter = await this.resolve(other, related.filter);
+    if (!isSharded(space) && !isSharded(other)) return combined({ $related: [{ ...related, filter }] });
+    const reference = (related.is_list ? other : space).fields.find(({ name }) => name === related.by);
+    if (reference === undefined) throw new Error(`There is no reference ${related.by}`);
+    const [near, far] = related.is_list ? [space.key[0], reference] : [reference, other.key[0]];
+    // Inside `$and`, the filter has a budget, as it has inside a relation.
+    const rows = await this.#readRows(other, combined({ $and: [filter] }), this.#rowsLeft + 1);
+    this.#rowsLeft -= rows.length;
+    if (this.#rowsLeft < 0) throw new TooManyRelatedRowsError(other);
+    const referring = rows.filter((row) => fits(Row.readOrDefault(row, far), far));
+    const values = [...new Set(referring.map((row) => Row.idPart(row, far)))];
+    const $or: RowFilter[] = [];
+    while (values.length > 0) $or.push({ [near.name]: { in: values.splice(0, maxListLength) } });
+    return combined({ $or });
+  }
+}
