@@ -1,4 +1,4 @@
--- A copy of the committed states in vshard's space `_bucket`, which every read needs.
+-- A copy of vshard's space `_bucket`, which every read needs. A state changes when reads see the rows of its transaction.
 local fiber = require('fiber')
 
 local bucket_states = {}
@@ -23,7 +23,12 @@ local function on_replace(old, new)
     if guard ~= nil and box.session.type() ~= 'applier' then
         guard(old, new)
     end
-    box.on_commit(function() set(bucket, state) end)
+    if box.cfg.memtx_use_mvcc_engine then
+        box.on_commit(function() set(bucket, state) end)
+    else
+        set(bucket, state)
+        box.on_rollback(function() set(bucket, old and old[2]) end)
+    end
 end
 
 local function load(space)
