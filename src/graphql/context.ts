@@ -4,6 +4,7 @@ import type { OwnOperationContext } from '../operations/resolver.js';
 import { ChangeFeed } from '../records/changes/feed.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
+import { ShardedWrites } from '../records/sharded/sharded-writes.js';
 import type { Space } from '../records/space.js';
 import { RecordWriter } from '../records/writer.js';
 import { IdempotencyKeys } from '../records/idempotency-keys.js';
@@ -51,7 +52,11 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
 
   const reader = new RecordReader(replicaSet, clock);
 
-  const writer = new RecordWriter(replicaSet, clock);
+  const writer = new RecordWriter(
+    replicaSet,
+    clock,
+    buckets && new ShardedWrites(buckets, { spaces, reader }),
+  );
 
   const changes = new ChangeFeed({ replicaSet, clock });
   const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));

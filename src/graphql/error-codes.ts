@@ -7,6 +7,7 @@ export const errorCodes = {
   BAD_USER_INPUT: { retryable: false },
   IDEMPOTENCY_KEY_REUSED: { retryable: false },
   IDS_EXHAUSTED: { retryable: false },
+  SEVERAL_SHARDS: { retryable: false },
   CURSOR_EXPIRED: { retryable: false },
   CHANGES_NOT_RECORDED: { retryable: false },
   NOT_AVAILABLE: { retryable: false },

@@ -42,9 +42,11 @@ export class UnitOfWork {
   #readsInFlight = 0;
 
   constructor(operation: OwnOperation, context: RecordContext) {
+    const drawId = context.writer.createIdDrawer({ spaces: operation.writes, writes: this.#writes });
     const methodsOf = (space: Space) => ({
       ...readsOf(space, context, this.#read.bind(this)),
       ...writesOf(space, this.#queue.bind(this)),
+      newId: () => drawId(space, () => newIdOf(space)),
     });
     this.#operation = operation;
     this.db = Object.fromEntries(context.spaces.map((space) => [space.name, methodsOf(space)]));
@@ -150,7 +152,6 @@ function writesOf(space: Space, queue: (write: RowWrite) => void) {
       queue({ space, operation: 'update', update: { id: idOf(space, id), changes, expected } });
     },
     remove: (id: unknown) => queue({ space, operation: 'remove', id: idOf(space, id) }),
-    newId: () => newIdOf(space),
   };
 }
 

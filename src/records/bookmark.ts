@@ -11,12 +11,16 @@ export interface Bookmark {
   readonly requestId: string;
   /** Increases with each write, also across a failover. A position, not a time. */
   readonly appliedAt: number;
+  /** The shard that has applied it. Absent for the home shard's own spaces, and without sharding. */
+  readonly shard?: string | undefined;
 }
 
 const version = 1;
 
-export function encodeBookmark({ requestId, appliedAt }: Bookmark): string {
-  return Buffer.from(JSON.stringify([version, appliedAt, requestId])).toString('base64url');
+export function encodeBookmark({ requestId, appliedAt, shard }: Bookmark): string {
+  const parts = [version, appliedAt, requestId];
+  if (shard !== undefined) parts.push(shard);
+  return Buffer.from(JSON.stringify(parts)).toString('base64url');
 }
 
 /** @throws BadInputError for anything that `encodeBookmark` did not make. */
@@ -32,9 +36,10 @@ export function decodeBookmark(text: string, field: string): Bookmark {
 function parseBookmark(text: string): Bookmark | null {
   try {
     const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString());
-    const [, appliedAt, requestId]: readonly unknown[] = Array.isArray(value) ? value : [];
+    const [, appliedAt, requestId, shard]: readonly unknown[] = Array.isArray(value) ? value : [];
     const isTime = typeof appliedAt === 'number' && Number.isSafeInteger(appliedAt) && appliedAt >= 0;
-    return isTime && isIdempotencyKey(requestId) ? { requestId, appliedAt } : null;
+    if (!isTime || !isIdempotencyKey(requestId)) return null;
+    return typeof shard === 'string' ? { requestId, appliedAt, shard } : { requestId, appliedAt };
   } catch {
     return null;
   }

@@ -57,6 +57,15 @@ export class IdsExhaustedError extends Error {
   }
 }
 
+/** Nothing was applied. `groups` has the places of the rows in the request, from 0, for each shard. */
+export class SeveralShardsError extends GraphQLError {
+  constructor(groups: readonly (readonly number[])[]) {
+    super('One mutation cannot write rows of several shards: send one for each group, with a new key', {
+      extensions: { code: 'SEVERAL_SHARDS', groups },
+    });
+  }
+}
+
 /** A mutation was sent, but no node reported its outcome. A retry with the same key returns it. */
 export class MutationOutcomeUnknownError extends Error {
   override readonly name = 'MutationOutcomeUnknownError';

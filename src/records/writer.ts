@@ -60,7 +60,31 @@ export interface Written<T> {
   readonly bookmark: string;
 }
 
+/** The spaces that any attempt at a write can change, and the rows of this one. */
+export interface WriteScope {
+  readonly spaces: readonly Space[];
+  readonly writes: readonly RowWrite[];
+}
+
+/** A request to `records.write`, with the keys that decide on its bucket. */
+export interface WriteMessage {
+  readonly operation: string;
+  readonly request_id: string;
+}
+
+/** What writes need in a cluster with sharding. */
+export interface WriteSharding {
+  /** Rejects like `ReplicaSet.write`, like a read, and with SeveralShardsError. */
+  send(message: WriteMessage, scope: WriteScope, options: WriteOptions): Promise<Reply>;
+  /** Makes a function that repeats `draw` until the id is on the shard of the writes so far, or of the earlier ids. */
+  createIdDrawer(scope: WriteScope): IdDrawer;
+}
+
+export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
+
 interface WriteRequest {
+  /** Only called with sharding. */
+  readonly scope: () => WriteScope;
   /** Null for a batch that can have several. */
   readonly space: Space | null;
   readonly operation: string;
@@ -76,17 +100,24 @@ interface WriteRequest {
 export class RecordWriter {
   readonly #replicaSet: Pick<ReplicaSet, 'write'>;
   readonly #clock: Clock;
+  readonly #sharding: WriteSharding | null;
 
-  constructor(replicaSet: Pick<ReplicaSet, 'write'>, clock: Clock) {
+  constructor(replicaSet: Pick<ReplicaSet, 'write'>, clock: Clock, sharding: WriteSharding | null = null) {
     this.#replicaSet = replicaSet;
     this.#clock = clock;
+    this.#sharding = sharding;
+  }
+
+  /** For the random ids of one transaction, whose `writes` can still grow. */
+  createIdDrawer(scope: WriteScope): IdDrawer {
+    return this.#sharding?.createIdDrawer(scope) ?? ((_space, draw) => draw());
   }
 
   /** Adds all rows or none. The result has the order of the input. */
   add(space: Space, rows: readonly NewRow[], call: WriteCall): Promise<Written<readonly Row[]>> {
     const given = { rows: rows.map(({ values }) => withoutTrailingNulls(values)) };
     return this.#write(
-      { space, operation: 'add', arguments: given },
+      { space, operation: 'add', arguments: given, scope: () => scopeOf(space, rows) },
       call,
       (reply) => parseRows(space, reply),
       (index) => rows[index]?.path ?? 'input',
@@ -95,7 +126,7 @@ export class RecordWriter {
 
   /** Resolves to the updated row. */
   update(space: Space, update: RowUpdate, call: WriteCall): Promise<Written<Row>> {
-    const request = { space, operation: 'update', arguments: update };
+    const request = { space, operation: 'update', arguments: update, scope: () => scopeOf(space, [update]) };
     return this.#write(request, call, (rows) => parseOnlyRow(space, rows));
   }
 
@@ -103,7 +134,8 @@ export class RecordWriter {
   remove(space: Space, { id, expected }: RowRemoval, call: WriteCall): Promise<Written<Row>> {
     // Older nodes refuse `expected`, even an empty one.
     const given = Object.keys(expected).length > 0 ? { id, expected } : { id };
-    return this.#write({ space, operation: 'remove', arguments: given }, call, (rows) =>
+    const scope = () => scopeOf(space, [{ id, expected }]);
+    return this.#write({ space, operation: 'remove', arguments: given, scope }, call, (rows) =>
       parseOnlyRow(space, rows),
     );
   }
@@ -118,7 +150,7 @@ export class RecordWriter {
     call: WriteCall,
   ): Promise<Written<readonly Row[]>> {
     return this.#write(
-      { space, operation: `${verb}_many`, arguments: { items } },
+      { space, operation: `${verb}_many`, arguments: { items }, scope: () => scopeOf(space, items) },
       call,
       (rows) => parseRows(space, rows),
       (index) => `input.${space.names.many}[${index}]`,
@@ -134,10 +166,9 @@ export class RecordWriter {
     updates: readonly RowUpdate[],
     call: ComputedCall,
   ): Promise<Written<readonly Row[]>> {
-    const writes = updates
-      .slice(0, maxUpdates + 1)
-      .map((update) => messageOf({ space, operation: 'update', update }));
-    return this.#writeComputed({ space, writes }, call, (rows) => parseRows(space, rows.flat(1)));
+    const scope = scopeOf(space, updates.slice(0, maxUpdates + 1));
+    const writes = scope.writes.map(messageOf);
+    return this.#writeComputed({ space, writes, scope }, call, (rows) => parseRows(space, rows.flat(1)));
   }
 
   /**
@@ -156,7 +187,7 @@ export class RecordWriter {
       batchOf(names.map((name) => (name === write.space.name ? messageOf(write) : batchOf([])))),
     );
     return this.#writeComputed(
-      { space: null, writes: placed ?? [batchOf([])] },
+      { space: null, writes: placed ?? [batchOf([])], scope: { spaces, writes: writes ?? [] } },
       { ...call, args: [call.args, names] },
       (replies) =>
         replies[0]?.length === 0
@@ -166,11 +197,12 @@ export class RecordWriter {
   }
 
   #writeComputed<T>(
-    { space, writes }: { readonly space: Space | null; readonly writes: readonly object[] },
+    { space, writes, scope }: { space: Space | null; writes: readonly object[]; scope: WriteScope },
     { mutation, args, ...call }: ComputedCall,
     parse: (replies: readonly unknown[][]) => T,
   ): Promise<Written<T>> {
-    const request = { space, ...batchOf(writes), fingerprintSource: JSON.stringify([mutation, args]) };
+    const fingerprintSource = JSON.stringify([mutation, args]);
+    const request = { space, ...batchOf(writes), fingerprintSource, scope: () => scope };
     const parseAll = (replies: unknown): T => {
       if (Array.isArray(replies) && replies.every(Array.isArray)) return parse(replies);
       throw new TypeError('A reply to a batch without a list for each write');
@@ -196,7 +228,9 @@ export class RecordWriter {
     };
     let reply: Reply;
     try {
-      reply = await this.#replicaSet.write('records.write', [message], { deadlineAt, signal });
+      const options = { deadlineAt, signal };
+      reply = await (this.#sharding?.send(message, request.scope(), options) ??
+        this.#replicaSet.write('records.write', [message], options));
     } catch (error) {
       if (!(error instanceof OutcomeUnknownError)) throw error;
       throw new MutationOutcomeUnknownError(idempotencyKey, { cause: error });
@@ -205,10 +239,25 @@ export class RecordWriter {
       const idField = (request.operation === 'add' ? request.space?.key[0].graphqlName : null) ?? 'id';
       throw errorOf(reply, { idempotencyKey, pathAt, idField, maxUpdates });
     }
-    const { rows, applied_at: appliedAt } = reply;
-    if (typeof appliedAt !== 'number') throw new TypeError('A written reply without its place in the order');
-    return { result: parse(rows), bookmark: encodeBookmark({ requestId: idempotencyKey, appliedAt }) };
+    return { bookmark: bookmarkOf(idempotencyKey, reply), result: parse(reply['rows']) };
   }
+}
+
+function bookmarkOf(requestId: string, { applied_at: appliedAt, shard }: Reply): string {
+  if (typeof appliedAt !== 'number') throw new TypeError('A written reply without its place in the order');
+  return encodeBookmark(
+    typeof shard === 'string' ? { requestId, appliedAt, shard } : { requestId, appliedAt },
+  );
+}
+
+function scopeOf(space: Space, items: readonly (NewRow | RowUpdate | RowRemoval)[]): WriteScope {
+  const writes = items.map((item): RowWrite => {
+    if ('values' in item) return { space, operation: 'add', row: item };
+    return 'changes' in item
+      ? { space, operation: 'update', update: item }
+      : { space, operation: 'remove', id: item.id };
+  });
+  return { spaces: [space], writes };
 }
 
 const batchOf = (writes: readonly object[]) => ({ operation: 'batch', arguments: { writes } });

@@ -61,6 +61,17 @@ export class OutcomeUnknownError extends Error {
   }
 }
 
+/** Null if none of the attempts can have been applied. */
+export function unknownOutcomeOf(
+  attempts: readonly FailedAttempts[],
+  cause: unknown,
+): OutcomeUnknownError | null {
+  const node = attempts.find(({ outcome }) => outcome === 'unknown')?.node;
+  if (node === undefined) return null;
+  const message = `${node} did not confirm whether the write took effect`;
+  return new OutcomeUnknownError({ message, node, attempts, cause });
+}
+
 /** Too many requests are queued or in flight. Nothing was applied. */
 export class OverloadedError extends Error {
   override readonly name = 'OverloadedError';

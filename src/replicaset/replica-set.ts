@@ -1,4 +1,5 @@
 import type { Reply } from '../tarantool/reply.js';
+import type { FailedAttempts } from './errors.js';
 import type { LeadershipEvent, ReplicaSetView } from './view.js';
 
 /** The node that serves a read. */
@@ -20,6 +21,11 @@ export interface WriteOptions {
   readonly deadlineAt: number;
   /** Aborted when the client has cancelled: the request leaves the queue and is not retried. */
   readonly signal?: CancelSignal | null;
+}
+
+export interface RetriedWriteOptions extends WriteOptions {
+  /** Called with the attempts that have failed, if any, just before the write resolves. */
+  readonly onRetried?: (attempts: readonly FailedAttempts[]) => void;
 }
 
 export interface ReadOptions extends WriteOptions {
@@ -48,7 +54,7 @@ export interface ReplicaSet {
    * OutOfMemoryError, OverloadedError, CancelledError or StoppingError, and then it was not and never will be applied.
    * A node whose clock is known gets the deadline as one more argument, `{expires_at}`: seconds of its monotonic clock.
    */
-  write(fn: string, args: readonly unknown[], options: WriteOptions): Promise<Reply>;
+  write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply>;
 }
 
 export interface ReplicaSetAdmin {

@@ -5,8 +5,8 @@ import {
   CancelledError,
   ClusterUnavailableError,
   NodeOutdatedError,
-  OutcomeUnknownError,
   StoppingError,
+  unknownOutcomeOf,
   type FailedAttempts,
 } from './errors.js';
 import type { CancelSignal, ReadOptions, ReadTarget } from './replica-set.js';
@@ -137,16 +137,7 @@ export class RequestFailure extends Error {
   constructor(result: Exclude<RequestResult, 'completed'>, error: Error, { failedAttempts }: Request) {
     super(error.message);
     this.result = result;
-    const node = failedAttempts.find(({ outcome }) => outcome === 'unknown')?.node;
-    this.error =
-      node === undefined
-        ? error
-        : new OutcomeUnknownError({
-            message: `${node} did not confirm whether the write took effect`,
-            node,
-            attempts: failedAttempts,
-            cause: error,
-          });
+    this.error = unknownOutcomeOf(failedAttempts, error) ?? error;
   }
 }
 

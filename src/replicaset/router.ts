@@ -21,7 +21,7 @@ import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
 import { OutOfMemoryError, OverloadedError, UnknownNodeError } from './errors.js';
-import type { ReadOptions, ReadTarget, ReplicaSet, WriteOptions } from './replica-set.js';
+import type { ReadOptions, ReadTarget, ReplicaSet, RetriedWriteOptions } from './replica-set.js';
 import {
   addFailure,
   cancelled,
@@ -96,10 +96,10 @@ export class Router implements ReplicaSet {
     return this.#run(createRequest(call, options));
   }
 
-  write(fn: string, args: readonly unknown[], options: WriteOptions): Promise<Reply> {
-    const { deadlineAt, signal = null } = options;
+  write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply> {
+    const { deadlineAt, signal = null, onRetried } = options;
     const call = { kind: 'write', fn, args, startedAt: this.#deps.clock.now() } as const;
-    return this.#run(createRequest(call, { target: toLeader, deadlineAt, signal }));
+    return this.#run(createRequest(call, { target: toLeader, deadlineAt, signal }), onRetried);
   }
 
   /** Rejects queued and later requests with StoppingError. Calls in flight end with their connections. */
@@ -108,11 +108,12 @@ export class Router implements ReplicaSet {
     this.#deps.buffer.stop();
   }
 
-  async #run(request: Request): Promise<Reply> {
+  async #run(request: Request, onRetried?: RetriedWriteOptions['onRetried']): Promise<Reply> {
     this.#counters.start();
     try {
       const reply = await this.#attemptUntilAnswered(request);
       this.#counters.end('completed');
+      if (request.failedAttempts.length > 0) onRetried?.(request.failedAttempts);
       return reply;
     } catch (error) {
       this.#counters.end(error instanceof RequestFailure ? error.result : 'failed');

@@ -66,7 +66,9 @@ end
 function constraints.look_ahead(space, row)
     local known
     for _, field in ipairs(space.fields) do
-        if field.references ~= nil and row[field.number] ~= nil and spaces.find(field.references).is_vinyl ~= space.is_vinyl then
+        -- Other shards can lack a space of the home shard.
+        local is_given = field.references ~= nil and row[field.number] ~= nil and (buckets.is_home() or box.space[field.references] ~= nil)
+        if is_given and spaces.find(field.references).is_vinyl ~= space.is_vinyl then
             known = known or {}
             known[field] = has_target(field, row)
         end

@@ -47,6 +47,7 @@ end
 function parse.add(space, given, targets)
     local rows = {}
     for i, row_values in ipairs(given.rows) do
+        row_values = wire.parse_row(space, row_values)
         validation.check_keys(row_values, space.fields, 'a write')
         local row, problems = values.parse_row(space.fields, row_values)
         if space.bucket_field ~= nil then

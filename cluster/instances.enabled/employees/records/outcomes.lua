@@ -4,7 +4,6 @@
 -- Expiry does not depend on the wall clock. `applied_at` resembles a timestamp, but only orders writes: it increases with
 -- each write, across leaders. Every node samples the newest `applied_at` with its monotonic clock, and the leader derives
 -- the age of an outcome from its own samples. A restarted node has no samples, so it keeps outcomes longer, never shorter.
-local bucket_states = require('sharding.bucket_states')
 local buckets = require('sharding.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -109,12 +108,12 @@ local function restamp_received(_, row)
     return row ~= nil and buckets.moving() == 'receive' and outcomes.restamp(row) or row
 end
 
--- Before any row of a bucket arrives. With the `applied_at` of another shard, its outcomes could expire at once.
-buckets.on_change(function(_, state)
-    if state == 'receiving' and #of_buckets():before_replace() == 0 then
+-- Must be called before a bucket arrives: with the `applied_at` of another shard, its outcomes could expire at once.
+function outcomes.watch_arrivals()
+    if of_buckets() ~= nil and #of_buckets():before_replace() == 0 then
         of_buckets():before_replace(restamp_received)
     end
-end)
+end
 
 -- Returns the row of an outcome, or nil. A node without `sharding` has no bucket for a write, but can lead after one with it.
 function outcomes.find(id, bucket)
@@ -160,10 +159,6 @@ end
 -- Sorts after the request id, so that an outcome is removed before its parts.
 local function part_id(request_id, number)
     return request_id .. PART_SEPARATOR .. number
-end
-
-function outcomes.is_part(row)
-    return row.fingerprint == ''
 end
 
 -- Inserts the row of a write, {id, fingerprint, bucket}, without a reply. `time_left` is in seconds.
@@ -242,9 +237,6 @@ local function expired(requests)
         end
         if samples[i] == nil or row.applied_at >= newest or #keys >= SWEEP_ROWS then
             break
-        elseif outcomes.is_part(row) and bucket_states.get()[row.bucket_id] == 'sending' then
-            -- The other shard can have its outcome already.
-            break
         end
         local age = now - samples[i].seen_at
         -- Seconds from the write to its deadline. Clamped, because older versions took the two times from different clocks.
@@ -279,6 +271,8 @@ local function sweep(requests)
 end
 
 local function sweep_all()
+    -- A new leader can receive the rest of a bucket.
+    outcomes.watch_arrivals()
     local has_more = sweep(ownership.requests())
     return sweep(of_buckets()) or has_more
 end

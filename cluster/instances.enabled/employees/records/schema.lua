@@ -8,6 +8,7 @@ local leadership = require('replicaset.leadership')
 local log = require('log')
 local members = require('replicaset.members')
 local migrations = require('records.migrations')
+local outcomes = require('records.outcomes')
 local ownership = require('records.ownership')
 local problems = require('records.problems')
 local public_role = require('records.public_role')
@@ -19,6 +20,7 @@ local spaces = require('records.spaces')
 local validation = require('records.validation')
 local vinyl_writes = require('records.vinyl_writes')
 local write_pause = require('records.write_pause')
+local write_spaces = require('sharding.write_spaces')
 
 local schema = {}
 
@@ -47,6 +49,10 @@ local function ensure_requests()
     }})
     requests:create_index('id', {parts = {'id'}, if_not_exists = true})
     requests:create_index('applied_at', {parts = {'applied_at', 'id'}, if_not_exists = true})
+    if buckets.is_on() then
+        write_spaces.ensure()
+        outcomes.watch_arrivals()
+    end
 end
 
 local function create_function(name)

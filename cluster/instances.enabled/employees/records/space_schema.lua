@@ -7,6 +7,7 @@ local bucket_field = require('sharding.bucket_field')
 local buckets = require('sharding.buckets')
 local collated_fields = require('records.collated_fields')
 local contradictions = require('records.contradictions')
+local earlier_outcomes = require('sharding.earlier_outcomes')
 local fiber = require('fiber')
 local ids = require('records.ids')
 local indexes = require('records.indexes')
@@ -239,7 +240,7 @@ end
 
 -- Returns false while the home shard has not completed the space.
 local function copy_format_of_home(space)
-    local format = backfill.format_elsewhere(space.name)
+    local format = earlier_outcomes.copy(space.name) and backfill.format_elsewhere(space.name) or nil
     if format ~= nil then
         ownership.claim(space.name)
         local existing = space_schema.create(space.name)

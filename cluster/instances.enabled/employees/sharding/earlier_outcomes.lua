@@ -1,42 +1,56 @@
 -- The outcome of a write from before its space was sharded has no bucket, and stays in `requests` of the home shard. A retry
--- can reach any shard, so each copies these outcomes before it accepts rows of that space. The copies expire like all outcomes.
+-- can reach any shard, so each copies these outcomes before it creates that space. The copies expire like all outcomes.
+local buckets = require('sharding.buckets')
 local leadership = require('replicaset.leadership')
 local outcomes = require('records.outcomes')
 local ownership = require('records.ownership')
+local survey = require('sharding.survey')
+local vshard = require('sharding.vshard')
 
 local earlier_outcomes = {}
 
--- Of one call and one transaction.
-local MAX_ROWS, MAX_BYTES = 500, 2 ^ 20
--- Seconds.
-local COMMIT_TIMEOUT = 5
+-- Rows per call and transaction.
+local BATCH = 100
+-- Seconds. After COPY_TIMEOUT, the next call continues.
+local COMMIT_TIMEOUT, COPY_TIMEOUT = 5, 5
 
--- On the home shard: the next outcomes in the order of their ids. `after` is nil at first.
-function earlier_outcomes.page(after)
-    local rows, bytes = {}, 0
-    for _, row in ownership.requests():pairs({after ~= nil and after or ''}, {iterator = 'GT'}) do
-        -- The sweeper must not come between an outcome and its parts.
-        if (#rows >= MAX_ROWS or bytes >= MAX_BYTES) and not outcomes.is_part(row) then
-            break
+-- {applied_at, id} of the last copied outcome, as the home shard has it.
+local last
+
+local function insert(rows)
+    local requests = ownership.requests()
+    box.begin()
+    for _, row in ipairs(rows) do
+        if requests:get(row[1]) == nil then
+            requests:insert(outcomes.restamp(row))
         end
-        rows[#rows + 1], bytes = row, bytes + row:bsize()
     end
-    return rows
+    leadership.commit(COMMIT_TIMEOUT)
 end
 
--- `fetch_page` calls page() on the leader of the home shard. Idempotent. The caller rolls back after an error.
-function earlier_outcomes.copy(fetch_page)
-    local requests, rows = ownership.requests(), fetch_page(nil)
-    while #rows > 0 do
-        box.begin()
-        for _, row in ipairs(rows) do
-            if requests:get(row[1]) == nil then
-                requests:insert(outcomes.restamp(box.tuple.new(row)))
-            end
+local function copy_from(requests)
+    repeat
+        local rows = requests.index.applied_at:select(last, {iterator = 'GT', limit = BATCH})
+        if #rows > 0 then
+            insert(rows)
+            last = {rows[#rows][4], rows[#rows][1]}
         end
-        leadership.commit(COMMIT_TIMEOUT)
-        rows = fetch_page(rows[#rows][1])
-    end
+    until #rows < BATCH
+end
+
+-- Returns true when this shard has all outcomes from before the space `name` was sharded.
+function earlier_outcomes.copy(name)
+    local has_source, is_done = false, false
+    survey.ask(function(connection)
+        local remote = connection.space
+        -- Even a follower has them if it has the index, which is younger.
+        if remote[name].index[vshard.index_name()] ~= nil and remote._bucket:get(buckets.HOME) ~= nil and not has_source then
+            has_source = true
+            copy_from(remote['records.requests'] or remote.requests)
+            is_done = true
+        end
+    end, COPY_TIMEOUT)
+    return is_done
 end
 
 return earlier_outcomes

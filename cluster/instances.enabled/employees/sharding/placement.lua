@@ -43,7 +43,7 @@ local function first_bucket(request, rows)
 end
 
 local function finding_of(request, place)
-    return request.findings and request.findings[place] or NO_FINDING
+    return request.findings ~= nil and request.findings[place] or NO_FINDING
 end
 
 -- Returns the outcome of a write with rows on other shards, or nil. `located` has a bucket or null for each row.
@@ -96,7 +96,7 @@ local function run_placed(request, write, held, run)
         return request.bucket ~= nil and buckets.wrong_bucket() or UNMARKED
     end
     -- Stays in `requests`, where other shards look if the space is sharded later.
-    if request.space ~= nil and #write.targets > 0 and not any(write.targets, is_sharded) then
+    if write.bucket == buckets.HOME and not any(write.targets, is_sharded) then
         write.bucket = nil
     end
     return run(write)

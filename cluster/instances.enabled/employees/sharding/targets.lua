@@ -91,7 +91,7 @@ function targets.prepare(target, finding, hold)
     if row ~= nil and not space.has_serial_ids and bucket_of(space, row) == nil then
         draw_uuid(space, row, hold)
     end
-    if finding.missing ~= nil then
+    if finding.missing ~= nil and (row or target.changes) then
         settle_references(target, finding, hold)
     end
     target.is_taken = row ~= nil and finding.bucket ~= nil and not hold(finding.bucket)
