@@ -27,16 +27,14 @@ import type { createMetrics, Metrics } from './observability/metrics.js';
 import { DisposeStack } from './dispose-stack.js';
 import { nodeOpenerOf } from './plain/plain-node.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
-import type { ReplicaSetObserver } from './replicaset/replica-set.js';
+import { clusterSourceOf } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
-import { firstShard, type Shards } from './shards/shards.js';
+import type { Shards } from './shards/shards.js';
 import { tracesUrlOf } from './config/settings.js';
 import type { Tracing, TracingOptions } from './observability/tracing.js';
 
 export interface Gateway {
   readonly shards: Shards<OpenReplicaSet>;
-  readonly observer: ReplicaSetObserver;
-  readonly counts: OpenReplicaSet['counts'];
   /** Checks the cluster configuration now; this also happens every second. Never rejects. */
   readConfigAgain(): Promise<void>;
   /**
@@ -81,17 +79,18 @@ export async function createGateway(
     clock,
     log: logger,
   });
-  const { replicaSet } = firstShard(shards);
   const metrics =
     metricsAddress === null
       ? null
-      : await openMetrics(replicaSet, {
+      : await openMetrics(clusterSourceOf(shards), {
           clock,
           logOutput,
           errorCodes: [...Object.keys(errorCodes), ...cluster.spaces.flatMap(recordErrorCodesOf)],
         });
   const tracing =
-    tracesUrl === null ? null : await loadTracing({ url: tracesUrl, logger, source: replicaSet });
+    tracesUrl === null
+      ? null
+      : await loadTracing({ url: tracesUrl, logger, source: clusterSourceOf(shards) });
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
   const server = createHttpServer({
     spaces: cluster.spaces,
@@ -134,10 +133,6 @@ export async function createGateway(
 
   return {
     shards,
-    observer: replicaSet,
-    get counts() {
-      return replicaSet.counts;
-    },
     readConfigAgain: () => configWatcher.checkNow(),
     importedFiles,
     reload: async (next, reloadNodes) => {
