@@ -19,6 +19,7 @@ export interface Kind {
   /** Begins with the number of the application, since many have `users`. */
   readonly name: string;
   readonly key: readonly Field[];
+  readonly shardingKey?: readonly Field[];
   readonly fields: readonly Field[];
   /** The first is the primary one. */
   readonly indexes: readonly Index[];
@@ -37,10 +38,11 @@ function parseKind(line: string): Kind {
   const key = keyTypes === 'unsigned' ? [{ name: 'id', type: keyTypes }] : fieldsOf(keyTypes, 'key');
   const values = has('one field only') ? [] : fieldsOf(types || 'string,unsigned', 'value');
   const indexes = Object.entries(secondaryIndexes)
-    .filter(([trait]) => has(trait))
+    .filter(([trait]) => has(trait) || (trait === 'bucket_id' && has('sharded')))
     .map(([, { word, of, ...index }]) => {
       const parts = word === 'bucket_id' ? [{ name: word, type: of }] : fieldsOf(of, word);
-      return { ...index, parts, name: (has('index named as its field') && parts[0]?.name) || `by_${word}` };
+      const isNamedAsField = word === 'bucket_id' || has('index named as its field');
+      return { ...index, parts, name: (isNamedAsField && parts[0]?.name) || `by_${word}` };
     });
   const fields = [
     ...(isFirst === 'yes' ? [key, values] : [values, key]),
@@ -72,12 +74,13 @@ const secondaryIndexes = {
 const lines = (await readFile(join(import.meta.dirname, 'space-kinds.tsv'), 'utf8')).split('\n');
 export const kinds = lines.filter((line) => /^\d/.test(line)).map(parseKind);
 
-export function declarationOf({ key, fields, indexes, options }: Kind): object {
+export function declarationOf({ key, shardingKey, fields, indexes, options }: Kind): object {
   const trees = indexes.slice(1).filter(({ type }) => type === 'tree');
   return {
     existing: true,
     is_sync: options.is_sync,
     key: key.map(({ name }) => name),
+    ...(shardingKey && { sharding_key: shardingKey.map(({ name }) => name) }),
     fields: fields.map((field) => {
       const index = trees.find(({ parts }) => parts.length === 1 && parts[0] === field);
       return { ...field, ...(index && { index: true, unique: index.unique }) };
@@ -114,20 +117,25 @@ export const valuesOf = (n: number): Readonly<Record<string, unknown>> => ({
   any: n === 0 ? 'text' : { list: [n, null], empty: {} },
 });
 
-/** In Lua: the application writes row 0, with a last value that is not declared. 2.6 can make bytes only with SQL. */
+/** In Lua: the application writes row 0 on its shard, with a last value that is not declared. 2.6 can make bytes only with SQL. */
 export const insertRow = `
-  local kind = ...
+  local kind, bucket_count = ...
   local has_datetime, datetime = pcall(require, 'datetime')
   local values = {
     string = ' 50%: é0', unsigned = 0, integer = -2, number = 0, double = 0.5, boolean = false,
     uuid = require('uuid').fromstr('00000000-0000-4000-8000-000000000000'), decimal = require('decimal').new('0.50'),
     datetime = has_datetime and datetime.new(), map = {n = 0}, array = {0, 1}, any = 'text',
   }
+  local text = ''
+  for _, field in ipairs(kind.shardingKey or {}) do text = text .. tostring(values[field.type]) end
+  local bucket = kind.shardingKey and require('digest').crc32(text) % bucket_count + 1
+  if bucket and box.space._bucket:get(bucket) == nil then return end
   local row = box.tuple.new({'undeclared'})
   for _, field in ipairs(kind.fields) do
     if field.type == 'varbinary' then row = box.execute([[SELECT X'FF00', 'undeclared']]).rows[1] end
   end
   for position, field in ipairs(kind.fields) do
-    if field.type ~= 'varbinary' then row = row:update({{'!', position, values[field.type]}}) end
+    local value = field.name == 'bucket_id' and bucket or values[field.type]
+    if field.type ~= 'varbinary' then row = row:update({{'!', position, value}}) end
   end
   box.space[kind.name]:insert(row)`;

@@ -55,10 +55,14 @@ export class ShardedCluster {
     return [...new Set(this.nodes.names.map(shardOf))];
   }
 
-  /** Resolves when the shards have equal ranges of buckets, in their order. */
   async start(): Promise<void> {
-    const { nodes, shards } = this;
-    await startShardNodes(nodes, nodes.names);
+    await startShardNodes(this.nodes, this.nodes.names);
+    await this.spreadBuckets();
+  }
+
+  /** Resolves when the shards have equal ranges of buckets, in their order. */
+  async spreadBuckets(): Promise<void> {
+    const { shards } = this;
     for (const shard of shards) await this.#waitUntilPrepared(shard);
     const moves = Array.from({ length: bucketCount }, (_, index) =>
       this.moveBucket(index + 1, shards[Math.floor((index * shards.length) / bucketCount)] ?? ''),

@@ -5,7 +5,7 @@ import type { StoredValue } from '../stored-value.js';
 
 /** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in sharding/buckets.lua. */
 export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
-  if (key.length === 1 && key[0].isSerial) return (Number(values[0]) % bucketCount) + 1;
+  if (key.length === 1 && key[0].isSerial && !key[0].isExisting) return (Number(values[0]) % bucketCount) + 1;
   const parts = key.map((field, index) => luaTextOf(values[index] ?? null, field));
   return bucketOfText(Buffer.concat(parts), bucketCount);
 }
@@ -19,11 +19,22 @@ export function bucketOfId({ key, shardingKey }: Space, id: Id, bucketCount: num
 }
 
 /** What Lua's `tostring` makes of a field of a tuple. */
-function luaTextOf(value: StoredValue, { type }: SpaceField): Buffer {
-  const text = String(value);
-  if (type === 'varbinary') return Buffer.from(text, 'base64');
-  if (type === 'uuid') return Buffer.from(text.toLowerCase());
+export function luaTextOf(value: StoredValue, { type }: Pick<SpaceField, 'type'>): Buffer {
+  if (type === 'string') return Buffer.from(String(value));
+  if (type === 'uuid') return Buffer.from(String(value).toLowerCase());
+  if (typeof value === 'number' && !isStoredAsInteger(value)) return Buffer.from(doubleTextOf(value));
+  const integer = BigInt(value ?? 0);
   // From here on, Tarantool decodes integers as cdata.
-  const isWide = type !== 'string' && Math.abs(Number(value)) >= 1e14;
-  return Buffer.from(isWide ? `${text}${Number(value) < 0 ? 'LL' : 'ULL'}` : text);
+  const suffix = integer >= 1e14 ? 'ULL' : integer <= -1e14 ? 'LL' : '';
+  return Buffer.from(`${integer}${suffix}`);
+}
+
+const isStoredAsInteger = (value: number): boolean =>
+  Number.isInteger(value) && value >= -(2 ** 63) && value < 2 ** 64;
+
+/** C's format `%.14g`. */
+function doubleTextOf(value: number): string {
+  const rounded = Number(value.toPrecision(14));
+  const isPlain = Math.abs(rounded) >= 1e-4 && Math.abs(rounded) < 1e14;
+  return isPlain ? String(rounded) : rounded.toExponential().replace(/e-(\d)$/, 'e-0$1');
 }

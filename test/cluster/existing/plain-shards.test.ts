@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { evaluate } from '../../../src/local/node-console.js';
 import { adopt, ask, run, withRelations } from '../../support/adopted.js';
 import { GatewayProcess } from '../../support/gateway-process.js';
@@ -19,8 +20,11 @@ const startShard = (first: number) =>
   RealTarantool.start(
     `loadfile('${import.meta.dirname}/shard.lua')(${first}) require('console').listen('${folder}/${first}')`,
   );
-const onShard = (first: number, line: string) =>
-  evaluate(line, { path: `${folder}/${first}`, signal: AbortSignal.timeout(10_000) });
+const onShard = async (first: number, line: string) => {
+  const output = await evaluate(line, { path: `${folder}/${first}`, signal: AbortSignal.timeout(10_000) });
+  expect(output).not.toContain('error');
+  return parse(output.slice(output.indexOf('---')))?.[0];
+};
 const ports = () => nodes.map(({ port }) => port);
 
 beforeAll(async () => {

@@ -6,6 +6,7 @@ local layout = require('records.layout')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.ownership')
 local problems = require('records.problems')
+local samples = require('sharding.samples')
 local vshard = require('sharding.vshard')
 
 local needs = {}
@@ -71,6 +72,7 @@ local function conflict_in_sharding(space)
     return (index == nil or index.parts[1].fieldno ~= space.bucket_field.number)
         and ("needs an index: %s:create_index('%s', {unique = false, parts = {{%d, 'unsigned'}}})")
             :format(problems.in_lua(space), vshard.index_name(), space.bucket_field.number)
+        or samples.conflict(space)
 end
 
 -- The problems that keep a space from being served.

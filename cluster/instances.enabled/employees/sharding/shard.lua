@@ -10,6 +10,7 @@ local leadership = require('replicaset.leadership')
 local log = require('log')
 local members = require('replicaset.members')
 local readiness = require('replicaset.readiness')
+local samples = require('sharding.samples')
 local spaces = require('records.spaces')
 local vshard = require('sharding.vshard')
 
@@ -85,6 +86,9 @@ local function guard(old, new)
 end
 
 local function tend()
+    if samples.take(spaces.declared) then
+        spaces.invalidate()
+    end
     -- On every node, so that the trigger on `_bucket` is set before a move.
     local is_empty = next((bucket_states.get())) == nil
     if not leadership.info().writable or box.space._bucket == nil then
