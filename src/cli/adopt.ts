@@ -56,8 +56,8 @@ async function surveyNodes(addresses: readonly Address[], login: Login): Promise
       storage: await surveyStorage(session),
     }));
     if (nodes.some(({ uuid }) => uuid === info.uuid)) continue;
-    const isNamed = info.name !== null && nodes.every(({ name }) => name !== info.name);
-    nodes.push({ ...info, ...address, name: isNamed ? info.name : `node-${nodes.length + 1}` });
+    const own = nodes.some(({ name }) => name === info.name) ? null : info.name;
+    nodes.push({ ...info, ...address, name: own ?? `node-${nodes.length + 1}` });
   }
   return nodes;
 }
