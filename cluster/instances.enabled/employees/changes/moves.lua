@@ -72,7 +72,7 @@ function moves.record(previous, row, names, link)
         hand_over(bucket, names)
     elseif before == 'sending' and HAS_LEFT[state] then
         link_to_receiver(bucket, previous[3], names, link)
-    elseif before == 'receiving' and state == 'active' then
+    elseif before == 'receiving' and state == 'active' and previous[3] ~= nil then
         link_to_sender(bucket, link)
     end
 end
