@@ -6,14 +6,15 @@ local bucket_states = {}
 -- Seconds. The trigger misses a transaction that began before it was set, such as an unconfirmed one after a restart.
 local RELOAD_INTERVAL = 1
 
--- {bucket -> state}, and the number of its changes.
-local states, version = {}, 0
+-- {bucket -> state}, and the numbers of its entries and of its changes.
+local states, size, version = {}, 0, 0
 -- {space, is_read_only, at} of the last load().
 local loaded = {}
 local guard
 
 local function set(bucket, state)
     if states[bucket] ~= state then
+        size = size + (state and 1 or 0) - (states[bucket] and 1 or 0)
         states[bucket], version = state, version + 1
     end
 end
@@ -49,12 +50,17 @@ end
 -- Returns {bucket -> state}, and a number that changes with it.
 function bucket_states.get()
     local space = box.space._bucket
-    local is_current = loaded.space == space and loaded.is_read_only == box.info.ro and next(states) ~= nil
+    local is_current = loaded.space == space and loaded.is_read_only == box.info.ro and size > 0
         and (fiber.clock() < loaded.at + RELOAD_INTERVAL or box.is_in_txn())
     if not is_current and space ~= nil and space.index[0] ~= nil then
         load(space)
     end
     return states, version
+end
+
+function bucket_states.is_empty()
+    bucket_states.get()
+    return size == 0
 end
 
 -- Calls `check(old, new)` on the leader, in the transaction that changes a bucket. An error prevents the change.

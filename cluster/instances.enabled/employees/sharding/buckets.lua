@@ -61,7 +61,7 @@ end
 
 -- True for a replica set that has served without `sharding`, until it has created the buckets. All rows are its own.
 function buckets.is_undivided()
-    return next((bucket_states.get())) == nil and box.space._schema:get(buckets.FOUNDED) == nil and ownership.requests() ~= nil
+    return bucket_states.is_empty() and box.space._schema:get(buckets.FOUNDED) == nil and ownership.requests() ~= nil
 end
 
 local function summarize(state_of, count)
@@ -90,7 +90,7 @@ end
 -- `strays` lists the buckets that are not readable, but can have rows here.
 function buckets.readable()
     local states, version = bucket_states.get()
-    local is_undivided = next(states) == nil and buckets.is_undivided()
+    local is_undivided = buckets.is_undivided()
     version = is_undivided and -1 or version
     if version ~= cached_version then
         cached = summarize(is_undivided and always_active or function(bucket) return states[bucket] end, buckets.count())

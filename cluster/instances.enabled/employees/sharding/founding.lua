@@ -104,7 +104,7 @@ end
 function founding.ensure()
     ensure_bucket_space()
     if founding.stored_count() == nil then
-        local obstacle = next((bucket_states.get())) == nil and found_or_join()
+        local obstacle = bucket_states.is_empty() and found_or_join()
         if obstacle then
             return obstacle
         end

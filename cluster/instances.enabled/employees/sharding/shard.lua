@@ -90,7 +90,7 @@ local function tend()
         spaces.invalidate()
     end
     -- On every node, so that the trigger on `_bucket` is set before a move.
-    local is_empty = next((bucket_states.get())) == nil
+    local is_empty = bucket_states.is_empty()
     if not leadership.info().writable or box.space._bucket == nil then
         return
     elseif box.space._bucket.is_sync then
