@@ -11,6 +11,7 @@ import { IdempotencyKeys } from '../records/idempotency-keys.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
+import { createBucketRouter } from '../shards/bucket-router.js';
 import { firstShard, type Shards } from '../shards/shards.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import { OperationTracker } from './operation-tracker.js';
@@ -50,6 +51,7 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
   const { replicaSet } = firstShard(shards);
 
+  const buckets = createBucketRouter(shards, clock);
   const reader = new RecordReader(replicaSet, clock);
 
   const writer = new RecordWriter(
