@@ -1,5 +1,6 @@
 -- A copy of vshard's space `_bucket`, which every read needs. A state changes when reads see the rows of its transaction.
 local fiber = require('fiber')
+local triggers = require('changes.triggers')
 
 local bucket_states = {}
 
@@ -10,7 +11,7 @@ local RELOAD_INTERVAL = 1
 local states, size, version = {}, 0, 0
 -- {space, is_read_only, at} of the last load().
 local loaded = {}
-local guard
+local guard, transaction
 
 local function set(bucket, state)
     if states[bucket] ~= state then
@@ -19,16 +20,26 @@ local function set(bucket, state)
     end
 end
 
+local function on_commit(statements)
+    for _, old, new, space_id in statements() do
+        if space_id == loaded.space.id and (new or old) ~= nil then
+            set((new or old)[1], new and new[2])
+        end
+    end
+end
+
 local function on_replace(old, new)
     local bucket, state = (new or old)[1], new and new[2]
     if guard ~= nil and box.session.type() ~= 'applier' then
         guard(old, new)
     end
-    if box.cfg.memtx_use_mvcc_engine then
-        box.on_commit(function() set(bucket, state) end)
-    else
+    if not box.cfg.memtx_use_mvcc_engine then
         set(bucket, state)
         box.on_rollback(function() set(bucket, old and old[2]) end)
+    elseif transaction ~= triggers.transaction_id() then
+        -- Once: Tarantool searches all triggers of a transaction for each new one.
+        transaction = triggers.transaction_id()
+        box.on_commit(on_commit)
     end
 end
 
@@ -56,6 +67,10 @@ function bucket_states.get()
         load(space)
     end
     return states, version
+end
+
+function bucket_states.invalidate()
+    loaded.is_read_only = nil
 end
 
 function bucket_states.is_empty()

@@ -8,7 +8,8 @@ local vshard = require('sharding.vshard')
 local buckets = {
     -- Pinned. Its shard, the home shard, has the spaces without a sharding key.
     HOME = 1,
-    -- In `_schema`, once this shard knows that the buckets exist: sharding/founding.lua.
+    -- In `_schema` (sharding/founding.lua): this shard has begun to create the buckets; it knows that they exist.
+    FOUNDER = 'records_creates_buckets',
     FOUNDED = 'records_buckets',
     is_on = vshard.is_on,
     count = vshard.bucket_count,
@@ -24,6 +25,7 @@ local cached, cached_version
 -- {bucket -> number of holds} that were taken before the buckets existed.
 local early_holds = {}
 local marked = {}
+local is_founded = false
 
 -- As vshard.router.bucket_id_strcrc32().
 function buckets.of_text(text, count)
@@ -61,7 +63,11 @@ end
 
 -- True for a replica set that has served without `sharding`, until it has created the buckets. All rows are its own.
 function buckets.is_undivided()
-    return bucket_states.is_empty() and box.space._schema:get(buckets.FOUNDED) == nil and ownership.requests() ~= nil
+    if not is_founded and box.space._schema:get(buckets.FOUNDED) ~= nil then
+        is_founded = true
+        bucket_states.invalidate()
+    end
+    return not is_founded and ownership.requests() ~= nil and (bucket_states.is_empty() or box.space._schema:get(buckets.FOUNDER) ~= nil)
 end
 
 local function summarize(state_of, count)
@@ -89,8 +95,8 @@ end
 -- Returns {has = set, text = ranges, has_all, strays, counts = {state -> number}}, which is replaced and never changed.
 -- `strays` lists the buckets that are not readable, but can have rows here.
 function buckets.readable()
-    local states, version = bucket_states.get()
     local is_undivided = buckets.is_undivided()
+    local states, version = bucket_states.get()
     version = is_undivided and -1 or version
     if version ~= cached_version then
         cached = summarize(is_undivided and always_active or function(bucket) return states[bucket] end, buckets.count())
@@ -104,8 +110,8 @@ function buckets.has_all(count)
     if buckets.is_on() then
         return buckets.readable().has_all
     end
-    local states = bucket_states.get()
-    return buckets.is_undivided() or summarize(function(bucket) return states[bucket] end, count).has_all
+    local is_undivided, states = buckets.is_undivided(), bucket_states.get()
+    return is_undivided or summarize(function(bucket) return states[bucket] end, count).has_all
 end
 
 function buckets.is_home()

@@ -19,6 +19,8 @@ local founding = {}
 local VOTE = 'records_founder'
 -- Seconds.
 local COMMIT_TIMEOUT = 5
+-- Buckets per transaction.
+local BATCH = 100
 
 local function commit(change)
     box.begin({is_sync = true})
@@ -72,18 +74,26 @@ local function ask_others(own)
     return nil, obstacle
 end
 
--- One transaction, unlike vshard's bucket_force_create(). vshard lets a new bucket begin only as `receiving`.
+-- Continues after the last leader. vshard lets a new bucket begin only as `receiving`.
 local function create_buckets()
-    commit(function()
-        for bucket = 1, buckets.count() do
-            box.space._bucket:insert({bucket, 'receiving'})
-            box.space._bucket:replace({bucket, 'active'})
-        end
-    end)
+    for first = box.space._bucket:count() + 1, buckets.count(), BATCH do
+        commit(function()
+            box.space._schema:replace({buckets.FOUNDER})
+            for bucket = first, math.min(first + BATCH - 1, buckets.count()) do
+                box.space._bucket:insert({bucket, 'receiving'})
+                box.space._bucket:replace({bucket, 'active'})
+            end
+        end)
+    end
     log.info('This shard has created the %d buckets of the cluster', buckets.count())
 end
 
 local function found_or_join()
+    if box.space._schema:get(buckets.FOUNDER) ~= nil then
+        return create_buckets()
+    elseif not bucket_states.is_empty() then
+        return nil
+    end
     local holder, obstacle = ask_others(store_vote())
     if holder ~= nil then
         return buckets.is_undivided() and ('%s has the buckets, but this replica set has rows of its own'):format(holder) or nil
@@ -104,7 +114,7 @@ end
 function founding.ensure()
     ensure_bucket_space()
     if founding.stored_count() == nil then
-        local obstacle = bucket_states.is_empty() and found_or_join()
+        local obstacle = found_or_join()
         if obstacle then
             return obstacle
         end
