@@ -4,12 +4,14 @@ import type { OwnOperationContext } from '../operations/resolver.js';
 import { ChangeFeed } from '../records/changes/feed.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
+import { ShardedReader } from '../records/sharded/sharded-reader.js';
 import type { Space } from '../records/space.js';
 import { RecordWriter } from '../records/writer.js';
 import { IdempotencyKeys } from '../records/idempotency-keys.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
+import { createBucketRouter } from '../shards/bucket-router.js';
 import { firstShard, type Shards } from '../shards/shards.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import { OperationTracker } from './operation-tracker.js';
@@ -49,7 +51,9 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
   const { replicaSet } = firstShard(shards);
 
-  const reader = new RecordReader(replicaSet, clock);
+  const buckets = createBucketRouter(shards, clock);
+  const reader =
+    buckets === null ? new RecordReader(replicaSet, clock) : new ShardedReader(buckets, spaces, clock);
 
   const writer = new RecordWriter(replicaSet, clock);
 

@@ -1,4 +1,4 @@
-import { maxResponseBytes } from '../records/reader.js';
+import { maxResponseBytes } from '../records/read-call.js';
 import type { BucketSet } from '../shards/bucket-set.js';
 import type { Tuple } from '../tarantool/msgpack.js';
 import type { Select } from '../tarantool/plain-requests.js';

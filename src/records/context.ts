@@ -1,7 +1,7 @@
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { IdempotencyKeys } from './idempotency-keys.js';
 import type { ReadMode } from './read-mode.js';
-import type { RecordReader } from './reader.js';
+import type { Reader } from './reader.js';
 import type { Space } from './space.js';
 import type { RecordWriter } from './writer.js';
 
@@ -12,7 +12,7 @@ export interface RecordContext {
   readonly signal: CancelSignal;
   /** All declared spaces. */
   readonly spaces: readonly Space[];
-  readonly reader: RecordReader;
+  readonly reader: Reader;
   readonly writer: RecordWriter;
   readonly idempotencyKeys: IdempotencyKeys;
   /** See `WriteCall`. */

@@ -10,7 +10,7 @@ import type { StoredValue } from './stored-value.js';
 export type Conditions = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;
 
 /** Matches if a row of `space` matches. The field `by` is in that row if `is_list`, otherwise in the filtered one. */
-interface Related {
+export interface Related {
   readonly space: string;
   readonly by: string;
   readonly is_list: boolean;

@@ -1,6 +1,6 @@
 import { BadInputError } from '../errors.js';
 import type { Operation } from './batcher.js';
-import { encodeChangesCursor, type Position } from './changes/position.js';
+import { encodeChangesCursor } from './changes/position.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from './cursor.js';
 import { NotAvailableError } from '../replicaset/errors.js';
 import { FilterTooExpensiveError } from './errors.js';
@@ -8,7 +8,7 @@ import { withEqual, type RowFilter } from './filter.js';
 import { keyOf, parseOrder, type Key, type Order, type OrderBy } from './order.js';
 import { parseFilter } from './parse-filter.js';
 import type { ReadMode } from './read-mode.js';
-import type { RecordReader, Scan } from './reader.js';
+import type { Reader, Scan, ScanResult } from './reader.js';
 import type { Row } from './row.js';
 import type { Space, SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
@@ -122,7 +122,7 @@ export async function readPage(
   });
 }
 
-type ListReader = Pick<RecordReader, 'scan' | 'count'>;
+type ListReader = Pick<Reader, 'scan' | 'count'>;
 
 type Direction = 'forwards' | 'backwards';
 
@@ -162,7 +162,7 @@ interface PageParts {
   /** True if more rows follow in the direction of the scan. */
   readonly hasMore: boolean;
   readonly answeredBy: string | null;
-  readonly position: Position | null;
+  readonly position: ScanResult['position'];
 }
 
 /** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
@@ -194,9 +194,10 @@ export class Page {
     };
   }
 
-  get changesCursor(): string | null {
+  changesCursor(): string | null | Promise<string | null> {
     const { request, position } = this.#parts;
-    return position && encodeChangesCursor(request.space, position);
+    if (typeof position !== 'function') return position && encodeChangesCursor(request.space, position);
+    return position().then((positions) => positions && encodeChangesCursor(request.space, positions));
   }
 
   totalCount(): Promise<number> {

@@ -65,6 +65,19 @@ export type ReadFunction = (
 
 export function readFrom(replicaSet: ReplicaSet): ReadFunction {
   return async (fn, argument, { mode, deadlineAt, signal = null }, onAnsweredBy = () => {}) => {
-//BODY
+    const { target, assurance: consistency, bookmark } = mode;
+    const freshness =
+      bookmark === null
+        ? { consistency }
+        : { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
+    const options = { target, deadlineAt, signal, onAnsweredBy };
+    const reply = await replicaSet.read(fn, [argument, freshness], options);
+    if (reply.status === 'ok') return reply;
+    if (reply.code === 'BOOKMARK_UNKNOWN')
+      throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
+    if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
+    if (reply.code === 'TOO_MANY_EXAMINED') throw new ScanTooLongError(Number(reply['max']));
+    if (reply.code === replyTooLarge) throw new BytesExceededError('replyBytes', Number(reply['max']));
+    throw new Error(`${fn} rejected a read: ${reply.code}`);
   };
 }

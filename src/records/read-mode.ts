@@ -20,7 +20,7 @@ export interface ReadMode {
   readonly bookmark: Bookmark | null;
 }
 
-const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };
+export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };
 const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
 
 /** The replica set checks the name of the node later. @throws BadInputError */
@@ -50,5 +50,12 @@ export function keyOfReadMode({ target, assurance, bookmark }: ReadMode): string
   // The fast path for most reads.
   if (target.kind === 'leader' && bookmark === null) return assurance;
   const node = target.kind === 'node' ? target.name : null;
-  return JSON.stringify([target.kind, node, assurance, bookmark?.requestId, bookmark?.appliedAt]);
+  return JSON.stringify([
+    target.kind,
+    node,
+    assurance,
+    bookmark?.requestId,
+    bookmark?.appliedAt,
+    bookmark?.shard,
+  ]);
 }

@@ -1,20 +1,25 @@
 import type { Clock } from '../clock.js';
-import { BadInputError } from '../errors.js';
 import { NodeOutdatedError, NotAvailableError } from '../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../replicaset/replica-set.js';
-import { replyTooLarge } from '../tarantool/connection.js';
-import type { Reply } from '../tarantool/reply.js';
 import { Batcher, type Operation, type ReadCall, type PendingRead } from './batcher.js';
-import { parsePosition, type Position } from './changes/position.js';
-import {
-  BytesExceededError,
-  FilterTooExpensiveError,
-  ScanTooLongError,
-  ScanUnfinishedError,
-} from './errors.js';
-import { matchesNothing, needsBudget, type RowFilter } from './filter.js';
+import { parsePosition, type Position, type Positions } from './changes/position.js';
+import { BytesExceededError, FilterTooExpensiveError, ScanUnfinishedError } from './errors.js';
+import { matchesNothing, type RowFilter } from './filter.js';
 import { keyOfId, type Id } from './ids.js';
 import type { Key } from './order.js';
+import {
+  budgetAfter,
+  budgetOf,
+  ByteCounter,
+  maxIdsPerCall,
+  maxPagesPerCall,
+  readFrom,
+  textOf,
+  type Budget,
+  type OkReply,
+  type ReadFunction,
+  type ReplyFields,
+} from './read-call.js';
 import type { ReadMode } from './read-mode.js';
 import { idOf, rowClassOf, type Row } from './row.js';
 import type { Space } from './space.js';
@@ -38,33 +43,13 @@ export interface Scan {
 /** Has fewer rows than the limit of the scan only if no more rows match. */
 export interface ScanResult {
   readonly rows: readonly Row[];
-  /** The node that returned the last rows. Null if no node was asked. */
+  /** The node that returned the last rows, or one for each shard. Null if no node was asked. */
   readonly answeredBy: string | null;
-  /** The end of the change log when the first rows were read. Null if it is not known. */
-  readonly position: Position | null;
+  /** The end of the change log when the first rows were read. Null if it is not known. For a sharded space, it can cost a read. */
+  readonly position: Position | null | (() => Promise<Positions | null>);
 }
 
-type OkReply = Extract<Reply, { status: 'ok' }>;
-type Fields = Readonly<Record<string, unknown>>;
-
-/** Limits of one call to a node. */
-const maxIdsPerCall = 500;
-const maxPagesPerCall = 50;
-
-/** The rows that a list or count with a budget may examine, so that it is refused within 100 ms: docs/performance.md#filters. */
-const fullBudget = 12_000;
-
-interface Budget {
-  readonly budget?: number;
-}
-
-const budgetAfter = ({ budget }: Budget, { examined = 0 }: Fields): Budget =>
-  budget === undefined ? {} : { budget: Math.max(0, budget - Number(examined)) };
-
-// 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.
-export const maxResponseBytes = 32 * 2 ** 20;
-// Smaller pages are not counted: the cost limit allows an operation only a few hundred.
-const minCountedBytes = 16 * 2 ** 10;
+export type Reader = Pick<RecordReader, 'find' | 'scan' | 'count' | 'hasReadMuch'>;
 
 /**
  * Reads the declared spaces, in batches. Methods reject like `ReplicaSet.read`, with the errors of errors.ts, and with
@@ -77,13 +62,19 @@ export class RecordReader {
   readonly #scans: Batcher<PartialScan, ScanResult>;
   /** They have their own calls: an older node refuses a whole call for one of them. */
   readonly #scansWithBudget: Batcher<PartialScan, ScanResult>;
-  /** The counted bytes of each operation. */
-  readonly #bytesRead = new WeakMap<Operation, number>();
+  readonly #read: ReadFunction;
+  readonly #bytes: ByteCounter;
   readonly #counts: Batcher<{ readonly space: Space; readonly filter: RowFilter }, number>;
 
-  constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, clock: Clock) {
+  constructor(
+    replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>,
+    clock: Clock,
+    bytes = new ByteCounter(),
+  ) {
     this.#replicaSet = replicaSet;
     this.#clock = clock;
+    this.#read = readFrom(replicaSet);
+    this.#bytes = bytes;
     this.#scans = new Batcher(replicaSet, (reads, call) => this.#scanAll(reads, call));
     this.#scansWithBudget = new Batcher(replicaSet, (reads, call) => this.#scanAll(reads, call));
     this.#counts = new Batcher(replicaSet, async (reads, call) => {
@@ -119,7 +110,7 @@ export class RecordReader {
 
   /** True if the operation has read a large page or row, so that its response can exceed the limit. */
   hasReadMuch(operation: Operation): boolean {
-    return this.#bytesRead.has(operation);
+    return this.#bytes.has(operation);
   }
 
   async #getAll(space: Space, reads: readonly PendingRead<Id, Row | null>[], call: ReadCall): Promise<void> {
@@ -145,7 +136,7 @@ export class RecordReader {
     );
     const bytes = Number(reply['bytes'] ?? 0) / reads.length;
     for (const { item, operation, resolve, reject } of reads) {
-      const error = this.#countBytes(operation, bytes);
+      const error = this.#bytes.add(operation, bytes);
       if (error === null) resolve(found.get(keyOfId(space, item)) ?? null);
       else reject(error);
     }
@@ -180,7 +171,7 @@ export class RecordReader {
           return [];
         }
         const isComplete = item.add(page, Object(positions));
-        const error = this.#countBytes(operation, Number(page.bytes ?? 0));
+        const error = this.#bytes.add(operation, Number(page.bytes ?? 0));
         if (error !== null) reject(error);
         else if (isComplete) resolve({ rows: item.rows, answeredBy, position: item.position ?? null });
         return isComplete || error !== null ? [] : one;
@@ -196,18 +187,10 @@ export class RecordReader {
     await Promise.all(reads.map((one) => this.#scanAll([one], call).catch(one.reject)));
   }
 
-  /** Returns the error if the operation has read too much. */
-  #countBytes(operation: Operation, bytes: number): BytesExceededError | null {
-    if (bytes < minCountedBytes) return null;
-    const sum = (this.#bytesRead.get(operation) ?? 0) + bytes;
-    this.#bytesRead.set(operation, sum);
-    return sum > maxResponseBytes ? new BytesExceededError('responseBytes', maxResponseBytes) : null;
-  }
-
   async #count(space: Space, filter: RowFilter, call: ReadCall): Promise<number> {
     let total = 0;
     let after: unknown = null;
-    let budget: Budget = needsBudget(space, filter) ? { budget: fullBudget } : {};
+    let budget = budgetOf(space, { filter });
     let answeredBy: string | null = null;
     while (true) {
       const request = { space: space.name, filter, after, ...budget };
@@ -221,28 +204,6 @@ export class RecordReader {
       budget = budgetAfter(budget, reply);
       this.#assertCanContinue(call, answeredBy);
     }
-  }
-
-  async #read(
-    fn: string,
-    argument: unknown,
-    { mode, deadlineAt, signal = null }: ReadCall,
-    onAnsweredBy: (node: string) => void = () => {},
-  ): Promise<OkReply> {
-    const { target, assurance: consistency, bookmark } = mode;
-    const freshness =
-      bookmark === null
-        ? { consistency }
-        : { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
-    const options = { target, deadlineAt, signal, onAnsweredBy };
-    const reply = await this.#replicaSet.read(fn, [argument, freshness], options);
-    if (reply.status === 'ok') return reply;
-    if (reply.code === 'BOOKMARK_UNKNOWN')
-      throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
-    if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
-    if (reply.code === 'TOO_MANY_EXAMINED') throw new ScanTooLongError(Number(reply['max']));
-    if (reply.code === replyTooLarge) throw new BytesExceededError('replyBytes', Number(reply['max']));
-    throw new Error(`${fn} rejected a read: ${reply.code}`);
   }
 
   // Checked before each further call. The replica set checks the deadline of the first.
@@ -266,19 +227,19 @@ class PartialScan {
   constructor(space: Space, scan: Scan) {
     this.#space = space;
     this.#limit = scan.limit;
-    const hasBudget = scan.then_by !== undefined || needsBudget(space, scan.filter);
-    this.request = hasBudget ? { ...scan, budget: fullBudget } : scan;
+    const { budget } = budgetOf(space, scan);
+    this.request = budget === undefined ? scan : { ...scan, budget };
   }
 
   /** Returns whether the scan is complete. */
-  add(page: Fields, positions: Fields): boolean {
+  add(page: ReplyFields, positions: ReplyFields): boolean {
     const { rows, scanned_to: scannedTo = null } = page;
     if (this.position === undefined) this.position = parsePosition(positions[this.#space.name]);
     const found = parseRows(this.#space, rows);
     this.rows = this.rows.length === 0 ? found : [...this.rows, ...found];
     if (scannedTo === null || this.rows.length >= this.#limit) return true;
     // Without progress, the scan would loop until the deadline.
-    if (JSON.stringify([scannedTo], textOfBigInt) === JSON.stringify([this.request.after], textOfBigInt)) {
+    if (textOf(scannedTo) === textOf(this.request.after)) {
       throw new TypeError('A scan that makes no progress');
     }
     this.request = {
@@ -290,9 +251,6 @@ class PartialScan {
     return false;
   }
 }
-
-const textOfBigInt = (_key: string, value: unknown): unknown =>
-  typeof value === 'bigint' ? String(value) : value;
 
 export function parseRows(space: Space, rows: unknown): readonly Row[] {
   if (!Array.isArray(rows)) throw new TypeError(`A reply without rows of ${space.name}`);

@@ -42,6 +42,11 @@ export class Row {
     return value === null ? null : (fieldTypes[type].read?.(value) ?? value);
   }
 
+  /** The same without a conversion, which can round. */
+  static raw(row: Row, { index }: SpaceField): unknown {
+    return row.#values[index] ?? null;
+  }
+
   /** The value that clients see: a row that is older than a field has its default. */
   static readOrDefault(row: Row, field: SpaceField): unknown {
     return Row.read(row, field) ?? field.default;

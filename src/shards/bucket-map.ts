@@ -10,11 +10,15 @@ interface Claim {
 
 /** Where the buckets were last seen. Only a hint: each node checks whether it has the buckets of a request. */
 export class BucketMap {
+  readonly all: BucketSet;
   readonly #shards: Shards;
+  /** A status is in several views, and must not undo what a reply has said since. */
+  readonly #observed = new WeakSet<object>();
   /** The newest first. It wins if two shards claim a bucket, because a shard that is down cannot withdraw its claim. */
   #claims: readonly Claim[] = [];
 
-  constructor(shards: Shards) {
+  constructor(shards: Shards, bucketCount: number) {
+    this.all = BucketSet.range(1, bucketCount);
     this.#shards = shards;
     attachToShards(shards, (shard) => {
       this.#observe(shard, shard.replicaSet.view);
@@ -32,8 +36,21 @@ export class BucketMap {
     return null;
   }
 
-  /** Divides buckets among their owners. Null if one has no owner. */
-  divide(wanted: BucketSet): ReadonlyMap<Shard, BucketSet> | null {
+  /** The shards that have buckets. Null while a shard that has never replied can have some. */
+  get owners(): readonly Shard[] | null {
+    const hasSilent = this.#claims.length < this.#shards.all.length;
+    if (hasSilent && !this.#claims.reduce((rest, { buckets }) => rest.difference(buckets), this.all).isEmpty)
+      return null;
+    return [...this.divide(this.all).keys()];
+  }
+
+  /** Like `BucketSet.parse`, but faster for what most replies have. */
+  parse(ranges: unknown): BucketSet {
+    return this.#claims.find((claim) => claim.ranges === ranges)?.buckets ?? BucketSet.parse(ranges);
+  }
+
+  /** Divides buckets among their owners, and omits those without one. */
+  divide(wanted: BucketSet): ReadonlyMap<Shard, BucketSet> {
     const parts = new Map<Shard, BucketSet>();
     let rest = wanted;
     for (const { shard, buckets } of this.#claims) {
@@ -41,7 +58,7 @@ export class BucketMap {
       if (!part.isEmpty) parts.set(shard, part);
       rest = rest.difference(part);
     }
-    return rest.isEmpty ? parts : null;
+    return parts;
   }
 
   /** `ranges`: all readable buckets of the shard, as a node has sent them. */
@@ -56,6 +73,9 @@ export class BucketMap {
   #observe(shard: Shard, { leader, nodes }: ReplicaSetView): void {
     if (leader === null && this.#claims.some((claim) => claim.shard === shard)) return;
     const node = nodes.find(({ name, status }) => (leader === null ? status?.buckets : name === leader));
-    if (node?.status?.buckets !== undefined) this.learn(shard, node.status.buckets.readable);
+    const buckets = node?.status?.buckets;
+    if (buckets === undefined || this.#observed.has(buckets)) return;
+    this.#observed.add(buckets);
+    this.learn(shard, buckets.readable);
   }
 }

@@ -1,5 +1,10 @@
 import type { Clock } from '../clock.js';
-import { CancelledError, ClusterUnavailableError, OverloadedError } from '../replicaset/errors.js';
+import {
+  CancelledError,
+  ClusterUnavailableError,
+  OverloadedError,
+  StoppingError,
+} from '../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver, WriteOptions } from '../replicaset/replica-set.js';
 import type { Reply } from '../tarantool/reply.js';
 import { BucketMap } from './bucket-map.js';
@@ -32,7 +37,7 @@ export class BucketRouter {
     this.shards = shards;
     this.bucketCount = bucketCount;
     this.#clock = clock;
-    const map = (this.map = new BucketMap(shards));
+    const map = (this.map = new BucketMap(shards, bucketCount));
     this.home = {
       read: (fn, args, options) =>
         this.withBucket(homeBucket, options, ({ replicaSet }) => replicaSet.read(fn, args, options)),
@@ -49,8 +54,8 @@ export class BucketRouter {
     return this.retry(options, async () => {
       const shard = this.map.ownerOf(bucket);
       if (shard === null) return undefined;
-      const reply = await call(shard);
-      if (!isWrongBucket(reply)) return reply;
+      const reply = await call(shard).catch(this.ignoreIfRemoved(shard));
+      if (reply === undefined || !isWrongBucket(reply)) return reply;
       this.map.learn(shard, reply['buckets']);
       return undefined;
     });
@@ -70,6 +75,13 @@ export class BucketRouter {
       if (options.signal?.aborted === true) throw new CancelledError('The client disconnected');
       if (this.#clock.now() >= options.deadlineAt) throw this.#unavailable(startedAt);
     }
+  }
+
+  /** A handler for the failure of a call. A shard that has left config.yaml has given its buckets away. */
+  ignoreIfRemoved(shard: Shard): (error: unknown) => undefined {
+    return (error) => {
+      if (!(error instanceof StoppingError) || this.shards.all.includes(shard)) throw error;
+    };
   }
 
   async #pause(ms: number): Promise<void> {

@@ -7,9 +7,9 @@ const table = Uint32Array.from({ length: 256 }, (_, byte) => {
 });
 
 /** vshard's `bucket_id_strcrc32`: CRC-32C without the final inversion. */
-export function bucketOfText(text: string | Uint8Array, bucketCount: number): number {
+export function bucketOfText(text: string, bucketCount: number): number {
   let crc = -1;
-  for (const byte of typeof text === 'string' ? Buffer.from(text) : text) {
+  for (const byte of Buffer.from(text)) {
     crc = (crc >>> 8) ^ (table[(crc ^ byte) & 0xff] ?? 0);
   }
   return ((crc >>> 0) % bucketCount) + 1;

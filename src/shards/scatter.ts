@@ -1,7 +1,7 @@
 import type { WriteOptions } from '../replicaset/replica-set.js';
 import type { BucketRouter } from './bucket-router.js';
-import { BucketSet } from './bucket-set.js';
-import { unlessRemoved, type Shard } from './shards.js';
+import type { BucketSet } from './bucket-set.js';
+import type { Shard } from './shards.js';
 
 /* Reads from several shards, so that each bucket is covered by exactly one reply, also while buckets move. */
 
@@ -19,6 +19,8 @@ export interface Answer<T = Result> {
   readonly shard: Shard;
   /** Those that the result covers. */
   readonly buckets: BucketSet;
+  /** True if it is from the first round. */
+  readonly isWholeShard: boolean;
   readonly result: T;
 }
 
@@ -49,7 +51,7 @@ export class Scatter<T extends Result = Result> {
       const overlap = answers.some((one, at) =>
         answers.slice(0, at).some((other) => !one.buckets.intersection(other.buckets).isEmpty),
       );
-      return overlap ? undefined : answers;
+      return overlap || answers.length === 0 ? undefined : answers;
     });
   }
 
@@ -84,7 +86,8 @@ export class Scatter<T extends Result = Result> {
       const { shard } = question;
       const result = await this.#ask(question).catch(this.#router.ignoreIfRemoved(shard));
       if (result === undefined || result['buckets'] === '') return [];
-      return [{ shard, buckets: this.#router.map.parse(result['buckets']), result }];
+      const buckets = this.#router.map.parse(result['buckets']);
+      return [{ shard, buckets, isWholeShard: question.buckets === true, result }];
     });
     return (await Promise.all(answers)).flat();
   }

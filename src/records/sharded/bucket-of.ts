@@ -1,13 +1,14 @@
 import { bucketOfText } from '../../shards/hash.js';
+import type { RowFilter } from '../filter.js';
 import type { Id } from '../ids.js';
 import type { Fields, Space, SpaceField } from '../space.js';
-import type { StoredValue } from '../stored-value.js';
+import { isStoredValue, type StoredValue } from '../stored-value.js';
 
 /** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in sharding/buckets.lua. */
 export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
-  if (key.length === 1 && key[0].isSerial) return (Number(values[0]) % bucketCount) + 1;
+  if (key.length === 1 && key[0].isSerial && !key[0].isExisting) return (Number(values[0]) % bucketCount) + 1;
   const parts = key.map((field, index) => luaTextOf(values[index] ?? null, field));
-  return bucketOfText(Buffer.concat(parts), bucketCount);
+  return bucketOfText(parts.join(''), bucketCount);
 }
 
 /** Null if the space is not sharded, or its id lacks a part of the sharding key. */
@@ -18,12 +19,31 @@ export function bucketOfId({ key, shardingKey }: Space, id: Id, bucketCount: num
   return bucketOf(shardingKey, values, bucketCount);
 }
 
+/** Null unless the filter has `eq` on each field of the sharding key. */
+export function bucketOfFilter(
+  { shardingKey }: Space,
+  filter: RowFilter,
+  bucketCount: number,
+): number | null {
+  const values = shardingKey?.map(({ name }) => filter[name]?.['eq']) ?? [];
+  if (shardingKey === null || !values.every(isStoredValue)) return null;
+  return bucketOf(shardingKey, values, bucketCount);
+}
+
 /** What Lua's `tostring` makes of a field of a tuple. */
-function luaTextOf(value: StoredValue, { type }: SpaceField): Buffer {
-  const text = String(value);
-  if (type === 'varbinary') return Buffer.from(text, 'base64');
-  if (type === 'uuid') return Buffer.from(text.toLowerCase());
+export function luaTextOf(value: StoredValue, { type }: SpaceField): string {
+  if (type === 'string') return String(value);
+  if (type === 'uuid') return String(value).toLowerCase();
+  const number = Number(value);
+  if (typeof value === 'number' && !(Number.isInteger(value) && Math.abs(value) <= 2 ** 53))
+    return floatText(value);
   // From here on, Tarantool decodes integers as cdata.
-  const isWide = type !== 'string' && Math.abs(Number(value)) >= 1e14;
-  return Buffer.from(isWide ? `${text}${Number(value) < 0 ? 'LL' : 'ULL'}` : text);
+  return Math.abs(number) >= 1e14 ? `${value}${number < 0 ? 'LL' : 'ULL'}` : String(number);
+}
+
+/** The format `%.14g`. */
+function floatText(value: number): string {
+  const rounded = Number(value.toPrecision(14));
+  if (Math.abs(rounded) >= 1e-4 && Math.abs(rounded) < 1e14) return String(rounded);
+  return rounded.toExponential().replace(/(?<=e[+-])\d$/, '0$&');
 }

@@ -34,7 +34,9 @@ export class ListCalls {
   start(kind: Kind, request: object): Promise<readonly Answer[]> {
     const { router, bucket } = this.#options;
     const scatter = this.#scatter(kind, request);
-    return bucket === null ? scatter.all() : scatter.some(BucketSet.range(bucket, bucket), router.map.ownerOf(bucket));
+    return bucket === null
+      ? scatter.all()
+      : scatter.some(BucketSet.range(bucket, bucket), router.map.ownerOf(bucket));
   }
 
   /** Covers the buckets of an earlier answer, wherever they are now. */

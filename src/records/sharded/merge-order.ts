@@ -49,7 +49,8 @@ export class MergeOrder {
   canCompare(key: SortKey): boolean {
     return this.#parts.every(
       ({ field, compare }, at) =>
-        compare !== null && (key[at] === null || (!field.isExisting && field.type !== 'number') || hasType(key[at], field.type)),
+        compare !== null &&
+        (key[at] === null || (!field.isExisting && field.type !== 'number') || hasType(key[at], field.type)),
     );
   }
 

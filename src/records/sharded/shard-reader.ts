@@ -3,7 +3,15 @@ import type { Shard } from '../../shards/shards.js';
 import { Batcher, type Operation, type PendingRead, type ReadCall } from '../batcher.js';
 import { BytesExceededError, FilterTooExpensiveError } from '../errors.js';
 import { keyOfId, type Id } from '../ids.js';
-import { maxIdsPerCall, maxPagesPerCall, readFrom, textOf, type ByteCounter, type ReadFunction, type ReplyFields } from '../read-call.js';
+import {
+  maxIdsPerCall,
+  maxPagesPerCall,
+  readFrom,
+  textOf,
+  type ByteCounter,
+  type ReadFunction,
+  type ReplyFields,
+} from '../read-call.js';
 import type { ReadMode } from '../read-mode.js';
 import { parseRows } from '../reader.js';
 import { idOf, type Row } from '../row.js';
@@ -29,7 +37,8 @@ export class ShardReader {
     this.#bytes = bytes;
     this.#pages = new Batcher(shard.replicaSet, (reads, call) => this.#readPages(reads, call));
     this.#counts = new Batcher(shard.replicaSet, async (reads, call) => {
-      const count = async (read: PendingRequest) => this.#settle(read, await this.#read('records.count', read.item, call));
+      const count = async (read: PendingRequest) =>
+        this.#settle(read, await this.#read('records.count', read.item, call));
       await Promise.all(reads.map((read) => count(read).catch(read.reject)));
     });
   }
@@ -89,7 +98,12 @@ export class ShardReader {
   async #readFirstPages(reads: readonly PendingRequest[], call: ReadCall): Promise<number> {
     let answeredBy = '';
     const requests = reads.slice(0, maxPagesPerCall).map(({ item }) => item);
-    const { pages, positions } = await this.#read('records.pages', requests, call, (node) => (answeredBy = node));
+    const { pages, positions } = await this.#read(
+      'records.pages',
+      requests,
+      call,
+      (node) => (answeredBy = node),
+    );
     if (!Array.isArray(pages) || pages.length === 0) throw new TypeError('A reply without pages');
     for (const [at, read] of reads.slice(0, pages.length).entries()) {
       this.#settle(read, { ...pages[at], positions, answeredBy });
@@ -99,7 +113,10 @@ export class ShardReader {
 
   #settle({ operation, resolve, reject }: PendingRequest, result: ReplyFields): void {
     const { too_expensive: refusal, bytes = 0 } = result;
-    const error = refusal == null ? this.#bytes.add(operation, Number(bytes)) : new FilterTooExpensiveError(Object(refusal));
+    const error =
+      refusal == null
+        ? this.#bytes.add(operation, Number(bytes))
+        : new FilterTooExpensiveError(Object(refusal));
     if (error === null) resolve(result);
     else reject(error);
   }

@@ -39,7 +39,8 @@ export class ShardedReader implements Reader {
   }
 
   async find(space: Space, id: Id, mode: ReadMode, operation: Operation): Promise<Row | null> {
-    if (space.shardingKey === null) return this.#home.find(space, id, await this.#homeMode(mode, operation), operation);
+    if (space.shardingKey === null)
+      return this.#home.find(space, id, await this.#homeMode(mode, operation), operation);
     const router = this.#router;
     const ask = (question: { shard: Shard; needsLeader: boolean }) =>
       this.#readerOf(question.shard).find(space, id, modeOnShard(mode, question, router), operation);
@@ -50,14 +51,16 @@ export class ShardedReader implements Reader {
     }
     return router.retry(operation, async (failures) => {
       const shard = router.map.ownerOf(bucket);
-      const found = shard && (await ask({ shard, needsLeader: failures > 0 }).catch(router.ignoreIfRemoved(shard)));
+      const found =
+        shard && (await ask({ shard, needsLeader: failures > 0 }).catch(router.ignoreIfRemoved(shard)));
       return found && router.map.parse(found.buckets).has(bucket) ? found.row : undefined;
     });
   }
 
   async scan(space: Space, given: Scan, mode: ReadMode, operation: Operation): Promise<ScanResult> {
     const scan = { ...given, filter: await this.#prepareFilter(space, given.filter, mode, operation) };
-    if (space.shardingKey === null) return this.#home.scan(space, scan, await this.#homeMode(mode, operation), operation);
+    if (space.shardingKey === null)
+      return this.#home.scan(space, scan, await this.#homeMode(mode, operation), operation);
     if (matchesNothing(scan.filter)) return { rows: [], answeredBy: null, position: null };
     const bucket = bucketOfFilter(space, scan.filter, this.#router.bucketCount);
     const { rows, first } = await new MergedScan(space, scan, this.#callsFor(bucket, mode, operation)).read();
@@ -72,7 +75,8 @@ export class ShardedReader implements Reader {
 
   async count(space: Space, given: RowFilter, mode: ReadMode, operation: Operation): Promise<number> {
     const filter = await this.#prepareFilter(space, given, mode, operation);
-    if (space.shardingKey === null) return this.#home.count(space, filter, await this.#homeMode(mode, operation), operation);
+    if (space.shardingKey === null)
+      return this.#home.count(space, filter, await this.#homeMode(mode, operation), operation);
     if (matchesNothing(filter)) return 0;
     const calls = this.#callsFor(bucketOfFilter(space, filter, this.#router.bucketCount), mode, operation);
     const request = { space: space.name, filter, after: null, ...budgetOf(space, { filter }) };
@@ -84,10 +88,18 @@ export class ShardedReader implements Reader {
   }
 
   /** The filter of a list as the nodes can apply it. */
-  async #prepareFilter(space: Space, filter: RowFilter, mode: ReadMode, operation: Operation): Promise<RowFilter> {
+  async #prepareFilter(
+    space: Space,
+    filter: RowFilter,
+    mode: ReadMode,
+    operation: Operation,
+  ): Promise<RowFilter> {
     const isCrossing = crossesShards(space, filter, this.#spaces);
     if (mode.assurance === 'linearizable' && (isCrossing || space.shardingKey !== null)) {
-      throw new BadInputError('read.consistency', 'must not be LINEARIZABLE for a list that reads a sharded space: use LEADER');
+      throw new BadInputError(
+        'read.consistency',
+        'must not be LINEARIZABLE for a list that reads a sharded space: use LEADER',
+      );
     }
     if (!isCrossing) return filter;
     const reading = this.#related.get(operation) ?? new Map<string, Promise<ScanResult>>();
@@ -95,7 +107,8 @@ export class ShardedReader implements Reader {
     const resolver = new RelationResolver(this.#spaces, async (other, ofOther, limit) => {
       const scan = { ...byId(other), filter: ofOther, limit };
       const key = keyOfReadMode(mode) + JSON.stringify(scan);
-      const result = reading.get(key) ?? this.scan(other, scan, mode, operation).finally(() => reading.delete(key));
+      const result =
+        reading.get(key) ?? this.scan(other, scan, mode, operation).finally(() => reading.delete(key));
       reading.set(key, result);
       return (await result).rows;
     });
@@ -121,7 +134,13 @@ export class ShardedReader implements Reader {
   }
 }
 
-const byId = ({ name, key }: Space) => ({ space: name, order: key[0].name, descending: false, after: null, before: null });
+const byId = ({ name, key }: Space) => ({
+  space: name,
+  order: key[0].name,
+  descending: false,
+  after: null,
+  before: null,
+});
 
 /** Adds up counts, and continues those that have stopped. */
 async function totalOf(answers: readonly Answer[], request: Budget, calls: ListCalls): Promise<number> {

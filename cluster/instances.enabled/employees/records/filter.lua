@@ -7,7 +7,7 @@
 --
 -- A compiled filter is {space, fields, by_number, clauses, size}. `fields` has the conditions of each field. A clause is
 -- {kind, filters}, of the kind 'or', 'not' or 'related'; the last is also the relation. `clauses` is nil if there are none.
--- `size` counts the conditions that a row can be tested for.
+-- `size` counts the conditions that a row can be tested for. With a `coverage` (sharding/coverage.lua), only its rows match.
 local conditions = require('records.conditions')
 local relations = require('records.relations')
 local validation = require('records.validation')
@@ -54,7 +54,7 @@ function filter.matches(compiled, row, meter)
             return false
         end
     end
-    return true
+    return compiled.coverage == nil or compiled.coverage:has(row)
 end
 
 -- Like matches(), and charges the budget for the row.

@@ -4,9 +4,11 @@
 -- A linearizable read must fit in one call. docs/decisions/0017 has the costs.
 local clock = require('clock')
 local consistency = require('records.consistency')
+local coverage = require('sharding.coverage')
 local fiber = require('fiber')
 local filter = require('records.filter')
 local garbage = require('records.garbage')
+local merging = require('sharding.merging')
 local plans = require('records.plans')
 local recorder = require('changes.recorder')
 local rows = require('records.rows')
@@ -27,12 +29,13 @@ local ROWS_PER_CLOCK_CHECK = 16
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
 
-local GET = validation.set({'space', 'ids'})
+local GET = validation.set({'space', 'ids', 'buckets'})
 -- Older gateways send `is_continued`, which is ignored.
 local PAGE = validation.set({
     'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget', 'is_continued',
+    'buckets', 'merge',
 })
-local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued'})
+local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets'})
 
 local function parse_space(request, known)
     validation.check_keys(request, known, 'a read')
@@ -46,10 +49,10 @@ local function parse_ids(request)
     if #request.ids > MAX_IDS then
         validation.refuse('a read of %d ids: %d are the most', #request.ids, MAX_IDS)
     end
-    return {space = space, ids = request.ids}
+    return {space = space, ids = request.ids, coverage = coverage.parse(space, request.buckets)}
 end
 
--- Returns a scan (records/rows.lua) that also has {filter, before, limit}, or a search.
+-- Returns a scan (records/rows.lua) that also has {filter, before, limit, coverage}, or a search.
 local function new_scan(space, order, compiled, request)
     local scan = {
         space = space,
@@ -59,7 +62,9 @@ local function new_scan(space, order, compiled, request)
         before = wire.parse_key(order, request.before),
         filter = compiled,
         limit = request.limit,
+        coverage = coverage.parse(space, request.buckets),
     }
+    compiled.coverage = scan.coverage
     if compiled.clauses ~= nil or request.then_by ~= nil or request.budget ~= nil then
         return searches.new(scan, request)
     end
@@ -70,7 +75,11 @@ end
 local function parse_page(request)
     local space = parse_space(request, PAGE)
     local following = request.then_by ~= nil and sorting.parse_names(request) or request['then']
-    return new_scan(space, plans.order_by(space, request.order, following), filter.compile(space, request.filter), request)
+    local scan = new_scan(space, plans.order_by(space, request.order, following), filter.compile(space, request.filter), request)
+    if scan.coverage ~= nil then
+        merging.prepare(scan, request.merge)
+    end
+    return scan
 end
 
 local function parse_pages(requests)
@@ -139,7 +148,7 @@ local function get(request)
     for i, id in ipairs(request.ids) do
         local key = wire.parse_id(request.space, id)
         local row = key and existing:get(key)
-        if row ~= nil then
+        if row ~= nil and (request.coverage == nil or request.coverage:has(row)) then
             table.insert(found, row)
             bytes = bytes + row:bsize()
         end
@@ -147,12 +156,20 @@ local function get(request)
             return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = LONG.bytes}, i, nil
         end
     end
+    found = request.coverage and request.coverage:finish_rows(found) or found
     return {rows = wire.rows(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
 end
 
-local function read_page(scan, max_bytes, limits, deadline)
+local function read_page(scan, max_bytes, limits, deadline, is_linearizable)
+    if scan.runs ~= nil then
+        return merging.merge(scan), scan.limit
+    elseif scan.is_search then
+        return searches.page(scan, max_bytes, is_linearizable and limits or nil)
+    end
     local is_plain = rows.can_select(scan) and scan.limit > 0 and scan.limit <= limits.rows
+        and (scan.coverage == nil or scan.coverage.is_whole)
     local found, bytes, scanned_to = (is_plain and select_page or scan_page)(scan, max_bytes, limits.rows, deadline)
+    found = scan.coverage and scan.coverage:finish_rows(found) or found
     return {rows = wire.rows(scan.space, found), scanned_to = scanned_to, examined = scan.examined, bytes = bytes}, scan.examined
 end
 
@@ -165,15 +182,11 @@ local function read_pages(scans, limits, is_linearizable)
             return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
         positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
-        local page, of_page
-        if scan.is_search then
-            page, of_page = searches.page(scan, limits.bytes - bytes, is_linearizable and limits or nil)
-        else
-            page, of_page = read_page(scan, limits.bytes - bytes, limits, deadline)
-        end
+        local page, of_page = coverage.read(read_page, scan, limits.bytes - bytes, limits, deadline, is_linearizable)
         if page.status ~= nil or page.exceeded ~= nil then
             return page, examined + of_page, page.exceeded
         end
+        page.is_collated = scan.is_collated
         local page_bytes = page.bytes or 0
         page.bytes = page_bytes >= MIN_REPORTED_BYTES and page_bytes or nil
         pages[i], examined, bytes = page, examined + of_page, bytes + page_bytes
@@ -186,17 +199,25 @@ end
 
 -- Counts matching rows until a limit is reached. Without a filter, no scan is needed, but vinyl only estimates its length.
 local function count(scan, limits, is_linearizable)
-    if #scan.filter.fields == 0 and scan.filter.clauses == nil and not scan.space.is_vinyl then
-        return {count = box.space[scan.space.name]:len(), examined = 0}, 0, nil
+    local covered, length = scan.coverage, nil
+    if #scan.filter.fields == 0 and scan.filter.clauses == nil and scan.after == nil and not scan.space.is_vinyl then
+        length = covered == nil and box.space[scan.space.name]:len() or covered:count_all()
+    end
+    if length ~= nil then
+        return {count = length, examined = 0}, 0, nil
     elseif scan.is_search then
         local reply, examined = searches.count(scan, is_linearizable and limits or nil)
         return reply, examined, reply.exceeded
     end
-    local number = 0
-    local scanned_to = run_scan(scan, limits.rows, clock.thread() + limits.seconds, function()
+    local number, tally = 0, {}
+    local scanned_to = run_scan(scan, limits.rows, clock.thread() + limits.seconds, function(row)
         number = number + 1
+        if covered ~= nil then
+            covered:add(tally, row)
+        end
         return false
     end)
+    number = covered and covered:finish_count(tally) or number
     return {count = number, scanned_to = scanned_to, examined = scan.examined}, scan.examined, scanned_to ~= nil and 'rows' or nil
 end
 
@@ -234,7 +255,7 @@ local function stored_function(parse, read)
         local function read_within(limits)
             return consistency.read(function()
                 local reply, examined
-                reply, examined, exceeded = read(parsed, limits, is_linearizable)
+                reply, examined, exceeded = coverage.read(read, parsed, limits, is_linearizable)
                 garbage.collect_after(examined)
                 if exceeded ~= nil and is_linearizable then
                     return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded]}

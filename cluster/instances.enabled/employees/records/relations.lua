@@ -2,6 +2,7 @@
 -- `is_list`. A parsed relation is {space, near, far, handle}: a row is related to those rows of `space` whose field `far`
 -- equals its field `near`. `handle` is an index of `far`.
 local consistency = require('records.consistency')
+local coverage = require('sharding.coverage')
 local indexes = require('records.indexes')
 local needs = require('records.needs')
 local spaces = require('records.spaces')
@@ -16,6 +17,7 @@ function relations.parse(space, given)
     validation.check_keys(given, KEYS, 'a relation')
     local other = spaces.find(given.space) or validation.refuse('the space %s', given.space)
     consistency.check_space(other)
+    coverage.check_whole(other)
     local referrer, target = space, other
     if given.is_list then
         referrer, target = other, space

@@ -26,9 +26,16 @@ function searches.new(scan, request)
     return scan
 end
 
--- A result is {count, rows, keys, stopped_at}. Only a page, which has a limit, keeps rows; `keys` are those of sorted rows.
+-- A result is {count, tally, rows, keys, stopped_at}. Only a page, which has a limit, keeps rows; `keys` are those of sorted rows.
 local function new_result()
-    return {count = 0, rows = {}, keys = {}}
+    return {count = 0, tally = {}, rows = {}, keys = {}}
+end
+
+local function count_row(search, result, row)
+    result.count = result.count + 1
+    if search.coverage ~= nil then
+        search.coverage:add(result.tally, row)
+    end
 end
 
 local function insert_sorted(search, result, row, key)
@@ -58,7 +65,7 @@ local function offer(search, result, row, meter, key)
     elseif search.limit ~= nil then
         insert_sorted(search, result, row, key)
     end
-    result.count = result.count + 1
+    count_row(search, result, row)
     return false
 end
 
@@ -67,7 +74,7 @@ local function take_sorted(search, result, row, meter)
     if search.before ~= nil and not sorting.is_before(search, rows.key_of(search.order, row), search.before) then
         return true
     elseif filter.examine(search.filter, row, meter) then
-        result.count = result.count + 1
+        count_row(search, result, row)
         result.rows[#result.rows + 1] = search.limit and row
     end
     result.stopped_at = meter.steps >= STEPS_PER_CALL and row or nil
@@ -145,12 +152,15 @@ function searches.page(search, max_bytes, limits)
                 break
             end
         end
+        found = search.coverage and search.coverage:finish_rows(found) or found
         return {rows = wire.rows(search.space, found), bytes = bytes}
     end)
 end
 
 function searches.count(search, limits)
-    return run(search, limits, function(result) return {count = result.count} end)
+    return run(search, limits, function(result)
+        return {count = search.coverage and search.coverage:finish_count(result.tally) or result.count}
+    end)
 end
 
 return searches

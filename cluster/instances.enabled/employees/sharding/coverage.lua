@@ -2,6 +2,7 @@
 -- beginning to its end. A read can yield, and a bucket can leave meanwhile. Its rows are then dropped from the result,
 -- and the gateway asks their new shard. So reads never hold up a move, and moves never make a read start again.
 local buckets = require('sharding.buckets')
+local needs = require('records.needs')
 local validation = require('records.validation')
 
 local coverage = {}
@@ -35,26 +36,42 @@ local function restrict(ranges, readable)
     return {has = has, text = table.concat(texts, ',')}
 end
 
--- `wanted` is the key `buckets` of a request: true, ranges or nil. Without it there is no coverage, and this shard must have all rows.
-function coverage.parse(space, wanted)
-    if wanted ~= nil then
-        if space.sharding_key == nil or not buckets.is_on() or (wanted ~= true and type(wanted) ~= 'string') then
-            validation.refuse('buckets in a read of %s', space.name)
-        end
-        return setmetatable({space = space, wanted = wanted}, Coverage)
-    elseif space.sharding_key == nil and not buckets.is_home() then
+-- Refuses the request unless this shard has all rows of the space.
+function coverage.check_whole(space)
+    if space.sharding_key == nil and not buckets.is_home() then
         error(buckets.wrong_bucket(), 0)
     elseif space.sharding_key ~= nil and not buckets.has_all() then
         validation.lack(space.name .. ' is sharded: restart the gateway with the config.yaml of the nodes')
     end
-    return nil
 end
 
-function Coverage:begin()
+-- `wanted` is the key `buckets` of a request: true or ranges. Without it, the read is of the whole space and has no coverage.
+function coverage.parse(space, wanted)
+    if wanted == nil then
+        return coverage.check_whole(space)
+    elseif space.sharding_key == nil or (wanted ~= true and type(wanted) ~= 'string') then
+        validation.refuse('buckets in a read of %s', space.name)
+    end
+    return setmetatable({space = space, wanted = wanted}, Coverage)
+end
+
+-- Returns the three results of read(request, ...). The first gets `buckets` if the request has a `coverage`.
+function coverage.read(read, request, ...)
+    local self = request.coverage
+    if self == nil then
+        return read(request, ...)
+    end
     self.readable = buckets.readable()
     self.covered = restrict(self.wanted, self.readable)
     -- True if the node has no other rows. Those that arrive during a yield are dropped at the end.
     self.is_whole = self.covered == self.readable and #self.readable.strays == 0
+    local result, examined, exceeded = read(request, ...)
+    result.buckets = self.covered.text
+    -- A position in a hash index means nothing on another shard.
+    if request.after ~= nil and request.plan.is_hash_order and result.buckets ~= self.wanted then
+        result = validation.not_available('counting while buckets move ' .. needs.index(self.space, self.space.key))
+    end
+    return result, examined, exceeded
 end
 
 -- Returns true if the state of a bucket has changed during the read.
@@ -107,7 +124,7 @@ end
 -- The number of covered rows in a memtx space. Nil if that needs a scan.
 function Coverage:count_all()
     local existing, sum = box.space[self.space.name], 0
-    local index = existing.index.bucket_id
+    local index = self.space.bucket_index
     if self.is_whole then
         return existing:len()
     elseif index == nil or self.readable.has_all then

@@ -6,15 +6,8 @@ local wire = require('records.wire')
 
 local merging = {}
 
--- Refuses a list in the order of a hash index, which is different on each shard.
-function merging.check(scan)
-    if scan.plan.is_hash_order then
-        validation.lack('a list of a sharded space ' .. needs.index(scan.space, scan.space.key))
-    end
-end
-
 -- True if the index of a scan has a collation, which the declaration of an existing space need not mention; otherwise nil.
-function merging.is_collated(scan)
+local function is_collated(scan)
     for _, field in ipairs(scan.order) do
         local column = scan.plan.index.by_number[field.number]
         if column ~= nil and column.collation ~= nil then
@@ -24,9 +17,16 @@ function merging.is_collated(scan)
     return nil
 end
 
--- Makes a merge of a scan. `given` has lists of keys, each in the order of the scan.
+-- Prepares a page. With `given`, lists of keys that are each in the order of the scan, it merges these and reads no rows.
 function merging.prepare(scan, given)
-    if not scan.is_search then
+    -- The order of a hash index is different on each shard.
+    if scan.plan.is_hash_order then
+        validation.lack('a list of a sharded space ' .. needs.index(scan.space, scan.space.key))
+    end
+    scan.is_collated = is_collated(scan)
+    if given == nil then
+        return
+    elseif not scan.is_search then
         sorting.prepare(scan, {})
     end
     scan.runs = {}
