@@ -183,7 +183,9 @@ describe('the checks of sharding', () => {
 describe('the checks of the cluster', () => {
   test('have findings, and only good ones for a healthy cluster', () => {
     expect(problemsOf(facts())).toEqual([]);
-    expect(new Set(runChecks(all, facts()).map(({ item }) => item))).toEqual(new Set(Object.keys(all)));
+    expect(new Set(runChecks(all, facts()).map(({ item }) => item))).toEqual(
+      new Set(Object.keys(all).filter((item) => !(item in shardingChecks))),
+    );
   });
 
   test.each<[string, ConnectionFailure, RegExp]>([
