@@ -5,6 +5,7 @@ import { ChangeFeed } from '../records/changes/feed.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
 import { ShardedReader } from '../records/sharded/sharded-reader.js';
+import { ShardedWrites } from '../records/sharded/sharded-writes.js';
 import type { Space } from '../records/space.js';
 import { RecordWriter } from '../records/writer.js';
 import { IdempotencyKeys } from '../records/idempotency-keys.js';
@@ -55,7 +56,11 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
   const reader =
     buckets === null ? new RecordReader(replicaSet, clock) : new ShardedReader(buckets, spaces, clock);
 
-  const writer = new RecordWriter(replicaSet, clock);
+  const writer = new RecordWriter(
+    replicaSet,
+    clock,
+    buckets && new ShardedWrites(buckets, { spaces, reader }),
+  );
 
   const changes = new ChangeFeed({ replicaSet, clock });
   const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));

@@ -8,7 +8,7 @@ import { isStoredValue, type StoredValue } from '../stored-value.js';
 export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
   if (key.length === 1 && key[0].isSerial && !key[0].isExisting) return (Number(values[0]) % bucketCount) + 1;
   const parts = key.map((field, index) => luaTextOf(values[index] ?? null, field));
-  return bucketOfText(parts.join(''), bucketCount);
+  return bucketOfText(Buffer.concat(parts), bucketCount);
 }
 
 /** Null if the space is not sharded, or its id lacks a part of the sharding key. */
@@ -31,19 +31,22 @@ export function bucketOfFilter(
 }
 
 /** What Lua's `tostring` makes of a field of a tuple. */
-export function luaTextOf(value: StoredValue, { type }: SpaceField): string {
-  if (type === 'string') return String(value);
-  if (type === 'uuid') return String(value).toLowerCase();
-  const number = Number(value);
-  if (typeof value === 'number' && !(Number.isInteger(value) && Math.abs(value) <= 2 ** 53))
-    return floatText(value);
+export function luaTextOf(value: StoredValue, { type }: Pick<SpaceField, 'type'>): Buffer {
+  if (type === 'string') return Buffer.from(String(value));
+  if (type === 'uuid') return Buffer.from(String(value).toLowerCase());
+  if (typeof value === 'number' && !isStoredAsInteger(value)) return Buffer.from(doubleTextOf(value));
+  const integer = BigInt(value ?? 0);
   // From here on, Tarantool decodes integers as cdata.
-  return Math.abs(number) >= 1e14 ? `${value}${number < 0 ? 'LL' : 'ULL'}` : String(number);
+  const suffix = integer >= 1e14 ? 'ULL' : integer <= -1e14 ? 'LL' : '';
+  return Buffer.from(`${integer}${suffix}`);
 }
 
-/** The format `%.14g`. */
-function floatText(value: number): string {
+const isStoredAsInteger = (value: number): boolean =>
+  Number.isInteger(value) && value >= -(2 ** 63) && value < 2 ** 64;
+
+/** C's format `%.14g`. */
+function doubleTextOf(value: number): string {
   const rounded = Number(value.toPrecision(14));
-  if (Math.abs(rounded) >= 1e-4 && Math.abs(rounded) < 1e14) return String(rounded);
-  return rounded.toExponential().replace(/(?<=e[+-])\d$/, '0$&');
+  const isPlain = Math.abs(rounded) >= 1e-4 && Math.abs(rounded) < 1e14;
+  return isPlain ? String(rounded) : rounded.toExponential().replace(/e-(\d)$/, 'e-0$1');
 }

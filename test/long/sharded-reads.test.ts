@@ -1,0 +1,74 @@
+import { beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../tools/testkit/wait-for.js';
+import { bucketCount, useShardedCluster, useShardedGateway } from '../support/sharded-cluster.js';
+import { addTwins, readPages, twinSpaces } from '../support/twin-spaces.js';
+
+const cluster = useShardedCluster({ spaces: twinSpaces, nodesPerShard: 3 });
+const gateway = useShardedGateway(cluster, { REQUEST_TIMEOUT_MS: '30000' });
+const ask = async (query: string) => Object(await gateway().ask(query));
+const count = 1500;
+
+beforeAll(async () => {
+  await addTwins(gateway(), { count, bucketCount });
+  const { nodes } = cluster();
+  for (const node of nodes.names) {
+    const hasAll = async () => (await ask(`{ items(read: { node: "${node}" }) { totalCount } }`)).items.totalCount === count;
+    await waitFor(`${node} has its rows`, hasAll);
+  }
+});
+
+async function followersOf(shard: string): Promise<readonly string[]> {
+  const leader = await cluster().leaderOf(shard);
+  return cluster().nodes.names.filter((name) => name !== leader && name[0] === leader[0]);
+}
+
+test('a named node answers for its shard, and leaders for the others', async () => {
+  const [leader, [node]] = [await cluster().leaderOf('shard-a'), await followersOf('shard-b')];
+  const read = `read: { node: "${node}" }`;
+  expect(await ask(`{ items(${read}) { answeredBy } shops(${read}) { answeredBy } }`)).toEqual({
+    items: { answeredBy: `${leader}, ${node}` },
+    shops: { answeredBy: leader },
+  });
+});
+
+test('lists and totals stay complete while buckets move', async () => {
+  const moves = { areDone: false };
+  const move = async () => {
+    for (let bucket = 10; bucket <= 21; bucket++) await cluster().moveBucket(bucket, bucket <= 15 ? 'shard-b' : 'shard-a');
+  };
+  const lists = [
+    'first: 200, orderBy: { field: NAME }',
+    'last: 200, filter: { code: { contains: "B" } }',
+    'first: 200, orderBy: { field: PRICE, thenBy: { field: CODE } }, filter: { rank: { ne: 2 } }',
+  ];
+  const read = async (args: string) => {
+    const expected = await readPages(gateway(), 'twins', args);
+    while (!moves.areDone) {
+      expect(await readPages(gateway(), 'items', args)).toEqual(expected);
+      expect(await readPages(gateway(), 'items', `${args}, read: { consistency: REPLICA }`)).toEqual(expected);
+    }
+  };
+  await Promise.all([...lists.map(read), move().finally(() => (moves.areDone = true))]);
+});
+
+test.each([['shard-a', 3], ['shard-b', 4]])('leaders answer if the followers of %s have missed a move', async (shard, bucket) => {
+  const onFollowers = async (chunk: string) => {
+    for (const node of await followersOf(shard)) await cluster().nodes.evaluate(node, `local buckets = require('sharding.buckets') ${chunk}`);
+  };
+  await onFollowers('local old = buckets.readable() buckets.current, buckets.readable = buckets.readable, function() return old end');
+  await cluster().moveBucket(bucket, 'shard-b');
+  const expected = await readPages(gateway(), 'twins', 'first: 200');
+  expect(await readPages(gateway(), 'items', 'first: 200')).toEqual(expected);
+  expect(await readPages(gateway(), 'items', 'first: 200, read: { consistency: REPLICA }')).toEqual(expected);
+  await onFollowers('buckets.readable = buckets.current');
+});
+
+test('a bookmark is served by a follower of its shard, and by the leader after a move', async () => {
+  const { updateItem } = await ask('mutation { updateItem(input: { id: 4, code: "new" }) { bookmark } }');
+  const readOn = async (node = '') =>
+    (await ask(`{ items(filter: { id: { eq: 4 } }, read: { node: "${node}", bookmark: "${updateItem.bookmark}" }) { answeredBy nodes { code } } }`)).items;
+  const [[ofA], [ofB], nodes] = [await followersOf('shard-a'), await followersOf('shard-b'), [{ code: 'new' }]];
+  expect(await readOn(ofA)).toEqual({ answeredBy: ofA, nodes });
+  await cluster().moveBucket(5, 'shard-b');
+  expect(await readOn(ofB)).toEqual({ answeredBy: await cluster().leaderOf('shard-b'), nodes });
+});
