@@ -1,8 +1,9 @@
 import type { Clock } from '../../clock.js';
 import { createGenerator, type ClosableGenerator } from '../../closable-generator.js';
 import { homeBucket, type BucketRouter } from '../../shards/bucket-router.js';
-import { BucketSet } from '../../shards/bucket-set.js';
+import { Scatter } from '../../shards/scatter.js';
 import type { Shard, Shards } from '../../shards/shards.js';
+import { positionsOf } from '../sharded/list-positions.js';
 import type { Space } from '../space.js';
 import { ChangeFeed } from './feed.js';
 import { MergedLogs } from './merge.js';
@@ -73,48 +74,29 @@ export class ShardedFeed {
     return feed;
   }
 
-  async #startOf(space: Space, after: Position | Positions | null): Promise<Positions> {
-    if (after !== null) return 'number' in after ? this.#fromHome(after) : after;
-    const ends = this.#ends.get(space) ?? this.#readEnds(space).finally(() => this.#ends.delete(space));
-    this.#ends.set(space, ends);
-    return ends;
-  }
+async #startOf(space: Space, after: Position | Positions | null): Promise<Positions> {
+if (after !== null && !('number' in after)) return after;
+const reading = this.#ends.get(space) ?? this.#readEnds(space).finally(() => this.#ends.delete(space));
+this.#ends.set(space, reading);
+const ends = await reading;
+if (after === null) return ends;
+// The cursor is from before the space was sharded.
+const home = this.#buckets.map.ownerOf(homeBucket)?.name;
+return new Map(Array.from(ends.keys(), (shard) => [shard, shard === home ? after : beginning]));
+}
 
-  /** For a cursor from before the space was sharded. */
-  async #fromHome(position: Position): Promise<Positions> {
-    const { map, bucketCount } = this.#buckets;
-    const deadlineAt = this.#clock.now() + waitLimitMs;
-    const owners = await this.#buckets.retry(
-      { deadlineAt },
-      async () => map.divide(BucketSet.range(1, bucketCount)) ?? undefined,
-    );
-    return new Map(
-      Array.from(owners, ([{ name }, own]) => [name, own.has(homeBucket) ? position : beginning]),
-    );
-  }
-
-  /** The ends of the logs of shards that have each bucket exactly once. */
-  #readEnds(space: Space): Promise<Positions> {
-    const { map, bucketCount } = this.#buckets;
-    const options = { target: { kind: 'leader' }, deadlineAt: this.#clock.now() + waitLimitMs } as const;
-    const read = async (shard: Shard) => {
-      const reply = await shard.replicaSet.read(
-        'records.get',
-        [{ space: space.name, changes: {}, buckets: true }],
-        options,
-      );
-      return { shard, start: parseSegment(space, reply).start, own: BucketSet.parse(reply['buckets']) };
-    };
-    return this.#buckets.retry(options, async () => {
-      let rest = BucketSet.range(1, bucketCount);
-      const ends = await Promise.all(Array.from(map.divide(rest)?.keys() ?? [], read));
-      for (const { own } of ends) {
-        if (!own.difference(rest).isEmpty) return undefined;
-        rest = rest.difference(own);
-      }
-      return rest.isEmpty ? new Map(ends.map(({ shard, start }) => [shard.name, start])) : undefined;
-    });
-  }
+/** The positions that a list would have now. */
+async #readEnds(space: Space): Promise<Positions> {
+const options = { target: { kind: 'leader' }, deadlineAt: this.#clock.now() + waitLimitMs } as const;
+const scatter = new Scatter(this.#buckets, options, async ({ shard, buckets }) => {
+const reply = await shard.replicaSet.read('records.get', [{ space: space.name, changes: {}, buckets }], options);
+const { number, at } = parseSegment(space, reply).start;
+return { buckets: reply['buckets'], positions: { [space.name]: [number, at] } };
+});
+const ends = positionsOf(space, await scatter.all());
+if (ends === null) throw new TypeError('A reply without a position');
+return ends;
+}
 }
 
 const findShard = ({ all }: Shards, name: string) => all.find((shard) => shard.name === name);

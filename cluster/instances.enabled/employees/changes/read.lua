@@ -4,6 +4,7 @@
 -- A gateway that follows links adds `buckets = true`; without `from`, it gets the readable buckets.
 local buckets = require('sharding.buckets')
 local consistency = require('records.consistency')
+local coverage = require('sharding.coverage')
 local garbage = require('records.garbage')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
@@ -30,7 +31,9 @@ local function parse(request)
         -- Dropped: its subscribers must get the reset.
         return {name = request.space, is_sent_as_stored = true}
     end
-    return spaces.find(request.space) or validation.refuse('the space %s', request.space)
+    local space = spaces.find(request.space) or validation.refuse('the space %s', request.space)
+    coverage.parse(space, request.buckets)
+    return space
 end
 
 local function to_wire(space, entries)
@@ -49,8 +52,6 @@ local function read_entries(request)
     local space, refusal = validation.parse(parse, request)
     if space == nil then
         return refusal
-    elseif not has_all_changes(space, request) then
-        return buckets.wrong_bucket()
     elseif not recorder.is_recorded(space.name) or readiness.problem() then
         local need = readiness.problem() or (space.is_existing and needs.for_changes(space))
         return need and validation.not_available(need) or {status = 'rejected', code = 'NOT_RECORDED'}
