@@ -1,10 +1,12 @@
 /* The functions of the role that read, as docs/architecture.md describes them. They reject like a session. */
 import type { RowFilter } from '../records/filter.js';
+import type { Key } from '../records/order.js';
 import type { Scan } from '../records/reader.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { Tuple } from '../tarantool/msgpack.js';
 import type { WantedBuckets } from './coverage.js';
 import { countRows, readList } from './lists.js';
+import { isCollated, sortKeys } from './merging.js';
 import { addRole, Refusal } from './session.js';
 import type { TableReader } from './table-reader.js';
 import { toKeyPart, toRow } from './wire.js';
@@ -51,15 +53,24 @@ async function get(
   return rowsOf(reader, found);
 }
 
+/** With `merge`, the keys of the pages of several shards, it reads no rows. */
+async function readPage(scan: Scan & { merge?: readonly (readonly Key[])[] }, open: OpenReader) {
+  const reader = await open(scan);
+  const { table, buckets } = reader;
+  if (scan.merge) return { ...rowsOf(reader, []), merged: sortKeys(table, scan, scan.merge.flat()) };
+  const rows = rowsOf(reader, await readList(reader, scan));
+  return buckets === null ? rows : { ...rows, is_collated: isCollated(table, scan) };
+}
+
 /** Omits the last pages if the first are large. */
 async function pages(scans: readonly Scan[], open: OpenReader): Promise<{ pages: readonly Rows[] }> {
-  const readPage = async (scan: Scan): Promise<Rows> => {
-    const reader = await open(scan);
-    return rowsOf(reader, await readList(reader, scan));
-  };
   const read: Rows[] = [];
   while (read.length < scans.length && read.reduce((sum, { bytes }) => sum + bytes, 0) < maxFrameLength)
-    read.push(...(await Promise.all(scans.slice(read.length, read.length + maxLists).map(readPage))));
+    read.push(
+      ...(await Promise.all(
+        scans.slice(read.length, read.length + maxLists).map((scan) => readPage(scan, open)),
+      )),
+    );
   return { pages: read };
 }
 

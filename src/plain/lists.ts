@@ -88,7 +88,7 @@ async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tu
   const narrowest = narrowestOf(table, scan.filter);
   if (narrowest.length === 0) return;
   const fields = orderFieldsOf(table.space, scan);
-  const ordered = choicesOf(table, scan.filter).find((ranges) => isOrderedBy(fields, { ranges, table }));
+  const ordered = orderedRangesOf(table, scan);
   if (scan.then_by && !(ordered && canUseIndex(table, scan))) {
     yield* await readSorted(reader, narrowest, scan);
     return;
@@ -99,8 +99,8 @@ async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tu
   );
   if (ordered === undefined && fields !== table.space.key) throw needsTree(table.space, scan);
   if (ordered === undefined && narrownessOf(narrowest) === 0) {
-    // The primary index is a hash, which has an order of its own.
-    if (scan.descending || before !== null) throw needsTree(table.space, scan);
+    // The primary index is a hash, which has an order of its own, and another on each shard.
+    if (scan.descending || before !== null || reader.buckets !== null) throw needsTree(table.space, scan);
     yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
     return;
   }
@@ -152,7 +152,7 @@ async function* scanInOrder(
   }
 }
 
-const namedFieldsOf = (
+export const namedFieldsOf = (
   { fields }: Space,
   { order, then = [], then_by: thenBy = [] }: Scan,
 ): readonly SpaceField[] =>
@@ -161,7 +161,7 @@ const namedFieldsOf = (
   );
 
 /** The fields whose values a key of the scan has. */
-const orderFieldsOf = (space: Space, scan: Scan): readonly SpaceField[] =>
+export const orderFieldsOf = (space: Space, scan: Scan): readonly SpaceField[] =>
   scan.order === space.key[0].name && !scan.then_by
     ? space.key
     : [...namedFieldsOf(space, scan), ...space.key];
@@ -169,6 +169,11 @@ const orderFieldsOf = (space: Space, scan: Scan): readonly SpaceField[] =>
 function needsTree(space: Space, scan: Scan): Refusal {
   const fields = scan.order === space.key[0].name ? space.key : namedFieldsOf(space, scan);
   return new Refusal(`This order of ${space.name} needs a tree index: run ${createIndex(space, fields)}`);
+}
+
+export function orderedRangesOf(table: Table, scan: Scan): Ranges | undefined {
+  const fields = orderFieldsOf(table.space, scan);
+  return choicesOf(table, scan.filter).find((ranges) => isOrderedBy(fields, { ranges, table }));
 }
 
 /** Parts with the same value in all ranges have no effect on the order. */
@@ -190,7 +195,10 @@ function isOrderedBy(
 }
 
 /** A tuple with the values of a key, and with the prefix of the range in its other fields. */
-function positionOf(key: Key, { fields, range }: { fields: readonly SpaceField[]; range: Range }): Tuple {
+export function positionOf(
+  key: Key,
+  { fields, range }: { fields: readonly SpaceField[]; range: Range },
+): Tuple {
   const tuple: (Buffer | undefined)[] = [];
   for (const [at, { field }] of range.index.parts.entries()) tuple[field] = range.prefix[at];
   for (const [at, field] of fields.entries()) tuple[field.index] = toKeyPart(key[at] ?? null, field);

@@ -43,7 +43,7 @@ test('adopt finds the sharding keys, and serves no space whose key is uncertain'
   expect(printed.stdout.match(/(?<=sharding_key: ).*/g)).toEqual([
     '[id]',
     '[user_id]',
-    '[field4, field3]',
+    '[name, field3]',
     '[id]',
     '[title]',
   ]);
@@ -74,6 +74,11 @@ test('ids, relations and spaces that are not sharded are read from their shards'
       regions: { nodes: [{ id: '1' }] },
     },
   });
+});
+
+test('pages are merged by the collation of their index', async () => {
+  const { data } = await ask(gateway, '{ visits(orderBy: {field: NAME}) { nodes { id } } }');
+  expect(data.visits.nodes).toEqual(Array.from({ length: 20 }, (_, at) => ({ id: String(20 - at) })));
 });
 
 test('each row is read once in every stage of a move', async () => {

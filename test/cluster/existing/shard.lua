@@ -30,7 +30,10 @@ local id, bucket_id = {'id', 'unsigned'}, {'bucket_id', 'unsigned'}
 local numbers = {-7, 0.1, 1 / 3, 0.00001234, -1.5e-7, 99999999999999, 99999999999999.9, 1e14, -1e14, -1e15, 1e14 + 0.5, 1e30}
 create_sharded('users', {id, bucket_id}, 60, function(i) return i, i end)
 create_sharded('bills', {id, bucket_id, {'user_id', 'unsigned'}}, 60, function(i) return i % 20 + 1, i, i % 20 + 1 end)
-create_sharded('visits', nil, 20, function(i) return 'é' .. i .. i * 7, i, i * 7, 'é' .. i end)
+create_sharded('visits', nil, 20, function(i)
+    local name = ({'é', 'E'})[i % 2 + 1] .. 50 - i
+    return name .. i * 7, i, i * 7, name
+end)
 create_sharded('rates', nil, #numbers, function(i) return box.tuple.new({numbers[i]})[1], numbers[i] end)
 create_sharded('packs', {id, bucket_id}, 20, function(i) return require('msgpack').encode(i), i end)
 create_sharded('twins', nil, 20, function(i) return i, i, i end)
@@ -38,6 +41,7 @@ for _, name in ipairs({'drafts', 'notes', 'tiles'}) do
     create_sharded(name, {id, bucket_id, {'title', 'string'}}, 0)
 end
 box.space.bills:create_index('user', {unique = false, parts = {'user_id'}})
+box.space.visits:create_index('name', {parts = {{4, 'string', collation = 'unicode'}}})
 create('regions', {id}):insert({first})
 
 local keys = create('_ddl_sharding_key', {{'space_name', 'string'}})
