@@ -10,6 +10,7 @@ local leadership = require('replicaset.leadership')
 local log = require('log')
 local members = require('replicaset.members')
 local readiness = require('replicaset.readiness')
+local samples = require('sharding.samples')
 local spaces = require('records.spaces')
 local vshard = require('sharding.vshard')
 
@@ -85,8 +86,11 @@ local function guard(old, new)
 end
 
 local function tend()
+    if samples.take(spaces.declared) then
+        spaces.invalidate()
+    end
     -- On every node, so that the trigger on `_bucket` is set before a move.
-    local is_empty = next((bucket_states.get())) == nil
+    local is_empty = bucket_states.is_empty()
     if not leadership.info().writable or box.space._bucket == nil then
         return
     elseif box.space._bucket.is_sync then
