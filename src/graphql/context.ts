@@ -2,6 +2,7 @@ import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
 import type { OwnOperationContext } from '../operations/resolver.js';
 import { ChangeFeed } from '../records/changes/feed.js';
+import { ShardedFeed } from '../records/changes/sharded-feed.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
 import { ShardedWrites } from '../records/sharded/sharded-writes.js';
@@ -60,7 +61,10 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
     buckets && new ShardedWrites(buckets, { spaces, reader }),
   );
 
-  const changes = new ChangeFeed({ replicaSet, clock });
+  const changes = {
+    home: new ChangeFeed({ replicaSet: buckets?.home ?? replicaSet, clock }),
+    sharded: buckets && new ShardedFeed(buckets, clock),
+  };
   const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
   const leadership = createLeadershipFeed(shards, clock);
 

@@ -74,29 +74,33 @@ export class ShardedFeed {
     return feed;
   }
 
-async #startOf(space: Space, after: Position | Positions | null): Promise<Positions> {
-if (after !== null && !('number' in after)) return after;
-const reading = this.#ends.get(space) ?? this.#readEnds(space).finally(() => this.#ends.delete(space));
-this.#ends.set(space, reading);
-const ends = await reading;
-if (after === null) return ends;
-// The cursor is from before the space was sharded.
-const home = this.#buckets.map.ownerOf(homeBucket)?.name;
-return new Map(Array.from(ends.keys(), (shard) => [shard, shard === home ? after : beginning]));
-}
+  async #startOf(space: Space, after: Position | Positions | null): Promise<Positions> {
+    if (after !== null && !('number' in after)) return after;
+    const reading = this.#ends.get(space) ?? this.#readEnds(space).finally(() => this.#ends.delete(space));
+    this.#ends.set(space, reading);
+    const ends = await reading;
+    if (after === null) return ends;
+    // The cursor is from before the space was sharded.
+    const home = this.#buckets.map.ownerOf(homeBucket)?.name;
+    return new Map(Array.from(ends.keys(), (shard) => [shard, shard === home ? after : beginning]));
+  }
 
-/** The positions that a list would have now. */
-async #readEnds(space: Space): Promise<Positions> {
-const options = { target: { kind: 'leader' }, deadlineAt: this.#clock.now() + waitLimitMs } as const;
-const scatter = new Scatter(this.#buckets, options, async ({ shard, buckets }) => {
-const reply = await shard.replicaSet.read('records.get', [{ space: space.name, changes: {}, buckets }], options);
-const { number, at } = parseSegment(space, reply).start;
-return { buckets: reply['buckets'], positions: { [space.name]: [number, at] } };
-});
-const ends = positionsOf(space, await scatter.all());
-if (ends === null) throw new TypeError('A reply without a position');
-return ends;
-}
+  /** The positions that a list would have now. */
+  async #readEnds(space: Space): Promise<Positions> {
+    const options = { target: { kind: 'leader' }, deadlineAt: this.#clock.now() + waitLimitMs } as const;
+    const scatter = new Scatter(this.#buckets, options, async ({ shard, buckets }) => {
+      const reply = await shard.replicaSet.read(
+        'records.get',
+        [{ space: space.name, changes: {}, buckets }],
+        options,
+      );
+      const { number, at } = parseSegment(space, reply).start;
+      return { buckets: reply['buckets'], positions: { [space.name]: [number, at] } };
+    });
+    const ends = positionsOf(space, await scatter.all());
+    if (ends === null) throw new TypeError('A reply without a position');
+    return ends;
+  }
 }
 
 const findShard = ({ all }: Shards, name: string) => all.find((shard) => shard.name === name);

@@ -1,32 +1,38 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { decodeList, encodeList } from '../../../src/records/cursor.js';
 import { checkChangesByRow } from '../../../tools/testkit/check-changes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { follow, summaryOf, textsOf, waitForList, type LiveList } from '../../support/changes.js';
-import { startGateway } from '../../support/gateway.js';
 import { useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 
-const fields = [{ name: 'id', type: 'unsigned' }, { name: 'text', type: 'string' }];
+const fields = [
+  { name: 'id', type: 'unsigned' },
+  { name: 'text', type: 'string' },
+];
 const cluster = useShardedCluster({ spaces: { notes: { fields, sharding_key: ['id'] }, tags: { fields } } });
 const gateway = useShardedGateway(cluster);
 const notes = textsOf('note');
 
 /** Writes the row of a bucket, as another program would. */
 const write = async (bucket: number, count = 1) =>
-  cluster().evaluate(await cluster().ownerOf(bucket),
+  cluster().evaluate(
+    await cluster().ownerOf(bucket),
     `local bucket, count = ...
     box.atomic(function()
         for _ = 1, count do box.space.notes:replace({bucket - 1, require('uuid').str(), bucket}) end
-    end)`, bucket, count);
+    end)`,
+    bucket,
+    count,
+  );
 
 async function waitForChanges({ subscriber }: LiveList, count: number): Promise<void> {
   await waitFor(`${count} changes`, () => subscriber.failure !== null || subscriber.changes.length >= count);
   expect(subscriber.failure).toBeNull();
 }
 
-async function expectChanges(live: LiveList, count: number, { url } = gateway()): Promise<void> {
+async function expectChanges(live: LiveList, count: number): Promise<void> {
   await waitForChanges(live, count);
-  const { rows: finalRows } = await waitForList(url, notes);
+  const { rows: finalRows } = await waitForList(gateway().url, notes);
   expect(live.subscriber.changes).toHaveLength(count);
   expect(checkChangesByRow({ list: live.list, changes: live.subscriber.changes, finalRows })).toEqual([]);
 }
@@ -64,7 +70,10 @@ test('a space without a sharding key is followed on its shard', async () => {
 });
 
 test('a node refuses a gateway that does not know the sharding', async () => {
-  const reply = await cluster().evaluate('shard-a', "return require('changes.read')({space = 'notes', changes = {}})");
+  const reply = await cluster().evaluate(
+    'shard-a',
+    "return require('changes.read')({space = 'notes', changes = {}})",
+  );
   expect(reply).toMatchObject({ status: 'rejected', code: 'NOT_AVAILABLE' });
 });
 
@@ -80,21 +89,18 @@ test('a shard without a leader delays no other, also not for a bucket that it ha
   await expectChanges(live, 2);
 });
 
-test('a cursor leads to a shard that was added later, but not to its changes from an earlier use', async () => {
-  const list = await waitForList(gateway().url, notes);
+test('a subscription finds a shard that is added, but never its changes from an earlier use', async () => {
+  const live = await follow([gateway()], notes);
   await cluster().addShard('shard-c');
   await write(7);
   await cluster().moveBucket(7, 'shard-c');
   await write(7);
-  const informed = await startGateway(cluster().nodes);
-  onTestFinished(() => informed.stop());
-  const live = await follow([informed], notes, list);
-  await expectChanges(live, 2, informed);
+  await expectChanges(live, 2);
 
   await cluster().moveBucket(7, 'shard-a');
-  const withoutShard = await follow([informed], notes);
+  const withoutShard = await follow([gateway()], notes);
   await cluster().moveBucket(7, 'shard-c');
   await write(7);
-  await expectChanges(live, 3, informed);
+  await expectChanges(live, 3);
   await withoutShard.expectFailure('CURSOR_EXPIRED');
 });
