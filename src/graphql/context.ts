@@ -6,6 +6,7 @@ import { ShardedFeed } from '../records/changes/sharded-feed.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
 import { ShardedWrites } from '../records/sharded/sharded-writes.js';
+import { ShardedReader } from '../records/sharded/sharded-reader.js';
 import type { Space } from '../records/space.js';
 import { RecordWriter } from '../records/writer.js';
 import { IdempotencyKeys } from '../records/idempotency-keys.js';
@@ -53,7 +54,8 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
   const { replicaSet } = firstShard(shards);
 
   const buckets = createBucketRouter(shards, clock);
-  const reader = new RecordReader(replicaSet, clock);
+  const reader =
+    buckets === null ? new RecordReader(replicaSet, clock) : new ShardedReader(buckets, spaces, clock);
 
   const writer = new RecordWriter(
     replicaSet,
