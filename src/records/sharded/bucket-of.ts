@@ -1,7 +1,8 @@
 import { bucketOfText } from '../../shards/hash.js';
+import type { RowFilter } from '../filter.js';
 import type { Id } from '../ids.js';
 import type { Fields, Space, SpaceField } from '../space.js';
-import type { StoredValue } from '../stored-value.js';
+import { isStoredValue, type StoredValue } from '../stored-value.js';
 
 /** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in sharding/buckets.lua. */
 export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
@@ -15,6 +16,17 @@ export function bucketOfId({ key, shardingKey }: Space, id: Id, bucketCount: num
   if (shardingKey === null || !shardingKey.every(({ isKey }) => isKey)) return null;
   const parts = typeof id === 'object' && id !== null ? id : [id];
   const values = shardingKey.map(({ name }) => parts[key.findIndex((part) => part.name === name)] ?? null);
+  return bucketOf(shardingKey, values, bucketCount);
+}
+
+/** Null unless the filter has `eq` on each field of the sharding key. */
+export function bucketOfFilter(
+  { shardingKey }: Space,
+  filter: RowFilter,
+  bucketCount: number,
+): number | null {
+  const values = shardingKey?.map(({ name }) => filter[name]?.['eq']) ?? [];
+  if (shardingKey === null || !values.every(isStoredValue)) return null;
   return bucketOf(shardingKey, values, bucketCount);
 }
 
