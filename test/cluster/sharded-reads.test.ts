@@ -54,7 +54,7 @@ test('relations lead into a sharded space and out of it', async () => {
 test.each([
   ['shops(filter: { items: { id: { gt: 1 } } })', { code: 'LIMIT_EXCEEDED', limit: 'relatedRows' }],
   ['items(read: { consistency: LINEARIZABLE })', { code: 'BAD_USER_INPUT' }],
-  ['items(read: { node: "c1" })', { code: 'UNKNOWN_NODE' }],
+  ['items(read: { node: "c1" })', { code: 'BAD_USER_INPUT' }],
 ])('%s is refused', async (list, extensions) => {
   await expect(ask(`{ ${list} { nodes { id } } }`)).rejects.toMatchObject({ extensions });
 });
@@ -69,7 +69,10 @@ test('a list of one sharding key asks one shard, and its changesCursor has all',
   expect(JSON.stringify(decodeList(one.changesCursor))).toMatch(/(shard-.*){2}/);
 });
 
-test.each([['sending', 3], ['arrived', 4]] as const)('rows that two shards have are read once: %s', async (stage, bucket) => {
+test.each([
+  ['sending', 3],
+  ['arrived', 4],
+] as const)('rows that two shards have are read once: %s', async (stage, bucket) => {
   const finish = await cluster().pauseMove(bucket, 'shard-b', stage);
   const { item } = await ask(`{ item(id: ${bucket - 1}, read: { consistency: LINEARIZABLE }) { id } }`);
   expect(item).toEqual({ id: String(bucket - 1) });
@@ -86,7 +89,10 @@ test('reads wait for a bucket that is between two shards', async () => {
   expect((await waiting)[0]).toEqual({ item: { id: '4' } });
 });
 
-test.each([['pages', 6], ['count', 7]])('a bucket that leaves while a search yields is read on its new shard: %s', async (kind, bucket) => {
+test.each([
+  ['pages', 6],
+  ['count', 7],
+])('a bucket that leaves while a search yields is read on its new shard: %s', async (kind, bucket) => {
   const onA = (chunk: string) => cluster().evaluate('shard-a', chunk);
   // Holds the search at its 100th row. A page of one row needs fewer, so there it holds the count.
   await onA(`
@@ -99,7 +105,9 @@ test.each([['pages', 6], ['count', 7]])('a bucket that leaves while a search yie
         return examine(...)
     end`);
   const read = (list: string) =>
-    ask(`{ list: ${list}(first: ${kind === 'pages' ? 200 : 1}, filter: { rank: { ne: 2 } }) { totalCount nodes { id } } }`);
+    ask(
+      `{ list: ${list}(first: ${kind === 'pages' ? 200 : 1}, filter: { rank: { ne: 2 } }) { totalCount nodes { id } } }`,
+    );
   const reading = read('items');
   await waitFor('the search yields', async () => (await onA('return gate:has_readers()')) === true);
   await cluster().moveBucket(bucket, 'shard-b');
@@ -116,7 +124,9 @@ test('the limit of bytes is for all shards together, and a page reads little mor
     end`;
   for (const shard of cluster().shards) await cluster().evaluate(shard, fill);
   expect((await ask('{ notes(first: 58) { nodes { id } } }')).notes.nodes).toHaveLength(58);
-  await expect(ask('{ notes(first: 90) { nodes { id } } }')).rejects.toMatchObject({ extensions: { limit: 'responseBytes' } });
+  await expect(ask('{ notes(first: 90) { nodes { id } } }')).rejects.toMatchObject({
+    extensions: { limit: 'responseBytes' },
+  });
 });
 
 test('gateway and nodes hash each type of key as vshard hashes the fields of a tuple', async () => {
@@ -137,7 +147,7 @@ test('gateway and nodes hash each type of key as vshard hashes the fields of a t
     local name, keys = ...
     local field_type, found = require('records.types')[name], {{}, {}}
     local parse = (field_type.verbatim or field_type).parse
-    local space = {sharding_key = {{number = 1}, {number = 2}}, bucket_count = 1e6}
+    local space = {bucket_rule = {fields = {{number = 1}, {number = 2}}, count = 1e6}}
     for i, key in ipairs(keys) do
         local row = {parse(key[1]), parse(key[2])}
         local tuple = box.tuple.new(row)
@@ -148,14 +158,18 @@ test('gateway and nodes hash each type of key as vshard hashes the fields of a t
   for (const [type, next] of Object.entries(draw)) {
     const [field, keys] = [fieldWith({ type }), Array.from({ length: 300 }, () => [next(), next()])];
     const buckets = keys.map((key) => bucketOf([field, field], key, 1e6));
-    expect({ [type]: await cluster().evaluate('shard-a', hash, type, keys) }).toEqual({ [type]: [buckets, buckets] });
+    expect({ [type]: await cluster().evaluate('shard-a', hash, type, keys) }).toEqual({
+      [type]: [buckets, buckets],
+    });
   }
 });
 
 test('a shard that is down delays no read of another', async () => {
   await cluster().nodes.kill('b1');
   const waiting = ask('{ item(id: 20) { id } }');
-  expect(await ask('{ item(id: 1) { id } items(filter: { id: { eq: 1 } }) { totalCount } shops { totalCount } }')).toEqual({
+  expect(
+    await ask('{ item(id: 1) { id } items(filter: { id: { eq: 1 } }) { totalCount } shops { totalCount } }'),
+  ).toEqual({
     item: { id: '1' },
     items: { totalCount: 1 },
     shops: { totalCount: 3 },

@@ -12,7 +12,8 @@ beforeAll(async () => {
   await addTwins(gateway(), { count, bucketCount });
   const { nodes } = cluster();
   for (const node of nodes.names) {
-    const hasAll = async () => (await ask(`{ items(read: { node: "${node}" }) { totalCount } }`)).items.totalCount === count;
+    const hasAll = async () =>
+      (await ask(`{ items(read: { node: "${node}" }) { totalCount } }`)).items.totalCount === count;
     await waitFor(`${node} has its rows`, hasAll);
   }
 });
@@ -34,7 +35,8 @@ test('a named node answers for its shard, and leaders for the others', async () 
 test('lists and totals stay complete while buckets move', async () => {
   const moves = { areDone: false };
   const move = async () => {
-    for (let bucket = 10; bucket <= 21; bucket++) await cluster().moveBucket(bucket, bucket <= 15 ? 'shard-b' : 'shard-a');
+    for (let bucket = 10; bucket <= 21; bucket++)
+      await cluster().moveBucket(bucket, bucket <= 15 ? 'shard-b' : 'shard-a');
   };
   const lists = [
     'first: 200, orderBy: { field: NAME }',
@@ -45,17 +47,25 @@ test('lists and totals stay complete while buckets move', async () => {
     const expected = await readPages(gateway(), 'twins', args);
     while (!moves.areDone) {
       expect(await readPages(gateway(), 'items', args)).toEqual(expected);
-      expect(await readPages(gateway(), 'items', `${args}, read: { consistency: REPLICA }`)).toEqual(expected);
+      expect(await readPages(gateway(), 'items', `${args}, read: { consistency: REPLICA }`)).toEqual(
+        expected,
+      );
     }
   };
   await Promise.all([...lists.map(read), move().finally(() => (moves.areDone = true))]);
 });
 
-test.each([['shard-a', 3], ['shard-b', 4]])('leaders answer if the followers of %s have missed a move', async (shard, bucket) => {
+test.each([
+  ['shard-a', 3],
+  ['shard-b', 4],
+])('leaders answer if the followers of %s have missed a move', async (shard, bucket) => {
   const onFollowers = async (chunk: string) => {
-    for (const node of await followersOf(shard)) await cluster().nodes.evaluate(node, `local buckets = require('sharding.buckets') ${chunk}`);
+    for (const node of await followersOf(shard))
+      await cluster().nodes.evaluate(node, `local buckets = require('sharding.buckets') ${chunk}`);
   };
-  await onFollowers('local old = buckets.readable() buckets.current, buckets.readable = buckets.readable, function() return old end');
+  await onFollowers(
+    'local old = buckets.readable() buckets.current, buckets.readable = buckets.readable, function() return old end',
+  );
   await cluster().moveBucket(bucket, 'shard-b');
   const expected = await readPages(gateway(), 'twins', 'first: 200');
   expect(await readPages(gateway(), 'items', 'first: 200')).toEqual(expected);
@@ -66,8 +76,16 @@ test.each([['shard-a', 3], ['shard-b', 4]])('leaders answer if the followers of 
 test('a bookmark is served by a follower of its shard, and by the leader after a move', async () => {
   const { updateItem } = await ask('mutation { updateItem(input: { id: 4, code: "new" }) { bookmark } }');
   const readOn = async (node = '') =>
-    (await ask(`{ items(filter: { id: { eq: 4 } }, read: { node: "${node}", bookmark: "${updateItem.bookmark}" }) { answeredBy nodes { code } } }`)).items;
-  const [[ofA], [ofB], nodes] = [await followersOf('shard-a'), await followersOf('shard-b'), [{ code: 'new' }]];
+    (
+      await ask(
+        `{ items(filter: { id: { eq: 4 } }, read: { node: "${node}", bookmark: "${updateItem.bookmark}" }) { answeredBy nodes { code } } }`,
+      )
+    ).items;
+  const [[ofA], [ofB], nodes] = [
+    await followersOf('shard-a'),
+    await followersOf('shard-b'),
+    [{ code: 'new' }],
+  ];
   expect(await readOn(ofA)).toEqual({ answeredBy: ofA, nodes });
   await cluster().moveBucket(5, 'shard-b');
   expect(await readOn(ofB)).toEqual({ answeredBy: await cluster().leaderOf('shard-b'), nodes });

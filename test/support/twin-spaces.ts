@@ -18,13 +18,20 @@ export const twinSpaces = {
       { name: 'id', type: 'unsigned' },
       { name: 'title', type: 'string' },
     ],
-    rows: [[1, 'North'], [2, 'South'], [3, 'Empty']],
+    rows: [
+      [1, 'North'],
+      [2, 'South'],
+      [3, 'Empty'],
+    ],
   },
   items: { fields, sharding_key: ['id'] },
   twins: { fields },
 };
 
-export async function addTwins(gateway: TestGateway, { count, bucketCount }: Record<'count' | 'bucketCount', number>): Promise<void> {
+export async function addTwins(
+  gateway: TestGateway,
+  { count, bucketCount }: Record<'count' | 'bucketCount', number>,
+): Promise<void> {
   const random = new SeededRandom(1);
   const rows = Array.from({ length: count }, (_, index) => ({
     id: index + 1,
@@ -35,7 +42,10 @@ export async function addTwins(gateway: TestGateway, { count, bucketCount }: Rec
     shopId: random.pick([null, 1, 2]),
   }));
   for (let rest = 0; rest < bucketCount; rest++) {
-    const ofBucket = JSON.stringify(rows.filter(({ id }) => id % bucketCount === rest)).replaceAll(/"(\w+)":/g, '$1:');
+    const ofBucket = JSON.stringify(rows.filter(({ id }) => id % bucketCount === rest)).replaceAll(
+      /"(\w+)":/g,
+      '$1:',
+    );
     await gateway.ask(`mutation {
       addItems(input: { items: ${ofBucket} }) { bookmark }
       addTwins(input: { twins: ${ofBucket} }) { bookmark }
@@ -44,13 +54,19 @@ export async function addTwins(gateway: TestGateway, { count, bucketCount }: Rec
 }
 
 /** All pages of a list, with their totals and cursors. */
-export async function readPages(gateway: TestGateway, list: string, args: string): Promise<readonly unknown[]> {
-  const [bound, hasMore, next] = args.includes('last:') ? (['before', 'hasPreviousPage', 'startCursor'] as const) : (['after', 'hasNextPage', 'endCursor'] as const);
+export async function readPages(
+  gateway: TestGateway,
+  list: string,
+  args: string,
+): Promise<readonly unknown[]> {
+  const [bound, hasMore, next] = args.includes('last:')
+    ? (['before', 'hasPreviousPage', 'startCursor'] as const)
+    : (['after', 'hasNextPage', 'endCursor'] as const);
   const query = `query ($cursor: String) { page: ${list}(${args}, ${bound}: $cursor) {
     totalCount nodes { id } pageInfo { hasNextPage hasPreviousPage startCursor endCursor }
   } }`;
   const pages = [];
-  for (let cursor: unknown = null; ; ) {
+  for (let cursor: unknown = null; ;) {
     const { page } = Object(await gateway.ask(query, { cursor }));
     pages.push(page);
     if (page.pageInfo[hasMore] !== true) return pages;

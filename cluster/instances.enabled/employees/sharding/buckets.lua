@@ -32,8 +32,10 @@ function buckets.of_text(text, count)
     return digest.crc32(text) % (count or buckets.count()) + 1
 end
 
+-- The text of a value as it is read from a tuple. That of a parsed double would be its address.
 local function text_of(value)
-    return tostring(type(value) == 'number' and math.abs(value) >= FIRST_CDATA and box.tuple.new({value})[1] or value)
+    local can_differ = type(value) == 'cdata' or (type(value) == 'number' and math.abs(value) >= FIRST_CDATA)
+    return tostring(can_differ and box.tuple.new({value})[1] or value)
 end
 
 -- `row` has the stored values by field number. For a space with `bucket_number`, this works without `sharding`, too.
