@@ -10,13 +10,22 @@ const count = 1500;
 
 beforeAll(async () => {
   await addTwins(gateway(), { count, bucketCount });
-  const { nodes } = cluster();
-  for (const node of nodes.names) {
-    const hasAll = async () =>
-      (await ask(`{ items(read: { node: "${node}" }) { totalCount } }`)).items.totalCount === count;
-    await waitFor(`${node} has its rows`, hasAll);
-  }
+  await waitForFollowers();
 });
+
+async function waitForFollowers(): Promise<void> {
+  const signature =
+    'local sum = 0 for id, lsn in pairs(box.info.vclock) do sum = sum + (id > 0 and lsn or 0) end return sum';
+  for (const shard of cluster().shards) {
+    const wanted = Number(await cluster().evaluate(shard, signature));
+    for (const node of await followersOf(shard)) {
+      await waitFor(
+        `${node} has caught up`,
+        async () => Number(await cluster().nodes.evaluate(node, signature)) >= wanted,
+      );
+    }
+  }
+}
 
 async function followersOf(shard: string): Promise<readonly string[]> {
   const leader = await cluster().leaderOf(shard);
@@ -63,10 +72,14 @@ test.each([
     for (const node of await followersOf(shard))
       await cluster().nodes.evaluate(node, `local buckets = require('sharding.buckets') ${chunk}`);
   };
-  await onFollowers(
-    'local old = buckets.readable() buckets.current, buckets.readable = buckets.readable, function() return old end',
-  );
+  await waitForFollowers();
+  // They keep the state in the middle of the move.
+  await onFollowers(`
+    local old = table.copy(buckets.readable())
+    old.strays = old.has[${bucket}] and old.strays or {${bucket}, unpack(old.strays)}
+    buckets.current, buckets.readable = buckets.readable, function() return old end`);
   await cluster().moveBucket(bucket, 'shard-b');
+  await waitForFollowers();
   const expected = await readPages(gateway(), 'twins', 'first: 200');
   expect(await readPages(gateway(), 'items', 'first: 200')).toEqual(expected);
   expect(await readPages(gateway(), 'items', 'first: 200, read: { consistency: REPLICA }')).toEqual(expected);
