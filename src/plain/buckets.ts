@@ -68,16 +68,15 @@ export const bucketIn = (tuple: Tuple, field: number): number => Number(decodeVa
 export function isPlacedBy({ key, bucketField, bucketCount }: Placement, tuple: Tuple): boolean {
   const texts = key.flatMap((field) => hashedTextOf(tuple[field]) ?? []);
   return (
-    texts.length === key.length &&
-    bucketOfText(Buffer.concat(texts), bucketCount) === bucketIn(tuple, bucketField)
+    texts.length === key.length && bucketOfText(texts.join(''), bucketCount) === bucketIn(tuple, bucketField)
   );
 }
 
 /** Null if a sharding key cannot have the value. */
-function hashedTextOf(field: Buffer | undefined): Buffer | null {
+function hashedTextOf(field: Buffer | undefined): string | null {
   const value = decodeValue(field);
-  if (typeof value === 'string' || Buffer.isBuffer(value)) return Buffer.from(value);
-  if (value instanceof Extension) return Buffer.from(value.text);
+  if (typeof value === 'string' || Buffer.isBuffer(value)) return String(value);
+  if (value instanceof Extension) return value.text;
   if (typeof value === 'bigint') return luaTextOf(String(value), { type: 'integer' });
   return typeof value === 'number' ? luaTextOf(value, { type: 'number' }) : null;
 }

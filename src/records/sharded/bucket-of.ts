@@ -31,7 +31,7 @@ export function bucketOfFilter(
 }
 
 /** What Lua's `tostring` makes of a field of a tuple. */
-export function luaTextOf(value: StoredValue, { type }: SpaceField): string {
+export function luaTextOf(value: StoredValue, { type }: Pick<SpaceField, 'type'>): string {
   if (type === 'string') return String(value);
   if (type === 'uuid') return String(value).toLowerCase();
   const number = Number(value);
