@@ -2,6 +2,7 @@ import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
 import type { OwnOperationContext } from '../operations/resolver.js';
 import { ChangeFeed } from '../records/changes/feed.js';
+import type { ChangesContext } from '../records/changes/schema.js';
 import { ShardedFeed } from '../records/changes/sharded-feed.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
@@ -25,7 +26,7 @@ export interface GatewayContext
   extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
   readonly shards: Shards;
-  readonly changes: ChangeFeed;
+  readonly changes: ChangesContext['changes'];
 }
 
 /** What a transport knows of an operation before it is parsed. */

@@ -1,0 +1,38 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { beginning, CursorExpiredError, onlyPosition } from '../../../src/records/changes/position.js';
+import { ShardedFeed } from '../../../src/records/changes/sharded-feed.js';
+import { findSpace } from '../../../src/records/space.js';
+import { BucketRouter } from '../../../src/shards/bucket-router.js';
+import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
+import { ManualClock } from '../../support/manual-clock.js';
+import { spaces } from '../../support/spaces.js';
+
+afterEach(() => void vi.useRealTimers());
+
+test('a shard that the gateway does not know ends a subscription, and the calls to the others', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const clock = new ManualClock();
+  const replicaSet = new FakeReplicaSet(clock);
+  const { log } = replicaSet.records.space('employees');
+  log.entries.push(['', 2, 2e15, 'link', ['b', 0]]);
+  log.append(null, [7, 'Ann', 'Developer', 1]);
+  const shards = { ...unsharded(replicaSet), all: [{ name: 'a', replicaSet }] };
+  const feed = new ShardedFeed(new BucketRouter(shards, 30, clock), clock);
+  const events = feed.subscribe(
+    findSpace('employees', spaces),
+    new Map([['a', beginning]]),
+    (_, positions) => [...positions.keys()],
+  );
+
+  expect((await events.next()).value).toEqual(['a', 'b']);
+  vi.advanceTimersByTime(10_000);
+  await expect(events.next()).rejects.toThrow(CursorExpiredError);
+  expect(replicaSet.calls[0]?.signal?.aborted).toBe(true);
+});
+
+test('a gateway without sharding continues from the cursor of one shard, but not of two', () => {
+  const position = { number: 3, at: 4 };
+  const positions = new Map([['a', position]]);
+  expect(onlyPosition(positions)).toBe(position);
+  expect(() => onlyPosition(positions.set('b', position))).toThrow(CursorExpiredError);
+});
