@@ -66,6 +66,8 @@ function outcomes.configure(given)
 end
 
 local last_applied_at = 0
+-- The highest `applied_at` of a removed outcome: the newest one can leave with its bucket.
+local last_removed = 0
 
 -- Nil in a cluster without sharding.
 local function of_buckets()
@@ -86,7 +88,7 @@ local function newest_in(requests)
 end
 
 local function newest_applied_at()
-    return math.max(newest_in(ownership.requests()), newest_in(of_buckets()))
+    return math.max(newest_in(ownership.requests()), newest_in(of_buckets()), last_removed)
 end
 
 -- Returns `applied_at` for the next write: the wall clock in milliseconds, but above all earlier values. The caller
@@ -104,14 +106,18 @@ function outcomes.restamp(row)
     return row:update({{'=', 4, applied_at}, {'=', 5, applied_at + row[5] - row[4]}})
 end
 
-local function restamp_received(_, row)
-    return row ~= nil and buckets.moving() == 'receive' and outcomes.restamp(row) or row
+local function before_replace(old, row)
+    if row == nil then
+        last_removed = math.max(last_removed, old and tonumber(old.applied_at) or 0)
+        return nil
+    end
+    return buckets.moving() == 'receive' and outcomes.restamp(row) or row
 end
 
 -- Must be called before a bucket arrives: with the `applied_at` of another shard, its outcomes could expire at once.
-function outcomes.watch_arrivals()
+function outcomes.watch_moves()
     if of_buckets() ~= nil and #of_buckets():before_replace() == 0 then
-        of_buckets():before_replace(restamp_received)
+        of_buckets():before_replace(before_replace)
     end
 end
 
@@ -131,19 +137,17 @@ function outcomes.find(id, bucket)
     return found
 end
 
-local function begins_after(requests, applied_at)
-    local oldest = requests and requests.index.applied_at:min()
-    return oldest ~= nil and applied_at < oldest.applied_at
-end
-
 -- True if this node has applied the write. Outcomes are added and removed in the order of `applied_at`, so a write that
--- is older than all remaining outcomes was applied too.
+-- is older than all remaining outcomes was applied too. Those of buckets also leave out of order, so the newest one decides.
 function outcomes.has(id, applied_at)
     local requests = ownership.requests()
     if requests == nil then
         return false
+    elseif of_buckets() ~= nil then
+        return applied_at <= newest_applied_at()
     end
-    return outcomes.find(id) ~= nil or begins_after(requests, applied_at) or begins_after(of_buckets(), applied_at)
+    local oldest = requests.index.applied_at:min()
+    return requests:get(id) ~= nil or (oldest ~= nil and applied_at < oldest.applied_at)
 end
 
 local function exceeds(fraction)
@@ -213,8 +217,6 @@ local function take_sample()
     local now = clock.monotonic()
     local last = samples[#samples] or {seen_at = -math.huge, applied_at = -1}
     local applied_at = newest_applied_at()
-    -- The newest outcome can leave with its bucket. Later ones must still be above every sample.
-    last_applied_at = math.max(last_applied_at, applied_at)
     -- The interval keeps the list at a few hundred samples with any TTL.
     if applied_at > last.applied_at and now - last.seen_at >= math.max(1, settings.ttl / 100) then
         table.insert(samples, {seen_at = now, applied_at = applied_at})
@@ -271,8 +273,8 @@ local function sweep(requests)
 end
 
 local function sweep_all()
-    -- A new leader can receive the rest of a bucket.
-    outcomes.watch_arrivals()
+    -- On every node: a new leader can receive the rest of a bucket.
+    outcomes.watch_moves()
     local has_more = sweep(ownership.requests())
     return sweep(of_buckets()) or has_more
 end

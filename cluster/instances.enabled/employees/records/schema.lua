@@ -1,6 +1,7 @@
 -- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
 -- start at once, a leader can fail between two steps, and a later version can add an index.
 local buckets = require('sharding.buckets')
+local earlier_outcomes = require('sharding.earlier_outcomes')
 local enums = require('records.enums')
 local fiber = require('fiber')
 local globals = require('records.globals')
@@ -51,7 +52,7 @@ local function ensure_requests()
     requests:create_index('applied_at', {parts = {'applied_at', 'id'}, if_not_exists = true})
     if buckets.is_on() then
         write_spaces.ensure()
-        outcomes.watch_arrivals()
+        outcomes.watch_moves()
     end
 end
 
@@ -200,6 +201,9 @@ function schema.ensure(function_names, renamed)
     enums.check_rows(declared, found)
     report(found)
     migrate()
+    if not earlier_outcomes.copy_for_existing(declared) then
+        return false
+    end
     ensured = declared
     return #found == 0 and not has_differences and next(spaces.differences()) == nil and shard.is_prepared()
 end

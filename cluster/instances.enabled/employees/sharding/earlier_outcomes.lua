@@ -53,4 +53,14 @@ function earlier_outcomes.copy(name)
     return is_done
 end
 
+-- The same for the spaces that other programs create, while this shard has no bucket.
+function earlier_outcomes.copy_for_existing(declared)
+    for name, space in pairs(buckets.is_on() and next(buckets.readable().has) == nil and declared or {}) do
+        if space.bucket_field ~= nil and not space.is_read_only and not earlier_outcomes.copy(name) then
+            return false
+        end
+    end
+    return true
+end
+
 return earlier_outcomes
