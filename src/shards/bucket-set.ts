@@ -1,6 +1,6 @@
 /** An immutable set of buckets. Nodes and gateways send it as ascending ranges: `1-1500,1502`. */
 export class BucketSet {
-  static readonly empty = new BucketSet([]);
+  static readonly empty: BucketSet = new this([]);
   /** Ascending: the first bucket of each range, and the one behind its last. */
   readonly #edges: readonly number[];
 
