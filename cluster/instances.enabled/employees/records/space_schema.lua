@@ -173,7 +173,7 @@ end
 local function check_references(space, field)
     local existing = box.space[space.name]
     local format = existing:format()
-    if not (format[field.number] or {}).has_unchecked_rows then
+    if field.references == nil or not (format[field.number] or {}).has_unchecked_rows then
         return nil
     end
     local message = contradictions.in_reference(space, field)

@@ -85,6 +85,19 @@ local function guard(old, new)
     end
 end
 
+-- A move that is cut off ends only when both leaders can ask each other.
+local function locate_partners()
+    local names = {}
+    for _, state in ipairs({'sending', 'receiving'}) do
+        for _, row in box.space._bucket.index.status:pairs(state) do
+            names[row[3] or ''] = true
+        end
+    end
+    for name in pairs(names) do
+        vshard.locate_leader(name)
+    end
+end
+
 local function tend()
     if samples.take(spaces.declared) then
         spaces.invalidate()
@@ -96,6 +109,7 @@ local function tend()
     elseif box.space._bucket.is_sync then
         vshard.skip_wait_for_members()
         founding.pin_home()
+        locate_partners()
     end
     for bucket in pairs(table.copy(arrived)) do
         backfill.fill_defaults(bucket)

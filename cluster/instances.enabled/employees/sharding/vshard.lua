@@ -96,6 +96,14 @@ function vshard.skip_wait_for_members()
     end
 end
 
+-- vshard keeps calling the last leader of a shard while its connection is open, as after a freeze or a power failure.
+function vshard.locate_leader(name)
+    local other = (storage.internal.replicasets or {})[name]
+    if other ~= nil then
+        other:locate_master()
+    end
+end
+
 -- While one leader is paused, the rebalancer plans no move in the whole cluster.
 function vshard.pause_rebalancer()
     if not is_paused then
