@@ -4,6 +4,8 @@
 -- tells it, else that of its idempotency key. If the rows are on another shard than the key, that outcome is FORWARDED and
 -- names their bucket. Every retry then follows it there, even if it would now write other rows.
 local buckets = require('sharding.buckets')
+local clock = require('clock')
+local fiber = require('fiber')
 local outcomes = require('records.outcomes')
 local targets = require('sharding.targets')
 local write_spaces = require('sharding.write_spaces')
@@ -18,8 +20,8 @@ local UNMARKED = {
     status = 'not_applied', code = 'UNSUPPORTED', message = 'Other shards have a part of the rows: restart the gateway with this config.yaml',
 }
 
--- The ids of the requests in progress. Two attempts can store their outcomes in different spaces, where no index compares them.
-local is_running = {}
+-- {id -> condition} of the requests in progress. Two attempts can store their outcomes in different spaces, where no index compares them.
+local running = {}
 
 local function any(list, matches)
     for _, item in ipairs(list) do
@@ -104,8 +106,10 @@ end
 
 -- Returns the reply of `run(write)`, or why this shard does not run the write. `replay(write)` returns a stored reply, or nil.
 function placement.run(request, write, run, replay)
-    if is_running[write.id] then
-        return RUNNING
+    if running[write.id] ~= nil then
+        running[write.id]:wait(math.max(0, write.expires_at - clock.monotonic()))
+        -- Not another attempt: the deadline can have passed, and the leadership ended.
+        return replay(write) or RUNNING
     elseif request.bucket == nil and not any(write.targets, targets.involves_shards) then
         return buckets.is_home() and run(write) or buckets.wrong_bucket()
     elseif write_spaces.find(write_spaces.OUTCOMES) == nil then
@@ -115,9 +119,10 @@ function placement.run(request, write, run, replay)
     end
     local held = {}
     write.bucket = request.bucket or first_bucket(request, write.targets)
-    is_running[write.id] = true
+    running[write.id] = fiber.cond()
     local done, reply = pcall(run_placed, request, write, held, run)
-    is_running[write.id] = nil
+    running[write.id]:broadcast()
+    running[write.id] = nil
     for bucket in pairs(held) do
         buckets.release(bucket)
     end
