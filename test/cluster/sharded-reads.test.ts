@@ -41,14 +41,15 @@ test.each([
   await expectSamePages(`last: 190, ${args}`);
 });
 
-test('relations lead into a sharded space and out of it', async () => {
-  const through = (list: string) =>
-    ask(`{ shops(filter: { ${list}: { rank: { eq: 2 }, shop: { title: { ne: "North" } } } }) { nodes {
+const shopsWith = (list: string) =>
+  ask(`{ shops(filter: { ${list}: { rank: { eq: 2 }, shop: { title: { ne: "North" } } } }) { nodes {
       title list: ${list}(first: 20) { totalCount nodes { id shop { title } } }
     } } }`);
-  const expected = await through('twins');
+
+test('relations lead into a sharded space and out of it', async () => {
+  const expected = await shopsWith('twins');
   expect(expected.shops.nodes).toMatchObject([{ title: 'South' }]);
-  expect(await through('items')).toEqual(expected);
+  expect(await shopsWith('items')).toEqual(expected);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startShardNodes } from '../../tools/testkit/sharded-nodes.js';
 import { bucketCount, ShardedCluster, useShardedGateway } from '../support/sharded-cluster.js';
-import { readPages } from '../support/twin-spaces.js';
+import { readPages, readWhileMoving } from '../support/twin-spaces.js';
 
 /* Spaces of another program. Their ids lack the sharding key, and the declaration lacks the collation of `name`. */
 
@@ -56,7 +56,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.nodes.stop());
 const gateway = useShardedGateway(() => cluster);
 
-test('a hash index serves totals, but no list', async () => {
+test('a hash index serves no list, but another index of its space does', async () => {
   await expect(gateway().ask('{ hashes { nodes { id } } }')).rejects.toMatchObject({
     codes: ['NOT_AVAILABLE'],
   });
@@ -73,27 +73,17 @@ test('a filter has a budget on each shard', async () => {
 });
 
 test('scans of vinyl, long counts and reads by id are complete while buckets move', async () => {
-  const moves = { areDone: false };
-  const move = async () => {
-    for (let bucket = 12; bucket <= 19; bucket++)
-      await cluster.moveBucket(bucket, bucket <= 15 ? 'shard-b' : 'shard-a');
-  };
   const rows = Array.from({ length: 1500 }, (_, index) => ({ id: String(index + 1) }));
   const list = async () => {
     const pages = (await readPages(gateway(), 'disks', 'first: 200, orderBy: { field: NAME }')).map(Object);
     expect(pages.flatMap(({ nodes }) => nodes)).toEqual(rows);
     expect(new Set(pages.map(({ totalCount }) => totalCount))).toEqual(new Set([1500]));
   };
-  const count = async () =>
-    expect(await gateway().ask('{ crowds(filter: { name: { contains: "E" } }) { totalCount } }')).toEqual({
-      crowds: { totalCount: 15_000 },
-    });
+  const total = '{ crowds(filter: { name: { contains: "E" } }) { totalCount } }';
+  const count = async () => expect(await gateway().ask(total)).toEqual({ crowds: { totalCount: 15_000 } });
   const find = async () => {
     const fields = rows.slice(0, 10).map(({ id }) => `row${id}: disk(id: ${id}) { id }`);
     expect(Object.values(Object(await gateway().ask(`{ ${fields.join(' ')} }`)))).toEqual(rows.slice(0, 10));
   };
-  const repeat = async (read: () => Promise<void>) => {
-    while (!moves.areDone) await read();
-  };
-  await Promise.all([...[list, count, find].map(repeat), move().finally(() => (moves.areDone = true))]);
+  await readWhileMoving(cluster, [list, count, find]);
 });

@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { bucketCount, useShardedCluster, useShardedGateway } from '../support/sharded-cluster.js';
-import { addTwins, readPages, twinSpaces } from '../support/twin-spaces.js';
+import { addTwins, readPages, readWhileMoving, twinSpaces } from '../support/twin-spaces.js';
 
 const cluster = useShardedCluster({ spaces: twinSpaces, nodesPerShard: 3 });
 const gateway = useShardedGateway(cluster, { REQUEST_TIMEOUT_MS: '30000' });
@@ -42,26 +42,21 @@ test('a named node answers for its shard, and leaders for the others', async () 
 });
 
 test('lists and totals stay complete while buckets move', async () => {
-  const moves = { areDone: false };
-  const move = async () => {
-    for (let bucket = 10; bucket <= 21; bucket++)
-      await cluster().moveBucket(bucket, bucket <= 15 ? 'shard-b' : 'shard-a');
-  };
   const lists = [
     'first: 200, orderBy: { field: NAME }',
     'last: 200, filter: { code: { contains: "B" } }',
     'first: 200, orderBy: { field: PRICE, thenBy: { field: CODE } }, filter: { rank: { ne: 2 } }',
   ];
-  const read = async (args: string) => {
+  const reads = lists.map(async (args) => {
     const expected = await readPages(gateway(), 'twins', args);
-    while (!moves.areDone) {
+    return async () => {
       expect(await readPages(gateway(), 'items', args)).toEqual(expected);
       expect(await readPages(gateway(), 'items', `${args}, read: { consistency: REPLICA }`)).toEqual(
         expected,
       );
-    }
-  };
-  await Promise.all([...lists.map(read), move().finally(() => (moves.areDone = true))]);
+    };
+  });
+  await readWhileMoving(cluster(), await Promise.all(reads));
 });
 
 test.each([

@@ -1,5 +1,6 @@
 import { SeededRandom } from '../../tools/testkit/random.js';
 import type { TestGateway } from './gateway.js';
+import type { ShardedCluster } from './sharded-cluster.js';
 
 /* The sharded `items` and the unsharded `twins` have the same rows, so every list must be the same in both. */
 
@@ -72,4 +73,20 @@ export async function readPages(
     if (page.pageInfo[hasMore] !== true) return pages;
     cursor = page.pageInfo[next];
   }
+}
+
+/** Repeats each read while ten buckets change between the two shards. */
+export async function readWhileMoving(
+  cluster: ShardedCluster,
+  reads: readonly (() => Promise<void>)[],
+): Promise<void> {
+  const moves = { areDone: false };
+  const move = async () => {
+    for (let bucket = 11; bucket <= 20; bucket++)
+      await cluster.moveBucket(bucket, bucket <= 15 ? 'shard-b' : 'shard-a');
+  };
+  const repeat = async (read: () => Promise<void>) => {
+    while (!moves.areDone) await read();
+  };
+  await Promise.all([...reads.map(repeat), move().finally(() => (moves.areDone = true))]);
 }
