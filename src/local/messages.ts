@@ -41,7 +41,7 @@ export function renderSummary(
           ['WebSocket', `${url.replace('http', 'ws')}/graphql`],
           ['Readiness', `${url}/readyz`],
         ]),
-    ...views.flatMap((view) => describeReplicaSet(view, pids)),
+    ...describeNodes(views, pids),
     ['Tarantool', describeTarantool(tarantool)],
     ['Data', dataDir],
   ];
@@ -58,18 +58,25 @@ export function renderSummary(
   ].join('\n');
 }
 
-function describeReplicaSet(view: NamedView, pids: Summary['pids']): string[][] {
-  const nodes = alignColumns(
-    view.nodes.map(({ name, uri, status }) => [
-      name,
-      uri,
-      name === view.leader ? 'leader' : (status?.role ?? 'starting'),
-      pids.has(name) ? `process ${pids.get(name)}` : 'not running',
-    ]),
+function describeNodes(views: Summary['views'], pids: Summary['pids']): string[][] {
+  const lines = alignColumns(
+    views.flatMap(({ nodes, leader }) =>
+      nodes.map(({ name, uri, status }) => [
+        name,
+        uri,
+        name === leader ? 'leader' : (status?.role ?? 'starting'),
+        pids.has(name) ? `process ${pids.get(name)}` : 'not running',
+      ]),
+    ),
   );
-  const under = (heading: string) => nodes.map((line, index) => [index === 0 ? heading : '', line]);
-  if (view.shard !== null) return under(view.shard);
-  return [...under('Nodes'), ['Leader', view.leader === null ? 'none' : `${view.leader}, term ${view.term}`]];
+  const headings = views.flatMap(({ shard, nodes }) =>
+    nodes.map((_, index) => (index === 0 ? (shard ?? 'Nodes') : '')),
+  );
+  const leaders = views.map(({ leader, term }) => (leader === null ? 'none' : `${leader}, term ${term}`));
+  return [
+    ...lines.map((line, index) => [headings[index] ?? '', line]),
+    [views.length === 1 ? 'Leader' : 'Leaders', leaders.join('; ')],
+  ];
 }
 
 /** For a start, and for each change afterwards. */

@@ -98,7 +98,7 @@ test('a saved field and a saved space reach all shards', async () => {
   });
   expect(output).toMatch(/^Reloaded/);
   for (const id of ids)
-    await place.query(`mutation { updateBook(id: ${id}, input: { genre: "novel" }) { bookmark } }`);
+    await place.query(`mutation { updateBook(input: { id: ${id}, genre: "novel" }) { bookmark } }`);
   expect(
     await place.query('{ books(filter: { genre: { eq: "novel" } }) { totalCount } films { totalCount } }'),
   ).toEqual({
