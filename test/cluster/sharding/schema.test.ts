@@ -1,0 +1,179 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { Adjust } from '../../../tools/testkit/private-config.js';
+import { groupByShard, startShardNodes, withSharding } from '../../../tools/testkit/sharded-nodes.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { TestCluster, withSettings } from '../../support/cluster.js';
+import { startGateway } from '../../support/gateway.js';
+import { bucketCount, ShardedCluster } from '../../support/sharded-cluster.js';
+
+// One story: `shard-b` has the rows, and `shard-a`, the first by name, joins it.
+const id = { name: 'id', type: 'unsigned' };
+const fields = [id, { name: 'parent_id', type: 'unsigned', is_nullable: true }];
+const notes = { fields: [id], rows: [[1]] };
+const plain = {
+  fields,
+  rows: [
+    [1, 2],
+    [2, 1],
+    [3, 33],
+  ],
+};
+const orders = { ...plain, sharding_key: ['id'] };
+const state = { name: 'state', type: 'string', values: ['fresh', 'paid'], default: 'fresh', index: true };
+const extended = { ...orders, fields: [...fields, state] };
+
+let cluster: ShardedCluster;
+
+const configuration =
+  (spaces: object, sharding: object | null = {}): Adjust =>
+  (config) => {
+    groupByShard(config);
+    withSettings({ spaces: { notes, ...spaces } })(config);
+    if (sharding) withSharding({ bucket_count: bucketCount, rebalancer_mode: 'off', ...sharding })(config);
+  };
+
+async function reload(adjust: Adjust, names = cluster.nodes.names): Promise<void> {
+  await cluster.nodes.reconfigure(adjust);
+  for (const name of names) await cluster.nodes.evaluate(name, "require('config'):reload()");
+}
+
+async function restart(adjust: Adjust): Promise<void> {
+  await cluster.nodes.reconfigure(adjust);
+  await cluster.nodes.kill('b1');
+  await cluster.nodes.restart('b1');
+  await waitForSchema('b1');
+}
+
+async function ask(query: string): Promise<unknown> {
+  const gateway = await startGateway(cluster.nodes);
+  return gateway.ask(query).finally(() => gateway.stop());
+}
+
+const waitForSchema = (node: string) =>
+  waitFor(`${node} has its schema`, () =>
+    cluster.nodes.evaluate(node, "return require('records.schema').is_ensured()"),
+  );
+const eventually = (read: () => Promise<unknown>) => expect.poll(read, { timeout: 20_000 });
+const stored = (node: string, space = 'orders') =>
+  cluster.nodes.evaluate(node, 'return box.space[...]:select()', space);
+const bucketsOn = async (node: string) => (await cluster.nodes.status(node)).buckets;
+const problemsOn = async (node: string) =>
+  (await cluster.nodes.status(node)).declarationProblems?.map(({ message }) => message) ?? [];
+
+beforeAll(async () => {
+  cluster = new ShardedCluster(
+    await TestCluster.prepare({ names: ['b1'], adjust: configuration({ orders: plain }, null) }),
+  );
+  await startShardNodes(cluster.nodes, ['b1']);
+  await waitForSchema('b1');
+});
+afterAll(() => cluster.nodes.stop());
+
+test('a replica set with rows takes all buckets, and stores them in its rows without logging a change', async () => {
+  const log = await stored('b1', 'records.changes');
+  await restart(configuration({ orders }));
+  expect(await bucketsOn('b1')).toMatchObject({ readable: '1-30', active: 30, preparing: null });
+  expect(await stored('b1')).toEqual([
+    [1, 2, 2],
+    [2, 1, 3],
+    [3, 33, 4],
+  ]);
+  expect(await stored('b1', 'records.changes')).toEqual(log);
+});
+
+test('another program cannot add a row without a bucket', async () => {
+  const insert = 'return (pcall(box.space.orders.insert, box.space.orders, {9, 1, box.NULL}))';
+  expect(await cluster.nodes.evaluate('b1', insert)).toBe(false);
+});
+
+test('a leader with the old config.yaml stores the bucket of a new row', async () => {
+  await restart(configuration({ orders: plain }, null));
+  await ask('mutation { addOrder(input: {id: 4, parentId: 1}) { order { id } } }');
+  expect(await stored('b1')).toContainEqual([4, 1, 5]);
+  await restart(configuration({ orders }));
+});
+
+test('a new shard creates neither buckets nor first rows, and stores later fields behind the bucket', async () => {
+  const { nodes } = cluster;
+  await cluster.addShard('shard-a');
+  expect(await bucketsOn('a1')).toMatchObject({ readable: '', target: 15 });
+  expect([await stored('a1'), await stored('a1', 'notes')]).toEqual([[], []]);
+  await nodes.reconfigure(configuration({ orders: extended }));
+  await nodes.kill('a1');
+  await nodes.wipe('a1');
+  await nodes.restart('a1');
+  await waitForSchema('a1');
+  await cluster.moveBucket(3, 'shard-a');
+  await eventually(() => stored('a1')).toEqual([[2, 1, 3, 'fresh']]);
+});
+
+test('a later field is written, read and sorted on all shards', async () => {
+  await reload(configuration({ orders: extended }), ['b1']);
+  await waitForSchema('b1');
+  await ask(`mutation {
+    addOrder(input: {id: 32, state: paid}) { order { id } }
+    updateOrder(input: {id: 1, state: paid}) { order { id } }
+  }`);
+  const nodes = [
+    ['2', 'fresh'],
+    ['3', 'fresh'],
+    ['4', 'fresh'],
+    ['1', 'paid'],
+    ['32', 'paid'],
+  ];
+  expect(await ask('{ orders(orderBy: {field: STATE}) { nodes { id state } } }')).toEqual({
+    orders: { nodes: nodes.map((row) => ({ id: row[0], state: row[1] })) },
+  });
+});
+
+test('a later reference is not reported for a row on another shard', async () => {
+  const parent = { ...fields[1], references: 'orders' };
+  await reload(configuration({ orders: { ...orders, fields: [id, parent, state] } }));
+  await Promise.all(cluster.nodes.names.map(waitForSchema));
+  expect(await problemsOn('a1')).toEqual([]);
+  expect(await problemsOn('b1')).toEqual(['parent_id of row 3 refers to no row of orders']);
+  await cluster.nodes.evaluate('b1', 'box.space.orders:delete(3)');
+  await eventually(() => problemsOn('b1')).toEqual([]);
+});
+
+test.each([
+  ['removed', { orders: { fields: extended.fields } }, 'its rows are spread over the shards'],
+  [
+    'added to a space with rows',
+    { orders: extended, notes: { ...notes, sharding_key: ['id'] } },
+    'needs all buckets',
+  ],
+])('a sharding key that is %s is a problem, and no bucket leaves', async (_, spaces, problem) => {
+  await reload(configuration(spaces), ['b1']);
+  await waitForSchema('b1');
+  expect(await problemsOn('b1')).toEqual([expect.stringContaining(problem)]);
+  const send =
+    "local _, first, second = pcall(vshard.storage.bucket_send, 2, 'shard-a') return tostring(second or first)";
+  expect(await cluster.nodes.evaluate('b1', send)).toContain('Bucket 2 cannot move now');
+});
+
+test('the first rows of a later space are inserted on their shards', async () => {
+  await reload(
+    configuration({
+      orders: extended,
+      items: { fields: [id], sharding_key: ['id'], rows: [[null], [null]] },
+    }),
+  );
+  await eventually(async () => [await stored('b1', 'items'), await stored('a1', 'items')]).toEqual([
+    [[1, 2]],
+    [[2, 3]],
+  ]);
+});
+
+test('the weight 0 drains a shard', async () => {
+  await reload((config) => {
+    configuration(
+      { orders: extended, items: { fields: [id], sharding_key: ['id'] } },
+      { rebalancer_mode: 'auto' },
+    )(config);
+    Object(config['groups']).group001.replicasets['shard-a'].sharding = { weight: 0 };
+  });
+  await eventually(() => bucketsOn('b1')).toMatchObject({ readable: '1-30', target: 30 });
+  await eventually(() => stored('a1')).toEqual([]);
+  expect(await stored('b1')).toHaveLength(4);
+});
