@@ -93,8 +93,10 @@ test('a subscription finds a shard that is added, but never its changes from an 
   const live = await follow([gateway()], notes);
   await cluster().addShard('shard-c');
   await write(7);
-  await cluster().moveBucket(7, 'shard-c');
+  const finish = await cluster().pauseMove(7, 'shard-c', 'sent');
+  const [listedMeanwhile] = await Promise.all([follow([gateway()], notes), finish()]);
   await write(7);
+  await expectChanges(listedMeanwhile, 1);
   await expectChanges(live, 2);
 
   await cluster().moveBucket(7, 'shard-a');

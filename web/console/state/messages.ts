@@ -44,11 +44,12 @@ function inShards(all: readonly { readonly shard: string | null }[]): string {
   return names.length === 0 ? '' : ` in ${names.join(', ')}`;
 }
 
-/** Null if no request has to wait for a leader. A shard that has never reported is usually new, and has no data. */
+/** Null if no request has to wait for a leader. None waits for a shard without buckets. */
 export function describeLeaderless(snapshot: Snapshot | null): string | null {
-  const leaderless = (snapshot?.topologies ?? []).filter(
-    ({ leader, shard, buckets }) => leader === null && (shard === null || (buckets?.active ?? 0) > 0),
-  );
+  const all = snapshot?.topologies ?? [];
+  const led = all.flatMap(({ leader, buckets }) => (leader && buckets) ?? []);
+  if (led.reduce((sum, { active }) => sum + active, 0) === led[0]?.total) return null;
+  const leaderless = all.filter(({ leader }) => leader === null);
   return leaderless.length === 0 ? null : `no leader${inShards(leaderless)}`;
 }
 
