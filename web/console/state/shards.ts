@@ -18,6 +18,7 @@ export function progressOf(topologies: readonly TopologyState[]) {
   return {
     total: all[0].total,
     placed: all.reduce((sum, { active, target }) => sum + Math.min(active, target), 0),
-    isMoving: all.some(({ sending, receiving }) => sending + receiving > 0),
+    // Most polls fall between two buckets, and see only the garbage of the last one.
+    isMoving: all.some(({ sending, receiving, garbage }) => sending + receiving + garbage > 0),
   };
 }

@@ -32,7 +32,7 @@ function Progress({ topologies }: { topologies: readonly TopologyState[] }) {
   const { placed, total, isMoving } = progress;
   return (
     <label class="moving muted" data-testid="moving">
-      {isMoving && 'Moving data: '}
+      {isMoving && placed < total && 'Moving data: '}
       {formatCount(placed)} of {formatCount(total)} buckets in place
       {placed < total && <progress value={placed} max={total} />}
     </label>
