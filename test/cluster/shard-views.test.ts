@@ -17,7 +17,6 @@ async function run(...args: readonly string[]) {
     CLUSTER_CONFIG: cluster().nodes.definition.path,
   });
   const exit = await command.exit();
-  console.log(command.output); // DEBUG
   return { exit, output: command.output };
 }
 
