@@ -1,3 +1,4 @@
+import { chmod } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
@@ -70,6 +71,7 @@ test('subscriptions, metrics and topology show the progress of a move', async ()
 });
 
 test('check finds a grant of vshard.storage.call, and no other error', async () => {
+  await chmod(cluster().nodes.definition.path, 0o600);
   await cluster().evaluate(
     'shard-b',
     `box.schema.func.create('vshard.storage.call', {if_not_exists = true})
