@@ -30,8 +30,8 @@ local function last_number(name, bucket)
     local number = 0
     for _, entry in log.index():pairs(name, {iterator = 'REQ'}):take(MAX_SEARCHED) do
         number = entry.number
-        local row = entry.kind == 'change' and (entry[6] or entry[5])
-        local its_bucket = entry.kind == 'link' and entry[6] or (row and index and row[index.parts[1].fieldno])
+        local row = entry.kind == 'change' and entry[entry[6] ~= nil and 6 or 5]
+        local its_bucket = entry.kind == 'link' and entry[6] or (type(row) == 'table' and index and row[index.parts[1].fieldno])
         if type(its_bucket) ~= 'number' or its_bucket == bucket then
             break
         end
