@@ -26,8 +26,8 @@ export class Clients {
   readonly rows: Map<string, SelectedRow>;
   readonly writes: Write[] = [];
   readonly #firstCount: number;
-  readonly #stopping = new AbortController();
-  readonly #loops: { steps: number; ended?: Promise<void> }[] = [];
+  #stopping = new AbortController();
+  readonly #loops: { steps: number; ended: Promise<void> }[] = [];
   #figures: Record<string, { requests: number; longestMs: number }> = {};
   #page: { after: string | null; lastId: number } = { after: null, lastId: 0 };
 
@@ -64,7 +64,8 @@ export class Clients {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    for (const { ended } of this.#loops) await ended;
+    for (const { ended } of this.#loops.splice(0)) await ended;
+    this.#stopping = new AbortController();
   }
 
   /** Resolves to the id, after a read has returned the result. `label` is for the figures. */

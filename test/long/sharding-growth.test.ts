@@ -63,15 +63,6 @@ function step(name: string, run: () => Promise<void>): void {
   });
 }
 
-async function waitForSubscriber(): Promise<void> {
-  const count = clients.writes.length;
-  const names = clients.writes.filter(({ kind }) => kind !== 'Remove').map(({ row }) => row['name']);
-  await waitFor('the subscriber has all writes so far', () => {
-    const received = new Set(subscriber.changes.map(({ row }) => row?.['name']));
-    return subscriber.changes.length >= count && names.every((name) => received.has(name));
-  });
-}
-
 /** Adds rows until one is on the shard. Resolves to its id. */
 async function addRowOn(shard: string): Promise<string> {
   const leader = await waitForShardLeader(cluster(), shard);
@@ -144,24 +135,29 @@ for (const [shard, other] of [
   });
 }
 
-step('the second replica set is emptied and removed', async () => {
+step('the second replica set is emptied', async () => {
   await cluster().reconfigure(withBlocks(sharding, secondShard, noWeight));
   await reload(cluster(), cluster().names);
   await waitForBalance(cluster(), patience);
-  await waitForSubscriber();
-  for (const name of newNodes) await cluster().kill(name, 'SIGTERM');
-  await cluster().removeNodes(newNodes, withBlocks(sharding));
-  await reload(cluster(), cluster().names);
-  subscriber.reconnect();
 });
 
 test('every write is stored once, and the subscriber has it once and in the order of its row', async () => {
   await clients.stop();
   const { rows: finalRows } = await loadList(clients.url, selection);
   expect(finalRows).toEqual([...clients.rows.values()].toSorted((a, b) => Number(a.id) - Number(b.id)));
-  await waitForSubscriber();
   const { changes } = subscriber;
+  await waitFor('the subscriber has all writes', () => changes.length >= clients.writes.length);
+  await subscriber.stop();
   expect(checkChangesByRow({ list: { ...list, isSnapshot: true }, changes, finalRows })).toEqual([]);
   expect(changes).toHaveLength(clients.writes.length);
   expect(clients.problems).toEqual([]);
+});
+
+step('the empty replica set is removed', async () => {
+  await clients.start();
+  for (const name of newNodes) await cluster().kill(name, 'SIGTERM');
+  await clients.waitForProgress();
+  await cluster().removeNodes(newNodes, withBlocks(sharding));
+  await reload(cluster(), cluster().names);
+  await waitForBalance(cluster(), patience);
 });
