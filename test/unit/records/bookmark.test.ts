@@ -33,7 +33,7 @@ test.each([
   ['a word', 'yesterday'],
   ['no list', encode({ version: 1, appliedAt: 5, requestId: 'abc' })],
   ['another version', encode([2, 5, 'abc'])],
-  ['more than a bookmark', encode([1, 5, 'abc', 'more'])],
+  ['more than a bookmark', encode([1, 5, 'abc', 'shard-a', 'more'])],
   ['no time', encode([1, '5', 'abc'])],
   ['a broken millisecond', encode([1, 0.5, 'abc'])],
   ['a time before all times', encode([1, -1, 'abc'])],
