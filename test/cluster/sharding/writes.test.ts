@@ -208,7 +208,8 @@ test('a write to vinyl stays unknown while its bucket moves, and is then found i
       end
     end)`,
   );
-  const failure = await failureOf(add, impatient).finally(() => impatient.stop());
+  const failure = await failureOf(add, impatient);
+  await impatient.stop();
   expect(failure).toMatchObject({ code: 'OUTCOME_UNKNOWN' });
   await cluster.moveBucket(8, 'shard-b');
   expect(await mutate(add)).toMatchObject({ visit: { id: '2' } });
