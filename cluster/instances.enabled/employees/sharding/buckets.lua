@@ -33,7 +33,6 @@ function buckets.of_text(text, count)
     return digest.crc32(text) % (count or buckets.count()) + 1
 end
 
--- The text of a value as it is read from a tuple. That of a parsed double would be its address.
 local function text_of(value)
     value = ffi.istype('double', value) and tonumber(value) or value
     -- Greater Lua numbers are stored as doubles.
