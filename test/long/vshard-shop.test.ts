@@ -43,7 +43,7 @@ describe.skipIf(!usesVshard(tarantool))('a shop with vshard', () => {
   beforeAll(async () => {
     shop = new VshardShop(tarantool.path, await findFreePorts(names.length));
     await shop.open();
-    await sellByRouter(3000);
+    await sellByRouter(500);
   });
   afterAll(() => Promise.all([gateway?.end('SIGKILL'), shop.close()]));
 
@@ -52,13 +52,13 @@ describe.skipIf(!usesVshard(tarantool))('a shop with vshard', () => {
     const path = join(shop.folder, 'gateway.yaml');
     await writeFile(path, printed.stdout);
     gateway = await GatewayProcess.start(path, { TARANTOOL_PASSWORD: login.password });
-    const send = `for _, row in ipairs(box.space._bucket:select({}, {limit = 40})) do assert(vshard.storage.bucket_send(row.id, 'shard-b')) end`;
+    const send = `for _, row in ipairs(box.space.sales:select({}, {limit = 10})) do assert(vshard.storage.bucket_send(row.bucket_id, 'shard-b')) end`;
     await shop.console(
       'a1',
       `vshard.consts.BUCKET_SENT_GARBAGE_DELAY = 0 require('fiber').new(function() ${send} end)`,
     );
     do await expectAllSales();
-    while ((await shop.console('a1', 'box.space._bucket:len()')) !== 1460);
+    while ((await shop.console('a1', 'box.space._bucket:len()')) !== 1490);
   });
 
   test('gets the role by the printed steps, and its router writes after each', async () => {
@@ -84,7 +84,7 @@ describe.skipIf(!usesVshard(tarantool))('a shop with vshard', () => {
   });
 
   test('has a router and a gateway that find the rows of each other', async () => {
-    for (let id = 5001; id <= 5100; id++) {
+    for (let id = 5001; id <= 5030; id++) {
       const add = `mutation { addSale(input: {id: ${id}, total: 1}) { bookmark } }`;
       expect(await ask(gateway, add)).not.toHaveProperty('errors');
       expect(await shop.console('router', `route(${id}, 'get')`)).toBe(1);

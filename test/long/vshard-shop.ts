@@ -17,12 +17,12 @@ const createSpace = `
   sales:create_index('bucket_id', {unique = false, parts = {'bucket_id'}})`;
 
 const defineRoute = `
-  rawset(_G, 'route', function(id, method, total)
+  function route(id, method, total)
     local bucket = vshard.router.bucket_id_strcrc32(id)
     local row, err = vshard.router.callrw(bucket, 'box.space.sales:' .. method, {total and {id, bucket, total} or id}, {timeout = 10})
     assert(err == nil, tostring(err))
     return row and row[3]
-  end)`;
+  end`;
 
 /** Two replica sets with `failover: manual` and a router, which know nothing of this project. Needs the real vshard. */
 export class VshardShop extends Shop {
