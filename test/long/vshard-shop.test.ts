@@ -19,15 +19,15 @@ let count = 0;
 const printedLines = (pattern: RegExp): string => printed.stderr.match(pattern)?.join(' ') ?? 'not printed';
 
 async function sellByRouter(more: number): Promise<void> {
-  await shop.console('router', `for id = ${count + 1}, ${count + more} do route(id, 'replace', id) end`);
+  await shop.console('router', `for id = ${count + 1}, ${count + more} do route(id, 'replace', 9) end`);
   count += more;
 }
 
 async function expectAllSales(): Promise<void> {
-  const nodes = Array.from({ length: 200 }, (_, at) => ({ total: String(at + 1) }));
-  const query = `{ sale(id: ${count}) { total } sales(first: 200) { totalCount nodes { total } } }`;
+  const nodes = Array.from({ length: 200 }, (_, at) => ({ id: String(at + 1) }));
+  const query = `{ sale(id: ${count}) { id } sales(first: 200) { totalCount nodes { id } } }`;
   expect(await ask(gateway, query)).toEqual({
-    data: { sale: { total: String(count) }, sales: { totalCount: count, nodes } },
+    data: { sale: { id: String(count) }, sales: { totalCount: count, nodes } },
   });
 }
 
