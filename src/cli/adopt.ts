@@ -62,11 +62,12 @@ async function surveyNodes(addresses: readonly Address[], login: Login): Promise
   return nodes;
 }
 
+const isHome = ({ storage }: SurveyedNode): number => Number(storage?.buckets.has(homeBucket));
+
 async function surveyReplicaSets({ replicaSets }: Layout, login: Login): Promise<readonly SurveyedSpace[]> {
   const masters = replicaSets.flatMap(
     ({ nodes }) => nodes.find(({ isWritable }) => isWritable) ?? nodes.slice(0, 1),
   );
-  const isHome = ({ storage }: SurveyedNode): number => Number(storage?.buckets.has(homeBucket));
   const homeFirst = masters.toSorted((a, b) => isHome(b) - isHome(a));
   return mergeSurveys(await Promise.all(homeFirst.map((node) => ask(node, login, surveySpaces))));
 }

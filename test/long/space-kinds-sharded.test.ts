@@ -59,11 +59,12 @@ const readBuckets = `
   end
   return found`;
 
+const move = async (bucket: number) =>
+  cluster.moveBucket(bucket, (await cluster.ownerOf(bucket)) === 'shard-a' ? 'shard-b' : 'shard-a');
+
 async function moveRowsOf(kind: Kind): Promise<void> {
   const buckets = (await onEachShard(readBuckets, kind, bucketCount)).flat().map(Number);
   expect(buckets).toHaveLength(3);
-  const move = async (bucket: number) =>
-    cluster.moveBucket(bucket, (await cluster.ownerOf(bucket)) === 'shard-a' ? 'shard-b' : 'shard-a');
   await Promise.all([...new Set(buckets)].filter((bucket) => bucket !== 1).map(move));
 }
 
@@ -73,11 +74,12 @@ test.each(built)('$name is read and written, and its rows move in between', asyn
   await expectReadAndWritten(space, { gateway: gateway(), whileFilled: () => moveRowsOf(kind) });
 });
 
+const refusal = () =>
+  gateway()
+    .ask('{ parcels { totalCount } }')
+    .then(() => null, String);
+
 test('a space whose application computes other buckets is not served', async () => {
   await onEachShard(insertRow, foreign[0], 1);
-  const refusal = () =>
-    gateway()
-      .ask('{ parcels { totalCount } }')
-      .then(() => null, String);
   expect(await waitFor('the space is refused', refusal)).toContain('not the strcrc32 of the sharding_key');
 });

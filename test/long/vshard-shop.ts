@@ -31,8 +31,13 @@ export class VshardShop extends Shop {
     await Promise.all(names.map((name) => this.start(name)));
     for (const master of masters) await this.console(master, createSpace.replaceAll('\n', ' '));
     await this.console('router', defineRoute.replaceAll('\n', ' '));
-    const bootstrap = () => this.console('router', 'vshard.router.bootstrap({if_not_bootstrapped = true})');
-    await waitFor('the buckets exist', bootstrap, { timeoutMs: 30_000 });
+    for (const [at, master] of masters.entries())
+      await this.console(master, `vshard.storage.bucket_force_create(${1500 * at + 1}, 1500)`);
+    const knowsAll =
+      'vshard.router.discovery_wakeup() return vshard.router.info().bucket.available_rw == 3000';
+    await waitFor('the router knows the buckets', () => this.console('router', knowsAll), {
+      timeoutMs: 30_000,
+    });
   }
 
   /** Writes config.yaml, with more options of the storages. */
