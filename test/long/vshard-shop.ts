@@ -17,12 +17,12 @@ const createSpace = `
   sales:create_index('bucket_id', {unique = false, parts = {'bucket_id'}})`;
 
 const defineRoute = `
-  rawset(_G, 'route', function(id, method, total)
+  function route(id, method, total)
     local bucket = vshard.router.bucket_id_strcrc32(id)
     local row, err = vshard.router.callrw(bucket, 'box.space.sales:' .. method, {total and {id, bucket, total} or id}, {timeout = 10})
     assert(err == nil, tostring(err))
     return row and row[3]
-  end)`;
+  end`;
 
 /** Two replica sets with `failover: manual` and a router, which know nothing of this project. Needs the real vshard. */
 export class VshardShop extends Shop {
@@ -31,8 +31,13 @@ export class VshardShop extends Shop {
     await Promise.all(names.map((name) => this.start(name)));
     for (const master of masters) await this.console(master, createSpace.replaceAll('\n', ' '));
     await this.console('router', defineRoute.replaceAll('\n', ' '));
-    const bootstrap = () => this.console('router', 'vshard.router.bootstrap({if_not_bootstrapped = true})');
-    await waitFor('the buckets exist', bootstrap, { timeoutMs: 30_000 });
+    for (const [at, master] of masters.entries())
+      await this.console(master, `vshard.storage.bucket_force_create(${1500 * at + 1}, 1500)`);
+    const knowsAll =
+      'vshard.router.discovery_wakeup() return vshard.router.info().bucket.available_rw == 3000';
+    await waitFor('the router knows the buckets', () => this.console('router', knowsAll), {
+      timeoutMs: 30_000,
+    });
   }
 
   /** Writes config.yaml, with more options of the storages. */
