@@ -26,14 +26,15 @@ import { createHttpServer } from './http/server.js';
 import type { createMetrics, Metrics } from './observability/metrics.js';
 import { DisposeStack } from './dispose-stack.js';
 import { nodeOpenerOf } from './plain/plain-node.js';
-import { openReplicaSet, type OpenReplicaSet } from './replicaset/open-replica-set.js';
-import type { ReplicaSetObserver } from './replicaset/replica-set.js';
+import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
+import { clusterSourceOf } from './shards/cluster-source.js';
+import { OpenShards } from './shards/open-shards.js';
+import type { Shards } from './shards/shards.js';
 import { tracesUrlOf } from './config/settings.js';
 import type { Tracing, TracingOptions } from './observability/tracing.js';
 
 export interface Gateway {
-  readonly observer: ReplicaSetObserver;
-  readonly counts: OpenReplicaSet['counts'];
+  readonly shards: Shards<OpenReplicaSet>;
   /** Checks the cluster configuration now; this also happens every second. Never rejects. */
   readConfigAgain(): Promise<void>;
   /**
@@ -70,29 +71,31 @@ export async function createGateway(
   const importedFiles = new ImportedFiles();
   const operations = await loadOperations(cluster, importedFiles);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
-  const replicaSet = openReplicaSet({
+  const shards = new OpenShards({
     ...settings,
     ...login,
-    nodes: cluster.nodes,
-    openNode: nodeOpenerOf(cluster),
+    cluster,
+    createNodeOpener: () => nodeOpenerOf(cluster),
     clock,
     log: logger,
   });
   const metrics =
     metricsAddress === null
       ? null
-      : await openMetrics(replicaSet, {
+      : await openMetrics(clusterSourceOf(shards), {
           clock,
           logOutput,
           errorCodes: [...Object.keys(errorCodes), ...cluster.spaces.flatMap(recordErrorCodesOf)],
         });
   const tracing =
-    tracesUrl === null ? null : await loadTracing({ url: tracesUrl, logger, source: replicaSet });
+    tracesUrl === null
+      ? null
+      : await loadTracing({ url: tracesUrl, logger, source: clusterSourceOf(shards) });
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
   const server = createHttpServer({
     spaces: cluster.spaces,
     operations,
-    replicaSet,
+    shards,
     clock,
     logger,
     localNodes,
@@ -117,7 +120,7 @@ export async function createGateway(
     settings,
     log: logger,
     reloadsSpaces: localNodes !== null,
-    onNodes: ({ nodes }) => replicaSet.changeMembers(nodes),
+    onNodes: ({ replicaSets }) => shards.change(replicaSets),
   });
 
   async function serveMetrics(served: Metrics, address: Address): Promise<void> {
@@ -129,10 +132,7 @@ export async function createGateway(
   }
 
   return {
-    observer: replicaSet,
-    get counts() {
-      return replicaSet.counts;
-    },
+    shards,
     readConfigAgain: () => configWatcher.checkNow(),
     importedFiles,
     reload: async (next, reloadNodes) => {
@@ -145,8 +145,8 @@ export async function createGateway(
     start: async () => {
       for (const warning of accessWarnings) logger.warn(warning);
       if (tracing !== null) releases.push(() => tracing.stop());
-      releases.push(() => replicaSet.stop());
-      replicaSet.start();
+      releases.push(() => shards.stop());
+      shards.start();
       releases.push(() => configWatcher.stop());
       configWatcher.start();
       releases.push(() => server.stop());

@@ -2,19 +2,20 @@ import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
 import type { OwnOperationContext } from '../operations/resolver.js';
 import { ChangeFeed } from '../records/changes/feed.js';
+import type { ChangesContext } from '../records/changes/schema.js';
+import { ShardedFeed } from '../records/changes/sharded-feed.js';
 import { privatePermissionsOf } from '../records/permissions.js';
 import { RecordReader } from '../records/reader.js';
+import { ShardedWrites } from '../records/sharded/sharded-writes.js';
+import { ShardedReader } from '../records/sharded/sharded-reader.js';
 import type { Space } from '../records/space.js';
 import { RecordWriter } from '../records/writer.js';
 import { IdempotencyKeys } from '../records/idempotency-keys.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
-import type {
-  CancelSignal,
-  ReplicaSet,
-  ReplicaSetObserver,
-  ReplicaSetAdmin,
-} from '../replicaset/replica-set.js';
+import type { CancelSignal } from '../replicaset/replica-set.js';
+import { createBucketRouter } from '../shards/bucket-router.js';
+import { firstShard, type Shards } from '../shards/shards.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
@@ -24,7 +25,8 @@ import { DeniedFields, type FieldAuthContext } from './field-authorization.js';
 export interface GatewayContext
   extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
-  readonly changes: ChangeFeed;
+  readonly shards: Shards;
+  readonly changes: ChangesContext['changes'];
 }
 
 /** What a transport knows of an operation before it is parsed. */
@@ -42,19 +44,32 @@ export interface OperationSource extends TransportInfo {
 export interface ContextOptions {
   /** The declared spaces. */
   readonly spaces: readonly Space[];
-  readonly replicaSet: ReplicaSet & ReplicaSetObserver & ReplicaSetAdmin;
+  readonly shards: Shards;
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
   readonly observers?: readonly OperationObserver[];
 }
 
 export function createContextFactory(options: ContextOptions): (source: OperationSource) => GatewayContext {
-  const { spaces, replicaSet, clock, requestTimeoutMs, observers = [] } = options;
-  const reader = new RecordReader(replicaSet, clock);
-  const writer = new RecordWriter(replicaSet, clock);
-  const changes = new ChangeFeed({ replicaSet, clock });
+  const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
+  const { replicaSet } = firstShard(shards);
+
+  const buckets = createBucketRouter(shards, clock);
+  const reader =
+    buckets === null ? new RecordReader(replicaSet, clock) : new ShardedReader(buckets, spaces, clock);
+
+  const writer = new RecordWriter(
+    replicaSet,
+    clock,
+    buckets && new ShardedWrites(buckets, { spaces, reader }),
+  );
+
+  const changes = {
+    home: new ChangeFeed({ replicaSet: buckets?.home ?? replicaSet, clock }),
+    sharded: buckets && new ShardedFeed(buckets, clock),
+  };
   const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
-  const leadership = createLeadershipFeed(replicaSet, clock);
+  const leadership = createLeadershipFeed(shards, clock);
 
   return ({ requestId, idempotencyKey, signal, identity, transport, byGet, traceContext = null }) => {
     const { subject } = identity;
@@ -69,13 +84,13 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
       byGet,
       deadlineAt: tracker.startedAt + requestTimeoutMs,
       signal,
+      shards,
       spaces,
       reader,
       writer,
       changes,
       readModes: new Map(),
       leadership,
-      operator: replicaSet,
       idempotencyKeys: new IdempotencyKeys(idempotencyKey),
       // A replay reveals whether its values equal the first ones, so only the owner can replay what it may not read.
       repeatableBy: privatePermissions.every((each) => identity.permissions.has(each)) ? null : subject,

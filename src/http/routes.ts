@@ -20,7 +20,7 @@ interface RoutesOptions
   extends
     Required<HttpSettings>,
     GraphQLRouteOptions,
-    Pick<PipelineOptions, 'authenticator' | 'replicaSet' | 'clock' | 'logger' | 'rateLimiter'> {
+    Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly localNodes: LocalNodeControl | null;
   readonly isStopping: () => boolean;
 }
@@ -41,7 +41,6 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   limitHttpConnections(app, { unreadTimeoutMs, limiter });
   addHealthRoutes(app, {
     ...options,
-    observer: options.replicaSet,
     seesCluster: (request) => hasPermission(request, 'cluster:read', authenticator),
   });
   addSecurityHeaders(app);

@@ -1,12 +1,15 @@
-import type { NodeView, ReplicaSetView } from '../replicaset/view.js';
+import { bucketStatusOf, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
 import type { ReplicationStream as StreamStatus } from '../tarantool/node-status.js';
 import type { NodeRole, ClusterNode, ReplicationStream, Topology } from './topology.type.js';
 
 const roles = { leader: 'LEADER', follower: 'FOLLOWER', candidate: 'CANDIDATE' } as const;
 
-export function topologyOf(view: ReplicaSetView): Topology {
+export function topologyOf(view: ReplicaSetView, shard: string | null = null): Topology {
   const nodes = view.nodes.map((node) => nodeOf(node, view));
+  const buckets = bucketStatusOf(view);
   return {
+    shard,
+    buckets: buckets && { ...buckets, total: buckets.count },
     term: view.term,
     leader: nodes.find(({ name }) => name === view.leader) ?? null,
     writable: view.leader !== null,
@@ -24,7 +27,7 @@ export function nodeNamed(name: string | null, view: ReplicaSetView): ClusterNod
 }
 
 /** Equal for views that differ only in what changes with every poll: log positions, lag, idle times, uptimes and times of day. */
-export function digestOf({ term, leader, nodes, declarationProblems }: Topology): string {
+export function digestOf({ term, leader, nodes, declarationProblems, buckets }: Topology): string {
   const facts = nodes.map(
     ({ name, uri, role, writable, readOnlyReason, version, term: own, replication }) => [
       name,
@@ -37,7 +40,7 @@ export function digestOf({ term, leader, nodes, declarationProblems }: Topology)
       replication.map(({ peer, upstream, downstream }) => [peer, upstream?.status, downstream?.status]),
     ],
   );
-  return JSON.stringify([term, leader?.name, facts, declarationProblems]);
+  return JSON.stringify([term, leader?.name, facts, declarationProblems, buckets]);
 }
 
 function nodeOf({ name, uri, reach, status, lastSeenAt }: NodeView, view: ReplicaSetView): ClusterNode {

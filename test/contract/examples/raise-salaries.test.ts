@@ -4,6 +4,7 @@ import { RaiseSalaries } from '../../../examples/operations/raise-salaries.js';
 import { systemClock } from '../../../src/clock.js';
 import { createHttpServer, type HttpServer } from '../../../src/http/server.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
+import { unsharded } from '../../support/fake-replica-set.js';
 import { useCluster } from '../../support/cluster.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';
 
@@ -26,7 +27,7 @@ beforeAll(async () => {
   replicaSet.start();
   server = createHttpServer({
     spaces: cluster().definition.spaces,
-    replicaSet,
+    shards: unsharded(replicaSet),
     clock: systemClock,
     logger: pino({ level: 'silent' }),
     settings: { host: '127.0.0.1', port: 0, requestTimeoutMs: 10_000 },

@@ -5,6 +5,7 @@ import { systemClock } from '../../../src/clock.js';
 import { DisposeStack } from '../../../src/dispose-stack.js';
 import { createHttpServer } from '../../../src/http/server.js';
 import { loadOperations } from '../../../src/operations/load.js';
+import { unsharded } from '../../support/fake-replica-set.js';
 import { useCluster } from '../../support/cluster.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';
 
@@ -47,7 +48,7 @@ async function serve(requestTimeoutMs: number): Promise<string> {
   const server = createHttpServer({
     spaces,
     operations: await loadOperations({ path: join(import.meta.dirname, 'config.yaml'), spaces }),
-    replicaSet,
+    shards: unsharded(replicaSet),
     clock: systemClock,
     logger: pino({ level: 'error' }, { write: (line) => log.push(line) }),
     settings: { host: '127.0.0.1', port: 0, requestTimeoutMs },

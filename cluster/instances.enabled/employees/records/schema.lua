@@ -1,5 +1,7 @@
 -- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
 -- start at once, a leader can fail between two steps, and a later version can add an index.
+local buckets = require('sharding.buckets')
+local earlier_outcomes = require('sharding.earlier_outcomes')
 local enums = require('records.enums')
 local fiber = require('fiber')
 local globals = require('records.globals')
@@ -7,16 +9,19 @@ local leadership = require('replicaset.leadership')
 local log = require('log')
 local members = require('replicaset.members')
 local migrations = require('records.migrations')
+local outcomes = require('records.outcomes')
 local ownership = require('records.ownership')
 local problems = require('records.problems')
 local public_role = require('records.public_role')
 local readiness = require('replicaset.readiness')
 local recorder = require('changes.recorder')
+local shard = require('sharding.shard')
 local space_schema = require('records.space_schema')
 local spaces = require('records.spaces')
 local validation = require('records.validation')
 local vinyl_writes = require('records.vinyl_writes')
 local write_pause = require('records.write_pause')
+local write_spaces = require('sharding.write_spaces')
 
 local schema = {}
 
@@ -45,6 +50,10 @@ local function ensure_requests()
     }})
     requests:create_index('id', {parts = {'id'}, if_not_exists = true})
     requests:create_index('applied_at', {parts = {'applied_at', 'id'}, if_not_exists = true})
+    if buckets.is_on() then
+        write_spaces.ensure()
+        outcomes.watch_moves()
+    end
 end
 
 local function create_function(name)
@@ -160,7 +169,7 @@ local function for_each_space(declared, step, found)
 end
 
 -- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
--- problem; the other spaces are still served.
+-- problem; the other spaces are still served. Returns nil while a new shard waits for the others, with its grants pending.
 function schema.ensure(function_names, renamed)
     if pause.declared == spaces.declared and fiber.clock() < pause.ends_at then
         return false
@@ -171,6 +180,11 @@ function schema.ensure(function_names, renamed)
         return false
     end
     wait_for_first_joins()
+    if not shard.join() and not buckets.is_undivided() then
+        -- The status says what this shard waits for.
+        ensure_functions({'replicaset.status'}, {})
+        return nil
+    end
     public_role.revoke_public_privileges(spaces.declared)
     recorder.ensure()
     ensure_requests()
@@ -187,8 +201,11 @@ function schema.ensure(function_names, renamed)
     enums.check_rows(declared, found)
     report(found)
     migrate()
+    if not earlier_outcomes.copy_for_existing(declared) then
+        return false
+    end
     ensured = declared
-    return #found == 0 and not has_differences and next(spaces.differences()) == nil
+    return #found == 0 and not has_differences and next(spaces.differences()) == nil and shard.is_prepared()
 end
 
 -- ensure() repeats while a space has a problem, and would restore what records/reload.lua drops for the next declaration.
