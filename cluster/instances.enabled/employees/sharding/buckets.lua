@@ -1,7 +1,6 @@
 -- The bucket of a row, and the buckets that this shard has.
 local bucket_states = require('sharding.bucket_states')
 local digest = require('digest')
-local ffi = require('ffi')
 local ownership = require('records.ownership')
 local triggers = require('changes.triggers')
 local vshard = require('sharding.vshard')
@@ -34,10 +33,9 @@ function buckets.of_text(text, count)
 end
 
 local function text_of(value)
-    value = ffi.istype('double', value) and tonumber(value) or value
     -- Greater Lua numbers are stored as doubles.
     local is_wide = type(value) == 'number' and math.abs(value) >= FIRST_CDATA and math.abs(value) <= 2 ^ 53
-    return tostring(is_wide and box.tuple.new({value})[1] or value)
+    return tostring((is_wide or type(value) == 'cdata') and box.tuple.new({value})[1] or value)
 end
 
 -- `row` has the stored values by field number. For a space with `bucket_number`, this works without `sharding`, too.
