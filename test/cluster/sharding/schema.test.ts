@@ -46,7 +46,11 @@ async function restart(adjust: Adjust): Promise<void> {
 
 async function ask(query: string): Promise<unknown> {
   const gateway = await startGateway(cluster.nodes);
-  return gateway.ask(query).finally(() => gateway.stop());
+  try {
+    return await gateway.ask(query);
+  } finally {
+    await gateway.stop();
+  }
 }
 
 const waitForSchema = (node: string) =>
