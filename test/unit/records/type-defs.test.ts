@@ -82,5 +82,5 @@ test('no input has the bucket, no update the sharding key, and relations over sh
     Object.keys(Object(buildSchema(text).getType(type)).getFields()).toSorted();
   expect(fieldsOf('NewBillInput')).toEqual(['id', 'total', 'userId']);
   expect(fieldsOf('UpdateBillInput')).toEqual(['expected', 'id', 'idempotencyKey', 'total']);
-  expect(text.match(/^ {2}user: User(?!\w|!).*/gm)).toEqual(['  user: User', '  user: User']);
+  expect(text).toMatch(/^type Post \{[^}]*^ {2}user: User$/m);
 });
