@@ -35,7 +35,9 @@ async function probe(path: string, all: readonly FakeShard[]) {
     isStopping: () => false,
     seesCluster: async () => true,
   });
-  return app.inject(path).finally(() => app.close());
+  const response = await app.inject(path);
+  await app.close();
+  return response;
 }
 
 test.each([
