@@ -39,7 +39,8 @@ async function expectChanges(live: LiveList, count: number): Promise<void> {
 
 test('a row that moves back and forth has each change once and in order, also for late subscribers', async () => {
   const live = await follow([gateway()], notes);
-  await write(5, 700);
+  await write(5, 699);
+  await cluster().evaluate('shard-a', 'box.space.notes:delete(4)');
   await cluster().moveBucket(5, 'shard-b');
   await write(5, 300);
   await cluster().moveBucket(5, 'shard-a');

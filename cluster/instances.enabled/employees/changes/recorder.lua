@@ -5,6 +5,7 @@ local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
 local moves = require('changes.moves')
+local node_log = require('log')
 local older_leaders = require('changes.older_leaders')
 local ownership = require('records.ownership')
 local triggers = require('changes.triggers')
@@ -87,7 +88,12 @@ local function record_move(previous, row)
     for name, space in pairs(previous and row and wanted or {}) do
         names[#names + 1] = space.declared.sharding_key and recorder.is_recorded(name) and name or nil
     end
-    if #names > 0 and not pcall(moves.record, previous, row, names, record_link) then
+    if #names == 0 then
+        return
+    end
+    local done, err = pcall(moves.record, previous, row, names, record_link)
+    if not done then
+        node_log.warn('Cursors of changes expire: the move of bucket %d was not recorded: %s', row[1], err)
         for _, name in ipairs(names) do
             log.invalidate(name)
         end
