@@ -197,6 +197,18 @@ local function read_pages(scans, limits, is_linearizable)
     return {pages = pages, positions = positions}, examined, exceeded
 end
 
+-- For a bucket that has moved here during a count: a scan of the whole shard for each would outlast the request.
+local function count_among(scan, found)
+    local number = 0
+    for _, row in ipairs(scan.coverage:finish_rows(found)) do
+        if filter.matches(scan.filter, row)
+            and (scan.after == nil or rows.is_before(scan, scan.after, rows.key_of(scan.order, row))) then
+            number = number + 1
+        end
+    end
+    return {count = number, examined = #found}, #found, nil
+end
+
 -- Counts matching rows until a limit is reached. Without a filter, no scan is needed, but vinyl only estimates its length.
 local function count(scan, limits, is_linearizable)
     local covered, length = scan.coverage, nil
@@ -208,6 +220,10 @@ local function count(scan, limits, is_linearizable)
     elseif scan.is_search then
         local reply, examined = searches.count(scan, is_linearizable and limits or nil)
         return reply, examined, reply.exceeded
+    end
+    local few = covered and not scan.plan.is_hash_order and covered:few_rows(limits.rows)
+    if few then
+        return count_among(scan, few)
     end
     local number, tally = 0, {}
     local scanned_to = run_scan(scan, limits.rows, clock.thread() + limits.seconds, function(row)

@@ -121,6 +121,23 @@ function Coverage:finish_count(tally)
     return sum
 end
 
+-- The rows of a read that covers only a part of this shard, if they are at most `limit`; else nil.
+function Coverage:few_rows(limit)
+    local index, found = self.space.bucket_index, {}
+    if index == nil or self.covered == self.readable or self.readable.has_all then
+        return nil
+    end
+    for bucket in pairs(self.covered.has) do
+        for _, row in index:pairs(bucket) do
+            if #found == limit then
+                return nil
+            end
+            found[#found + 1] = row
+        end
+    end
+    return found
+end
+
 -- The number of covered rows in a memtx space. Nil if that needs a scan.
 function Coverage:count_all()
     local existing, sum = box.space[self.space.name], 0
