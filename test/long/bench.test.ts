@@ -59,3 +59,9 @@ test('npm run bench -- --filters gets rows with indexes, and refusals without th
       new RegExp(String.raw`^${name}( +[\d.]+ ms){2}( +refused, [\d.]+ ms){2}$`, 'm'),
     );
 });
+
+test('npm run bench -- --shards reports the CPU time of each leader', async () => {
+  const run = bench('--shards', '--rounds', '1', '--seconds', '0.05');
+  expect(await run.exit(), run.output).toBe(0);
+  expect(run.output.match(/^two shards .+ [\d,]+ \+ [\d,]+ +[\d,]+$/gm)).toHaveLength(3);
+});

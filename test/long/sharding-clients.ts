@@ -14,7 +14,9 @@ interface Write {
 export const selection = { one: 'employee', fields: 'id name' };
 const writerCount = 4;
 const pageSize = 200;
-/** The rows from before the clients: their ids count from 1, and none is removed. */
+/** 40 calls to the nodes, between which buckets move. */
+const maxCounted = 20_000;
+/** The rows from before the clients: their ids and salaries count from 1, and none is removed. */
 const first = 'filter: {position: {eq: "First"}}';
 
 /** Clients that write, repeat, read, page and count. They check each response, and never retry. */
@@ -85,7 +87,7 @@ export class Clients {
   }
 
   add(): Promise<string> {
-    return this.write('Add', { position: 'Later', salary: 1 });
+    return this.write('Add', { position: 'Later', salary: 0 });
   }
 
   /** No row has two writers. */
@@ -120,8 +122,13 @@ export class Clients {
   }
 
   async #count(): Promise<void> {
-    const result = await this.#ask('count', `{ result: employees(${first}) { totalCount } }`, {});
-    deepStrictEqual(result, { totalCount: this.#firstCount });
+    const last = Math.min(this.#firstCount, maxCounted);
+    const result = await this.#ask(
+      'count',
+      `{ result: employees(filter: {salary: {gte: 1, lte: ${last}}}) { totalCount } }`,
+      {},
+    );
+    deepStrictEqual(result, { totalCount: last });
   }
 
   async #mutate(label: string, { kind, input }: Omit<Write, 'row'>): Promise<SelectedRow> {
