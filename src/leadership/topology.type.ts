@@ -143,7 +143,8 @@ export class DeclarationProblem {
 
 @ObjectType({
   simpleResolvers: true,
-  description: 'The buckets of one shard. Rows move between shards in buckets, until `active` is near `target`.',
+  description:
+    'The buckets of one shard. Rows move between shards in buckets, until `active` is near `target`.',
 })
 export class ShardBuckets {
   @Field(() => Int, { description: 'Buckets of the whole cluster: `sharding.bucket_count`.' })
