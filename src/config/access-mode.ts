@@ -55,11 +55,12 @@ export function maxConnectionsOf(settings: Settings): number {
   );
 }
 
-/** The users of the default config.yaml, with their public passwords. */
+/** The users of the default config.yaml and of docs/sharding.md, with their public passwords. */
 export const defaultCredentials: ReadonlyMap<string, string> = new Map([
   ['admin', 'admin'],
   ['replicator', 'topsecret'],
   ['gateway', 'gateway'],
+  ['storage', 'storage'],
 ]);
 
 /** The users in config.yaml, and the gateway's own, that have their default password. */

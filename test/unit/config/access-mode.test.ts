@@ -105,7 +105,9 @@ test('introspection and web UIs are on for this machine, and for other machines 
   expect(featuresOf({ ...identity, INTROSPECTION: 'on', WEB_UIS: 'on' })).toEqual(everything);
 });
 
-test('the default passwords are those in the default config.yaml', async () => {
-  expect((await readClusterConfig(shipped)).users).toEqual(defaultCredentials);
+test('the default passwords are those in the default config.yaml and in the page on sharding', async () => {
+  const page = await readFile(join(packageRoot, 'docs/sharding.md'), 'utf8');
+  const documented = [...page.matchAll(/(\w+): \{ password: '(\w+)'/g)].map((match) => match.slice(1));
+  expect([...(await readClusterConfig(shipped)).users, ...documented]).toEqual([...defaultCredentials]);
   expect(await readFile(shipped, 'utf8')).toMatch(/password: 'topsecret'/);
 });
