@@ -4,7 +4,7 @@ import { timeoutSignal } from '../clock.js';
 import { consoleSocket, nodeDirectory } from './node-command.js';
 
 /** A step of records/reload.lua. */
-export type ReloadStep = 'prepare' | 'reload' | 'wait_for_schema' | 'wait_for_position';
+export type ReloadStep = 'check' | 'prepare' | 'reload' | 'wait_for_schema' | 'wait_for_position';
 
 interface StepCall {
   readonly dataDir: string;

@@ -3,7 +3,7 @@ import { type ClusterDefinition, readConfigText } from '../config/cluster-config
 import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../errors.js';
-import { uniqueKeysOf, type Space } from '../records/space.js';
+import { isShardedById, uniqueKeysOf, type Space } from '../records/space.js';
 import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
@@ -42,10 +42,12 @@ export class NodeReloader {
     const lastText = await readConfigText(appliedConfigIn(dataDir));
     checkReloadable(cluster, [lastText, text]);
     const all = rolesIn(shards);
+    const formats = cluster.spaces.map(formatOf);
+    for (const { leader } of all) await this.#run(leader, 'check', formats);
     let isChanged = false;
     try {
       for (const { leader, followers } of all) {
-        const prepared = await this.#run(leader, 'prepare', cluster.spaces.map(formatOf));
+        const prepared = await this.#run(leader, 'prepare', formats);
         isChanged = true;
         await this.#onReachable(followers, 'wait_for_position', prepared);
       }
@@ -133,11 +135,13 @@ function withoutRoleSettings(scope: unknown): unknown {
   return Object.fromEntries(others.map(([key, value]) => [key, withoutRoleSettings(value)]));
 }
 
-/** As `format_of` in records/layout.lua, with the unique keys and the values of enums. */
+/** As `format_of` in records/layout.lua, with the unique keys, the sharding key and the values of enums. */
 const formatOf = (space: Space) => ({
   name: space.name,
   is_existing: space.isExisting,
   unique: uniqueKeysOf(space).map((fields) => fields.map(({ name }) => name)),
+  sharding_key: space.shardingKey?.map(({ name }) => ({ name })),
+  is_sharded_by_id: isShardedById(space),
   format: space.fields.map((field) => ({
     name: field.name,
     type: field.type,

@@ -107,6 +107,34 @@ test('a saved field and a saved space reach all shards', async () => {
   });
 });
 
+test('a field can be renamed until a row of any shard has a value in it', async () => {
+  const nameField = (name: string) =>
+    save((config) =>
+      config.setIn([...spacesPath, 'books', 'fields', 3], { ...optionalText(name), index: true }),
+    );
+  const setNote = (id: number, note: string) =>
+    place.query(`mutation { updateBook(input: { id: ${id}, note: ${note} }) { bookmark } }`);
+  for (const name of ['noet', 'note']) expect(await nameField(name)).toMatch(/^Reloaded/);
+  // Bucket 2 is the first that moves, and bucket 1 stays.
+  for (const [id, shard] of [
+    [1, 'b'],
+    [30, 'a'],
+  ] as const) {
+    await setNote(id, '"signed"');
+    expect(await nameField(`remark_${shard}`)).toMatch(
+      new RegExp(`^${shard}\\d refuses.*fields\\[3\\].*stored with \\(note`),
+    );
+    await setNote(id, 'null');
+  }
+  expect(await nameField('remark')).toMatch(/^Reloaded/);
+});
+
+test('a save without the sharding key is refused before a node applies it', async () => {
+  const path = [...spacesPath, 'books', 'sharding_key'];
+  expect(await save((config) => config.deleteIn(path))).toMatch(/^a\d refuses.*spread over the shards/);
+  expect(await save((config) => config.setIn(path, ['id']))).toMatch(/^Reloaded/);
+});
+
 test('a killed shard leaves the gateway accepting, and gets a save after its start', async () => {
   await act('b1/kill');
   await launched.waitForOutput(/shard-b: Lost leader b1/);

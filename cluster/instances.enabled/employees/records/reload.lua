@@ -47,24 +47,35 @@ local function problems_of_incomplete_spaces()
     return found
 end
 
+local function is_own(space)
+    return not space.is_existing and box.space[space.name] ~= nil and ownership.is_claimed(space.name)
+end
+
+local function find_obstacle(space)
+    space.bucket_number, space.bucket_rule = bucket_field.find(space.name)
+    local conflict = bucket_field.conflict(space)
+    return conflict and problems.new(space, nil, conflict) or unused_fields.find_obstacle(space)
+end
+
 local steps = {}
 
--- On the leader: makes room for `all`, a list of {name, is_existing, format, unique}. Changes nothing if rows are in the way.
-function steps.prepare(all)
-    local wanted, found = {}, {}
+-- On the leader: refuses `all`, a list of {name, is_existing, format, unique, sharding_key, is_sharded_by_id}, if rows are in the way.
+function steps.check(all)
+    local found = {}
     for _, space in ipairs(all) do
-        -- Other shards can use a field that is unused here.
-        local can_drop = not space.is_existing and ownership.is_claimed(space.name) and not bucket_field.find(space.name)
-        wanted[#wanted + 1] = can_drop and space or nil
         enums.check_change(space, found)
-    end
-    for _, space in ipairs(wanted) do
-        found[#found + 1] = unused_fields.find_obstacle(space)
+        found[#found + 1] = is_own(space) and find_obstacle(space) or nil
     end
     refuse_if_any(found)
+end
+
+-- On the leader, after every shard has passed check(): makes room for `all`.
+function steps.prepare(all)
     schema.pause_until_reload(TIMEOUT)
-    for _, space in ipairs(wanted) do
-        unused_fields.drop(space)
+    for _, space in ipairs(all) do
+        if is_own(space) then
+            unused_fields.drop(space)
+        end
     end
     return own_position()
 end

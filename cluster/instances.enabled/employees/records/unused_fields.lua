@@ -1,6 +1,7 @@
 -- Under `start`, every save reaches the database, also one with a typo. Fields at the end of a format in which no row has a
 -- value are therefore dropped when the declaration changes them. A `space` here is {name, format, unique} of that
 -- declaration; `unique` has the names of the fields of each unique key.
+local bucket_field = require('sharding.bucket_field')
 local fiber = require('fiber')
 local indexes = require('records.indexes')
 local layout = require('records.layout')
@@ -12,10 +13,17 @@ local unused_fields = {}
 -- Rows examined between two yields.
 local CHUNK = 1000
 
+-- The entry that the declaration wants at this place of `format`, or nil. It lacks the hidden field of a sharded space.
+local function wanted_at(space, format, number)
+    local hidden = bucket_field.find_in(format) or math.huge
+    return number == hidden and format[number] or space.format[number > hidden and number - 1 or number]
+end
+
 -- The number of the first field that the declaration changes or omits; nil if it only adds fields.
 local function first_changed(space, format)
     for number, field in ipairs(format) do
-        if space.format[number] == nil or layout.describe(field) ~= layout.describe(space.format[number]) then
+        local wanted = wanted_at(space, format, number)
+        if wanted == nil or layout.describe(field) ~= layout.describe(wanted) then
             return number
         end
     end
@@ -42,8 +50,12 @@ end
 -- The fields that must stay in the format.
 local function kept_format(space, existing)
     local format = existing:format()
-    local first = first_changed(space, format)
-    return first and {unpack(format, 1, last_used(existing, first))} or format
+    local first, hidden = first_changed(space, format), bucket_field.find_in(format)
+    -- All shards must keep the same format. An omitted field can have values on another one, which is no obstacle there.
+    if first == nil or hidden ~= nil and (first < hidden or wanted_at(space, format, first) == nil) then
+        return format
+    end
+    return {unpack(format, 1, last_used(existing, first))}
 end
 
 local function obstacle_in_field(kept, wanted, has_rows)
@@ -65,8 +77,8 @@ function unused_fields.find_obstacle(space)
         return nil
     end
     local kept = kept_format(space, existing)
-    for number = 1, math.max(#kept, #space.format) do
-        local message = obstacle_in_field(kept[number], space.format[number], existing:len() > 0)
+    for number = 1, math.max(#kept, #space.format + (bucket_field.find_in(kept) and 1 or 0)) do
+        local message = obstacle_in_field(kept[number], wanted_at(space, kept, number), existing:len() > 0)
         if message then
             return problems.new(space, number, message)
         end
@@ -103,7 +115,7 @@ function unused_fields.drop(space)
     drop_indexes(space, existing, kept)
     local is_changed = #kept < #existing:format()
     for number, field in ipairs(kept) do
-        if field.references ~= nil and field.references ~= (space.format[number] or {}).references then
+        if field.references ~= nil and field.references ~= (wanted_at(space, kept, number) or {}).references then
             field.references, field.has_unchecked_rows, is_changed = nil, nil, true
         end
     end

@@ -83,7 +83,7 @@ function bucket_field.conflict(space)
     local stored, wanted = space.bucket_rule, buckets.is_on() and space.sharding_key and bucket_field.entry_for(space).sharding
     if stored == nil then
         return wanted and box.space[space.name]:len() > 0 and not buckets.has_all()
-            and 'it has rows, so sharding_key needs all buckets on its shard; remove it, give the others the weight 0, then add it' or nil
+            and 'it has rows, so sharding_key needs all buckets on its shard: add the key after the other shards are emptied (docs/sharding.md)' or nil
     elseif not wanted then
         return not buckets.has_all(stored.count)
             and ('its rows are spread over the shards; it needs `sharding` and sharding_key: [%s]'):format(stored.key) or nil
