@@ -83,7 +83,9 @@ export function checkBuckets(report: BucketReport): readonly Finding[] {
       buckets?.preparing == null ? [] : warning(`${name} is preparing: ${buckets.preparing}`, ifStuck),
     ),
   ];
-  if (toMove > 0) found.push(warning(`${toMove} of ${count} buckets left to move`, ifStuck));
+  // vshard starts no move while buckets are missing.
+  if (toMove > 0 && (isMoving || missing.isEmpty))
+    found.push(warning(`${toMove} of ${count} buckets left to move`, ifStuck));
   else if (isMoving) found.push(warning('the last moves of buckets are not finished', ifStuck));
   return found.length > 0 ? found : [ok(`${count} buckets, each on one shard`)];
 }

@@ -187,6 +187,7 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 });
 
 test.each([
+  [-0.00001, '0.0 ms'],
   [0.0003, '0.3 ms'],
   [0.25, '250 ms'],
   [12.4, '12 s'],

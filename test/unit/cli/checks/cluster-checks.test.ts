@@ -172,6 +172,19 @@ describe('the checks of sharding', () => {
     expect(`${found?.level}: ${found?.text}`).toBe(expected);
   });
 
+  test('do not advise to wait for missing buckets', () => {
+    const tested = facts({
+      [first]: holding('1-10'),
+      [second]: holding('11-20'),
+      [third]: holding('21', { active: 1 }),
+    });
+    const found = runChecks(shardingChecks, {
+      ...tested,
+      cluster: { ...cluster, bucketCount: 30, replicaSets },
+    });
+    expect(found.map(({ fix }) => fix)).toEqual(['see BucketsMissing in docs/runbook.md']);
+  });
+
   test('find nothing without sharding, unless a node has it', () => {
     expect(runChecks(shardingChecks, facts())).toEqual([]);
     expect(problemsOf(facts({ [first]: holding('1-30') })).join()).toContain(
