@@ -2,6 +2,7 @@ import { systemClock } from '../clock.js';
 import { checkAccessMode } from '../config/access-mode.js';
 import { readConfiguration } from '../config/configuration.js';
 import { loadOperations } from '../operations/load.js';
+import { warnOfMixedWrites } from '../operations/sharding.js';
 import { openTerminal } from '../terminal.js';
 import { clusterChecks } from './checks/cluster-checks.js';
 import { type ClusterFacts, factsByShard, gatherClusterFacts } from './checks/cluster-facts.js';
@@ -19,8 +20,9 @@ export async function check(options: readonly string[], environmentFile?: string
   const facts = await readOrReport(async () => {
     const configuration = await readConfiguration(await readEnvironment(environmentFile));
     checkAccessMode(configuration);
-    await loadOperations(configuration.cluster);
-    return gatherSettingsFacts(configuration);
+    const operations = await loadOperations(configuration.cluster);
+    const warnings = [...configuration.warnings, ...warnOfMixedWrites(operations)];
+    return gatherSettingsFacts({ ...configuration, warnings });
   });
   if (facts === null) return 2;
   const findings = [...runChecks(settingsChecks, facts)];

@@ -59,8 +59,11 @@ export class IdsExhaustedError extends Error {
 
 /** Nothing was applied. `groups` has the places of the rows in the request, from 0, for each shard. */
 export class SeveralShardsError extends GraphQLError {
-  constructor(groups: readonly (readonly number[])[]) {
-    super('One mutation cannot write rows of several shards: send one for each group, with a new key', {
+  constructor(groups: readonly (readonly number[])[], { isOwnOperation }: { isOwnOperation: boolean }) {
+    const fix = isOwnOperation
+      ? 'this operation must be split, or write rows with equal sharding keys'
+      : 'send one for each group, with a new key';
+    super(`One mutation cannot write rows of several shards: ${fix}`, {
       extensions: { code: 'SEVERAL_SHARDS', groups },
     });
   }

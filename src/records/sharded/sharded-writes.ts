@@ -29,7 +29,10 @@ export class ShardedWrites implements WriteSharding {
     const sendTo = (bucket: number) => this.#call({ ...message, bucket, findings }, options);
     const first = await sendTo(this.#firstBucket(message, scope));
     const reply = isRejected(first, 'FORWARDED') ? await sendTo(Number(first['bucket'])) : first;
-    if (isRejected(reply, 'SEVERAL_SHARDS')) throw new SeveralShardsError(this.#group(reply['row_buckets']));
+    if (isRejected(reply, 'SEVERAL_SHARDS'))
+      throw new SeveralShardsError(this.#group(reply['row_buckets']), {
+        isOwnOperation: message.operation === 'batch',
+      });
     return reply;
   }
 

@@ -39,6 +39,10 @@ export const operations = `
     db.orders.update(order.id, { note: 'taken' });
   }, (written) => written.orders);
 
+  export const addApart = mutation(declaration, (_, db) => {
+    for (const id of [70, 80]) db.orders.add({ id });
+  }, (written) => written.orders);
+
   export const addChain = mutation(declaration, (_, db) => {
     const ids = Array.from({ length: 20 }, () => db.orders.newId());
     ids.forEach((id, index) => db.orders.add({ id, parentId: ids[index - 1] ?? null }));

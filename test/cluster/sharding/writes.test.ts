@@ -144,6 +144,10 @@ test.each([
   for (const group of groups) await mutate(many(verb, group.map((place: number) => rows[place]).join()));
 });
 
+test('an own operation with rows of several shards does not tell the client to send groups', async () => {
+  await expect(mutate('addApart { id }')).rejects.toThrow('this operation must be split');
+});
+
 test('the retry of an own operation gets the first result, although it would now write to another shard', async () => {
   for (const id of [110, 111]) await mutate(one('add', `id: ${id} note: "open"`));
   const take = `takeNext(${keyIn(6)}) { id }`;

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
 import { parseClusterConfig } from '../../../src/config/cluster-config.js';
+import { warnOfMixedWrites } from '../../../src/operations/sharding.js';
 
 const text = `
 credentials: { users: { storage: { password: secret, roles: [sharding] }, replicator: { roles: [replication] } } }
@@ -107,4 +108,16 @@ test.each<[string, Changes]>([
   expect(() => parse(changes)).toThrow(
     expect.objectContaining({ problems: [expect.stringContaining(problem)] }),
   );
+});
+
+test('only an operation that writes both sharded and other spaces gets a warning', () => {
+  const fields = [
+    { name: 'id', type: 'unsigned' },
+    { name: 'stock', type: 'unsigned' },
+  ];
+  const { spaces } = parse({ 'roles_cfg/roles.records/spaces/products': { fields } });
+  const separate = spaces.map((space) => ({ name: space.name, writes: [space] }));
+  expect(warnOfMixedWrites([...separate, { name: 'cancel', writes: spaces }])).toEqual([
+    expect.stringContaining('cancel writes spaces with a sharding_key (orders) and without (products)'),
+  ]);
 });
