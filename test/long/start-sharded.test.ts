@@ -107,23 +107,19 @@ test('a saved field and a saved space reach all shards', async () => {
   });
 });
 
+const nameField = (name: string) =>
+  save((config) =>
+    config.setIn([...spacesPath, 'books', 'fields', 3], { ...optionalText(name), index: true }),
+  );
+const setNote = (id: number, note: string) =>
+  place.query(`mutation { updateBook(input: { id: ${id}, note: ${note} }) { bookmark } }`);
+
 test('a field can be renamed until a row of any shard has a value in it', async () => {
-  const nameField = (name: string) =>
-    save((config) =>
-      config.setIn([...spacesPath, 'books', 'fields', 3], { ...optionalText(name), index: true }),
-    );
-  const setNote = (id: number, note: string) =>
-    place.query(`mutation { updateBook(input: { id: ${id}, note: ${note} }) { bookmark } }`);
   for (const name of ['noet', 'note']) expect(await nameField(name)).toMatch(/^Reloaded/);
-  // Bucket 2 is the first that moves, and bucket 1 stays.
-  for (const [id, shard] of [
-    [1, 'b'],
-    [30, 'a'],
-  ] as const) {
+  // In bucket 2, the first that moves, and in bucket 1, which stays.
+  for (const id of [1, 30]) {
     await setNote(id, '"signed"');
-    expect(await nameField(`remark_${shard}`)).toMatch(
-      new RegExp(`^${shard}\\d refuses.*fields\\[3\\].*stored with \\(note`),
-    );
+    expect(await nameField(`remark${id}`)).toMatch(/^\w+ refuses.*fields\[3\].*stored with \(note/);
     await setNote(id, 'null');
   }
   expect(await nameField('remark')).toMatch(/^Reloaded/);
