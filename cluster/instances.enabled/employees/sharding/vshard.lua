@@ -1,4 +1,5 @@
 -- The only module that calls vshard. Tarantool loads and configures vshard before the roles, if config.yaml has `sharding`.
+local fiber = require('fiber')
 local members = require('replicaset.members')
 local validation = require('records.validation')
 
@@ -20,8 +21,25 @@ local TIMES = {
     WAIT_LSN_STEP = 0.005,
 }
 
+-- Seconds.
+local CONFIRMATION_TIMEOUT = 0.25
+
 local storage
 local is_paused = false
+
+-- Before a move, vshard asks the followers whether the bucket is read-only. They can have that row without its confirmation,
+-- and their refusal would end the whole pass of the rebalancer.
+local function waiting_for_confirmation(call)
+    return function(name, ...)
+        local deadline = fiber.clock() + CONFIRMATION_TIMEOUT
+        for _, bucket in ipairs(name == 'bucket_test_send' and (...) or {}) do
+            while (box.space._bucket:get(bucket) or {}).status == 'active' and fiber.clock() < deadline do
+                fiber.sleep(0.001)
+            end
+        end
+        return call(name, ...)
+    end
+end
 
 -- `on_event(kind)` is called in each transaction that receives or collects rows. Does nothing on a node that is no storage.
 function vshard.attach(on_event)
@@ -31,6 +49,7 @@ function vshard.attach(on_event)
         return
     end
     storage = loaded.storage
+    storage._call = waiting_for_confirmation(storage._call)
     storage.on_bucket_event(function(event) on_event(event == 'bucket_data_recv_txn' and 'receive' or 'collect') end)
 end
 
