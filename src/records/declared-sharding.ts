@@ -36,7 +36,8 @@ export function parseSharding(
 
 function problemWithPart(field: SpaceField): string | null {
   if (field.name === bucketFieldName) return 'is computed from this key, and cannot be a part of it';
-  if (!field.isKey && !field.isExisting) return 'must be a part of the primary key';
+  if (!field.isKey && !field.isExisting)
+    return 'must be a part of the primary key: add it to key, or shard by the id';
   if (!hashedTypes.includes(field.type)) return `must have one of the types ${hashedTypes.join(', ')}`;
   const isExact = !field.isNullable && field.collation === null && field.default === null;
   return isExact ? null : 'cannot be nullable, or have a collation or a default';
@@ -47,7 +48,7 @@ function checkUniqueKeys({ name, fields, unique }: Keys, shardingKey: Fields, re
     report(
       `spaces.${name}.${path}`,
       !shardingKey.every((field) => parts.includes(field)) &&
-        'must contain the sharding key: a shard cannot check the rows of the others',
+        'must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
     );
   for (const field of fields) {
     const isWholeKey = fields.every((other) => other.isKey === (other === field));

@@ -2,7 +2,7 @@ import { GraphQLError } from 'graphql';
 import { allOf, combined, type Related, type RowFilter } from '../filter.js';
 import { maxListLength } from '../operators.js';
 import { fits, Row } from '../row.js';
-import { findSpace, type Space } from '../space.js';
+import { findSpace, isShardedById, type Space, type SpaceField } from '../space.js';
 
 /** Of all relations of one filter. It is the number of values that a client can put in a filter itself. */
 export const maxRelatedRows = 1_000;
@@ -10,25 +10,44 @@ export const maxRelatedRows = 1_000;
 class TooManyRelatedRowsError extends GraphQLError {
   constructor({ names }: Space) {
     super(
-      `The relations of a filter may match ${maxRelatedRows} rows at most where a space is sharded: narrow the filter of ${names.many}`,
+      `The relations of a filter may match ${maxRelatedRows} rows at most across shards: narrow the filter of ${names.many}`,
       { extensions: { code: 'LIMIT_EXCEEDED', limit: 'relatedRows', max: maxRelatedRows } },
     );
   }
 }
 
-/** True if the filter has a relation from or to a sharded space. No node has both sides of it. */
+/** True if the filter has a relation whose rows can be on different shards. */
 export function crossesShards(space: Space, filter: RowFilter, spaces: readonly Space[]): boolean {
   const { $and = [], $or = [], $not = [], $related = [] } = filter;
   return (
     [$and, $or, $not].flat().some((part) => crossesShards(space, part, spaces)) ||
     $related.some((related) => {
       const other = findSpace(related.space, spaces);
-      return isSharded(space) || isSharded(other) || crossesShards(other, related.filter, spaces);
+      return !isWithinShard(space, related, other) || crossesShards(other, related.filter, spaces);
     })
   );
 }
 
-const isSharded = ({ shardingKey }: Space): boolean => shardingKey !== null;
+/** A row is related to those whose field `far` equals its field `near`. */
+function fieldsOf(
+  space: Space,
+  related: Related,
+  other: Space,
+): readonly [near: SpaceField, far: SpaceField] {
+  const reference = (related.is_list ? other : space).fields.find(({ name }) => name === related.by);
+  if (reference === undefined) throw new Error(`There is no reference ${related.by}`);
+  return related.is_list ? [space.key[0], reference] : [reference, other.key[0]];
+}
+
+const isShardedBy = ({ shardingKey }: Space, field: SpaceField): boolean =>
+  shardingKey?.length === 1 && shardingKey[0].name === field.name;
+
+/** True if related rows are in one bucket, or both on the home shard. */
+function isWithinShard(space: Space, related: Related, other: Space): boolean {
+  if (space.shardingKey === null) return other.shardingKey === null;
+  const [near, far] = fieldsOf(space, related, other);
+  return isShardedBy(space, near) && isShardedBy(other, far) && isShardedById(space) === isShardedById(other);
+}
 
 /** Reads up to `limit` matching rows. */
 type ReadRows = (space: Space, filter: RowFilter, limit: number) => Promise<readonly Row[]>;
@@ -63,10 +82,8 @@ export class RelationResolver {
   async #resolveRelation(space: Space, related: Related): Promise<RowFilter> {
     const other = findSpace(related.space, this.#spaces);
     const filter = await this.resolve(other, related.filter);
-    if (!isSharded(space) && !isSharded(other)) return combined({ $related: [{ ...related, filter }] });
-    const reference = (related.is_list ? other : space).fields.find(({ name }) => name === related.by);
-    if (reference === undefined) throw new Error(`There is no reference ${related.by}`);
-    const [near, far] = related.is_list ? [space.key[0], reference] : [reference, other.key[0]];
+    if (isWithinShard(space, related, other)) return combined({ $related: [{ ...related, filter }] });
+    const [near, far] = fieldsOf(space, related, other);
     // Inside `$and`, the filter has a budget, as it has inside a relation.
     const rows = await this.#readRows(other, combined({ $and: [filter] }), this.#rowsLeft + 1);
     this.#rowsLeft -= rows.length;

@@ -139,10 +139,10 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.bills.sharding_key: must be a list of different fields of the space',
-      'spaces.carts.sharding_key: title must be a part of the primary key',
+      'spaces.carts.sharding_key: title must be a part of the primary key: add it to key, or shard by the id',
       'spaces.carts.fields[2].name: is reserved in a sharded space',
-      'spaces.desks.fields[2].unique: must contain the sharding key: a shard cannot check the rows of the others',
-      'spaces.desks.unique[1]: must contain the sharding key: a shard cannot check the rows of the others',
+      'spaces.desks.fields[2].unique: must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
+      'spaces.desks.unique[1]: must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
       'spaces.fines.sharding_key: sum must have one of the types unsigned, integer, number, string, uuid',
       'spaces.logs.sharding_key: city cannot be nullable, or have a collation or a default',
       'spaces.logs.fields: must have the number of the bucket, named bucket_id',

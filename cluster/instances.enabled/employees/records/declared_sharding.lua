@@ -13,7 +13,7 @@ local function problem_with_part(space, field)
     if field.name == BUCKET_FIELD then
         return 'is computed from this key, and cannot be a part of it'
     elseif not field.is_key and not space.existing then
-        return 'must be a part of the primary key'
+        return 'must be a part of the primary key: add it to key, or shard by the id'
     elseif not IS_HASHED[field.type_name] then
         return 'must have one of the types ' .. table.concat(HASHED_TYPES, ', ')
     end
@@ -39,7 +39,7 @@ local function check_unique_keys(space, path, report)
     end
     for i, fields in ipairs(space.unique) do
         report(path .. (places[i] or ('.unique[%d]'):format(i - #places - 1)), not contains(fields, space.sharding_key)
-            and 'must contain the sharding key: a shard cannot check the rows of the others')
+            and 'must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded')
     end
 end
 

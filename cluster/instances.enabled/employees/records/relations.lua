@@ -13,11 +13,14 @@ local relations = {}
 local KEYS = validation.set({'space', 'by', 'is_list', 'filter'})
 local EQUAL = {iterator = 'EQ'}
 
+local function is_sharded_by(space, field)
+    return space.sharding_key ~= nil and #space.sharding_key == 1 and space.sharding_key[1].name == field.name
+end
+
 function relations.parse(space, given)
     validation.check_keys(given, KEYS, 'a relation')
     local other = spaces.find(given.space) or validation.refuse('the space %s', given.space)
     consistency.check_space(other)
-    coverage.check_whole(other)
     local referrer, target = space, other
     if given.is_list then
         referrer, target = other, space
@@ -27,6 +30,10 @@ function relations.parse(space, given)
         validation.refuse('a relation from %s.%s to %s', referrer.name, given.by, target.name)
     end
     local near, far = given.is_list and id or reference, given.is_list and reference or id
+    local share_buckets = is_sharded_by(space, near) and is_sharded_by(other, far) and not space.is_sharded_by_id == not other.is_sharded_by_id
+    if not share_buckets then
+        coverage.check_whole(other)
+    end
     local handle = indexes.beginning_with(box.space[other.name], {far})
     if handle == nil and other.is_existing then
         validation.lack('this filter ' .. needs.index(other, {far}))

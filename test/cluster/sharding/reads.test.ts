@@ -1,11 +1,11 @@
 import { beforeAll, expect, test } from 'vitest';
-import { decodeList } from '../../src/records/cursor.js';
-import { bucketOf } from '../../src/records/sharded/bucket-of.js';
-import { SeededRandom } from '../../tools/testkit/random.js';
-import { waitFor } from '../../tools/testkit/wait-for.js';
-import { bucketCount, useShardedCluster, useShardedGateway } from '../support/sharded-cluster.js';
-import { addTwins, readPages, twinSpaces } from '../support/twin-spaces.js';
-import { fieldWith } from '../unit/records/declared.js';
+import { decodeList } from '../../../src/records/cursor.js';
+import { bucketOf } from '../../../src/records/sharded/bucket-of.js';
+import { SeededRandom } from '../../../tools/testkit/random.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { bucketCount, useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
+import { addTwins, readPages, twinSpaces } from '../../support/twin-spaces.js';
+import { fieldWith } from '../../unit/records/declared.js';
 
 const notes = {
   sharding_key: ['id'],
@@ -14,7 +14,15 @@ const notes = {
     { name: 'text', type: 'string', max: 500_000 },
   ],
 };
-const cluster = useShardedCluster({ spaces: { ...twinSpaces, notes } });
+const parts = {
+  key: ['item_id', 'line'],
+  sharding_key: ['item_id'],
+  fields: [
+    { name: 'item_id', type: 'unsigned', references: 'items' },
+    { name: 'line', type: 'unsigned' },
+  ],
+};
+const cluster = useShardedCluster({ spaces: { ...twinSpaces, notes, parts } });
 const gateway = useShardedGateway(cluster, { REQUEST_TIMEOUT_MS: '30000' });
 const ask = async (query: string) => Object(await gateway().ask(query));
 // More than a shard examines in one call.
@@ -50,6 +58,20 @@ test('relations lead into a sharded space and out of it', async () => {
   const expected = await shopsWith('twins');
   expect(expected.shops.nodes).toMatchObject([{ title: 'South' }]);
   expect(await shopsWith('items')).toEqual(expected);
+});
+
+test('a relation within a bucket can match any number of rows', async () => {
+  for (const id of [1, 2, 20])
+    await ask(`mutation { addPart(input: { itemId: ${id}, line: ${id} }) { bookmark } }`);
+  expect(
+    await ask(`{
+    parts(filter: { item: { id: { gt: 1 } } }) { totalCount nodes { line } }
+    items(filter: { parts: { line: { ne: 2 } } }) { totalCount nodes { id } }
+  }`),
+  ).toEqual({
+    parts: { totalCount: 2, nodes: [{ line: 2 }, { line: 20 }] },
+    items: { totalCount: 2, nodes: [{ id: '1' }, { id: '20' }] },
+  });
 });
 
 test.each([
