@@ -17,6 +17,7 @@ test('rows of two shards appear live, and are removed together', async () => {
   for (const id of [2, 3, 20])
     await gateway().ask(`mutation { addNote(input: { id: ${id}, text: "a" }) { bookmark } }`);
   await page.getByTestId('count').getByText('3 notes').waitFor();
+  expect(await page.getByText('Linearizable').count()).toBe(0);
   await page.getByLabel('Select all on this page').check();
   await page.getByRole('button', { name: 'Remove 3 selected' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();

@@ -7,6 +7,8 @@ import { navigate } from './navigation.js';
 interface Props {
   readonly address: Address;
   readonly nodes: readonly NodeState[];
+  /** Lists of a sharded space cannot be linearizable. */
+  readonly isSharded: boolean;
   readonly answeredBy: string | null;
 }
 
@@ -16,13 +18,14 @@ const consistencies = [
   ['REPLICA', 'Replica', 'Reads from a healthy follower; includes your own writes'],
 ] as const;
 
-export function ReadSourceSelect({ address, nodes, answeredBy }: Props) {
+export function ReadSourceSelect({ address, nodes, isSharded, answeredBy }: Props) {
+  const offered = consistencies.filter(([value]) => !isSharded || value !== 'LINEARIZABLE');
   const answeringNode = nodes.find(({ name }) => name === answeredBy);
   return (
     <fieldset class="source">
       <legend>Read from</legend>
       <div class="choices">
-        {consistencies.map(([value, label, title]) => (
+        {offered.map(([value, label, title]) => (
           <Choice
             key={value}
             name="source"

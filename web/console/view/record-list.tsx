@@ -36,6 +36,7 @@ export function RecordList({ spaces, live, onReload, ...list }: Props) {
       <ReadSourceSelect
         address={address}
         nodes={live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? []}
+        isSharded={space.fields.some(({ sharding }) => sharding !== undefined)}
         answeredBy={page?.answeredBy ?? null}
       />
       <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
