@@ -27,8 +27,8 @@ export class LoadError extends Error {
 
 export const gatewayName = 'this gateway';
 export const baselineName = 'mercurius+jit';
-/** As many as a busy front-end server has. */
-export const connections = 32;
+/** As many as a busy front-end server has. For each shard, so that its batches are as large as without sharding. */
+const connectionsPerShard = 32;
 
 interface Server {
   readonly name: string;
@@ -92,12 +92,14 @@ async function startServers(
     });
     const url = `http://127.0.0.1:${port}`;
     await waitUntilCorrect(server, url);
-    targets.push(createTarget({ name, pid: server.pid, url }, load));
+    targets.push(
+      createTarget({ name, pid: server.pid, url }, load, connectionsPerShard * cluster.leaderPids.length),
+    );
   }
   return targets;
 }
 
-function createTarget(target: Omit<BenchTarget, 'run'>, load: LoadProcess): BenchTarget {
+function createTarget(target: Omit<BenchTarget, 'run'>, load: LoadProcess, connections: number): BenchTarget {
   return {
     ...target,
     run: async ({ name, requests }, limits) => {

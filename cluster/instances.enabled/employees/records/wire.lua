@@ -57,9 +57,10 @@ function wire.rows(space, tuples)
     if space.is_sent_as_stored then
         return tuples
     end
-    local converted = {}
+    -- Cutting a field out of a tuple takes a fifth of the time of decoding it.
+    local only_hides_bucket, converted = not space.is_existing and next(space.text_types) == nil, {}
     for i, tuple in ipairs(tuples) do
-        converted[i] = wire.row(space, tuple:totable())
+        converted[i] = only_hides_bucket and tuple:transform(space.bucket_number, 1) or wire.row(space, tuple:totable())
     end
     return converted
 end
