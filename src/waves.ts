@@ -4,9 +4,15 @@
  */
 
 /** A full wave starts at once, so that the nodes work on it while the gateway reads the next. */
-const maxSize = 16;
+const sizePerShard = 16;
 
+let maxSize = sizePerShard;
 let steps: (() => void)[] = [];
+
+/** A wave is divided among the shards. With a fixed size, more shards would not mean fewer calls for each. */
+export function sizeWavesFor(shardCount: number): void {
+  maxSize = sizePerShard * shardCount;
+}
 
 /** Runs `step` with the next wave, in this event-loop iteration if possible. It must not throw, and loses its async context. */
 export function joinWave(step: () => void): void {

@@ -1,6 +1,7 @@
 import type { Log } from '../observability/log.js';
 import type { NodeAddress } from '../replicaset/node-connections.js';
 import { type OpenReplicaSet, openReplicaSet } from '../replicaset/open-replica-set.js';
+import { sizeWavesFor } from '../waves.js';
 import { statusOfLeader } from './observed-shards.js';
 import type { Shard, Shards } from './shards.js';
 
@@ -40,6 +41,7 @@ export class OpenShards implements Shards<OpenReplicaSet> {
   }
 
   start(): void {
+    sizeWavesFor(this.#all.length);
     for (const { replicaSet } of this.#all) replicaSet.start();
   }
 
@@ -53,6 +55,7 @@ export class OpenShards implements Shards<OpenReplicaSet> {
     });
     if (next.length === last.length && next.every((shard, index) => shard === last[index])) return;
     this.#all = next;
+    sizeWavesFor(next.length);
     for (const listener of this.#listeners) listener();
     for (const shard of last) if (!next.includes(shard)) this.#close(shard);
   }

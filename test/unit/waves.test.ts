@@ -1,8 +1,9 @@
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { joinWave } from '../../src/waves.js';
+import { joinWave, sizeWavesFor } from '../../src/waves.js';
 
-async function run(requests: number): Promise<string> {
+async function run(requests: number, shards = 1): Promise<string> {
+  sizeWavesFor(shards);
   await nextIteration();
   let log = '';
   setImmediate(() => (log += '|'));
@@ -18,6 +19,11 @@ async function run(requests: number): Promise<string> {
 
 test('requests pass all their steps together, within one event-loop iteration', async () => {
   expect(await run(3)).toBe('|aaabbb|');
+});
+
+test('a wave for two shards is twice as large', async () => {
+  expect(await run(16, 2)).toMatch(/^\|a{16}b{16}\|$/);
+  expect(await run(32, 2)).toMatch(/^a{32}b{32}\|\|$/);
 });
 
 test('a full wave does not wait for the end of the iteration', async () => {
