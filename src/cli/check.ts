@@ -2,7 +2,7 @@ import { systemClock } from '../clock.js';
 import { checkAccessMode } from '../config/access-mode.js';
 import { readConfiguration } from '../config/configuration.js';
 import { loadOperations } from '../operations/load.js';
-import { warnOfMixedWrites } from '../operations/sharding.js';
+import { warnOfMixedWrites } from '../config/sharding.js';
 import { openTerminal } from '../terminal.js';
 import { clusterChecks } from './checks/cluster-checks.js';
 import { type ClusterFacts, factsByShard, gatherClusterFacts } from './checks/cluster-facts.js';

@@ -91,7 +91,7 @@ export class BucketRouter {
     this.#waiting -= 1;
   }
 
-  /** Faster than the next poll. Nobody waits for it, so a shard that is down delays nothing. */
+  /** Faster than the next poll. No request waits for it, so a shard that is down delays nothing. */
   async #refresh(shard: Shard): Promise<void> {
     if (this.#refreshing.has(shard) || shard.replicaSet.view.leader === null) return;
     this.#refreshing.add(shard);

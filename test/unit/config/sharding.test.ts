@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
 import { parseClusterConfig } from '../../../src/config/cluster-config.js';
-import { warnOfMixedWrites } from '../../../src/operations/sharding.js';
+import { warnOfMixedWrites } from '../../../src/config/sharding.js';
 
 const text = `
 credentials: { users: { storage: { password: secret, roles: [sharding] }, replicator: { roles: [replication] } } }
