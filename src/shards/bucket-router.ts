@@ -6,7 +6,7 @@ import {
   StoppingError,
 } from '../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver, WriteOptions } from '../replicaset/replica-set.js';
-import type { Reply } from '../tarantool/reply.js';
+import { isRejected, type Reply } from '../tarantool/reply.js';
 import { BucketMap } from './bucket-map.js';
 import { firstShard, type Shard, type Shards } from './shards.js';
 
@@ -18,9 +18,6 @@ const pauseMs = { first: 2, longest: 50 };
 /** As many as a replica set can have in flight. */
 const maxWaiting = 10_000;
 const refreshTimeoutMs = 1000;
-
-export const isWrongBucket = (reply: Reply): boolean =>
-  reply.status === 'rejected' && reply.code === 'WRONG_BUCKET';
 
 /** Sends requests to the shard that has their bucket. It retries only for buckets that move; all else is left to the replica sets. */
 export class BucketRouter {
@@ -55,7 +52,7 @@ export class BucketRouter {
       const shard = this.map.ownerOf(bucket);
       if (shard === null) return undefined;
       const reply = await call(shard).catch(this.ignoreIfRemoved(shard));
-      if (reply === undefined || !isWrongBucket(reply)) return reply;
+      if (reply === undefined || !isRejected(reply, 'WRONG_BUCKET')) return reply;
       this.map.learn(shard, reply['buckets']);
       return undefined;
     });

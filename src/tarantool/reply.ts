@@ -64,3 +64,6 @@ function kindOf(value: unknown): string {
   if (value === null || value === undefined) return 'nothing';
   return Array.isArray(value) ? 'an array' : `a ${typeof value}`;
 }
+
+export const isRejected = (reply: Reply, code: string): boolean =>
+  reply.status === 'rejected' && reply.code === code;

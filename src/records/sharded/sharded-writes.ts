@@ -2,14 +2,11 @@ import { unknownOutcomeOf, type FailedAttempts } from '../../replicaset/errors.j
 import type { WriteOptions } from '../../replicaset/replica-set.js';
 import { homeBucket, type BucketRouter } from '../../shards/bucket-router.js';
 import { bucketOfText } from '../../shards/hash.js';
-import type { Reply } from '../../tarantool/reply.js';
+import { isRejected, type Reply } from '../../tarantool/reply.js';
 import { SeveralShardsError } from '../errors.js';
 import type { IdDrawer, WriteMessage, WriteScope, WriteSharding } from '../writer.js';
 import { needsFindings, readFindings, type Search } from './findings.js';
 import { bucketOfRow, bucketOfWrite } from './row-buckets.js';
-
-const isRejected = (reply: Reply, code: string): boolean =>
-  reply.status === 'rejected' && reply.code === code;
 
 /** Sends each write to the bucket that stores its outcome, by the rules of sharding/placement.lua. */
 export class ShardedWrites implements WriteSharding {
