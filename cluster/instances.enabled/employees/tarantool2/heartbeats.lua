@@ -79,17 +79,18 @@ end
 
 -- Sends heartbeats to a peer for as long as it is one.
 function heartbeats.send_to(peer)
-    local sent_at = 0
     state.run_forever('heartbeats_' .. peer.name, function()
+        local started_at = state.now()
         local can_send = state.role == 'leader' and peer.connection ~= nil
         if can_send then
-            sent_at = state.now()
             send(peer)
             answered:broadcast()
         end
         -- A read that arrived meanwhile needs another at once.
-        if not can_send or sent_at >= requested_at then
-            state.heartbeat_due:wait(state.configuration.timeout / 2)
+        if not can_send or started_at >= requested_at then
+            -- Counted from the sending, like the lease: a late answer leaves too little of it for a whole interval.
+            local due_at = started_at + state.configuration.timeout / 2
+            state.heartbeat_due:wait(math.max(0, due_at - state.now()))
         end
         return state.peers[peer.name] == peer
     end)
