@@ -141,7 +141,7 @@ const formatOf = (space: Space) => ({
   is_existing: space.isExisting,
   unique: uniqueKeysOf(space).map((fields) => fields.map(({ name }) => name)),
   sharding_key: space.shardingKey?.map(({ name }) => ({ name })),
-  is_sharded_by_id: isShardedById(space),
+  is_sharded_by_id: isShardedById(space.shardingKey),
   format: space.fields.map((field) => ({
     name: field.name,
     type: field.type,

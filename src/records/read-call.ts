@@ -13,7 +13,6 @@ import type { Space } from './space.js';
 export type OkReply = Extract<Reply, { status: 'ok' }>;
 export type ReplyFields = Readonly<Record<string, unknown>>;
 
-export const maxIdsPerCall = 500;
 export const maxPagesPerCall = 50;
 
 /** The rows that a list or count with a budget may examine, so that it is refused within 100 ms: docs/performance.md#filters. */

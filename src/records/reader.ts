@@ -5,13 +5,12 @@ import { Batcher, type Operation, type ReadCall, type PendingRead } from './batc
 import { parsePosition, type Position, type Positions } from './changes/position.js';
 import { BytesExceededError, FilterTooExpensiveError, ScanUnfinishedError } from './errors.js';
 import { matchesNothing, type RowFilter } from './filter.js';
-import { keyOfId, type Id } from './ids.js';
+import type { Id } from './ids.js';
 import type { Key } from './order.js';
 import {
   budgetAfter,
   budgetOf,
   ByteCounter,
-  maxIdsPerCall,
   maxPagesPerCall,
   readFrom,
   textOf,
@@ -21,7 +20,8 @@ import {
   type ReplyFields,
 } from './read-call.js';
 import type { ReadMode } from './read-mode.js';
-import { idOf, rowClassOf, type Row } from './row.js';
+import { RowFinder } from './row-finder.js';
+import { parseRows, type Row } from './row.js';
 import type { Space } from './space.js';
 
 /** A request for rows in the order of one index. `after` and `before` are exclusive. */
@@ -56,9 +56,8 @@ export type Reader = Pick<RecordReader, 'find' | 'scan' | 'count' | 'hasReadMuch
  * BadInputError for an unknown bookmark. A malformed reply causes a TypeError, which has no row values because it is logged.
  */
 export class RecordReader {
-  readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly #clock: Clock;
-  readonly #finders = new Map<Space, Batcher<Id, Row | null>>();
+  readonly #finder: RowFinder<Row | null>;
   readonly #scans: Batcher<PartialScan, ScanResult>;
   /** They have their own calls: an older node refuses a whole call for one of them. */
   readonly #scansWithBudget: Batcher<PartialScan, ScanResult>;
@@ -71,10 +70,10 @@ export class RecordReader {
     clock: Clock,
     bytes = new ByteCounter(),
   ) {
-    this.#replicaSet = replicaSet;
     this.#clock = clock;
     this.#read = readFrom(replicaSet);
     this.#bytes = bytes;
+    this.#finder = new RowFinder(replicaSet, { bytes, resultOf: (row) => row });
     this.#scans = new Batcher(replicaSet, (reads, call) => this.#scanAll(reads, call));
     this.#scansWithBudget = new Batcher(replicaSet, (reads, call) => this.#scanAll(reads, call));
     this.#counts = new Batcher(replicaSet, async (reads, call) => {
@@ -88,12 +87,7 @@ export class RecordReader {
 
   /** Null if there is no such row. */
   find(space: Space, id: Id, mode: ReadMode, operation: Operation): Promise<Row | null> {
-    let finder = this.#finders.get(space);
-    if (finder === undefined) {
-      finder = new Batcher(this.#replicaSet, (reads, call) => this.#getAll(space, reads, call));
-      this.#finders.set(space, finder);
-    }
-    return finder.read(keyOfId(space, id), id, mode, operation);
+    return this.#finder.find(space, id, mode, operation);
   }
 
   scan(space: Space, scan: Scan, mode: ReadMode, operation: Operation): Promise<ScanResult> {
@@ -111,35 +105,6 @@ export class RecordReader {
   /** True if the operation has read a large page or row, so that its response can exceed the limit. */
   hasReadMuch(operation: Operation): boolean {
     return this.#bytes.has(operation);
-  }
-
-  async #getAll(space: Space, reads: readonly PendingRead<Id, Row | null>[], call: ReadCall): Promise<void> {
-    const parts = Array.from({ length: Math.ceil(reads.length / maxIdsPerCall) }, (_, part) =>
-      this.#getPart(space, reads.slice(part * maxIdsPerCall, (part + 1) * maxIdsPerCall), call),
-    );
-    await Promise.all(parts);
-  }
-
-  async #getPart(space: Space, reads: readonly PendingRead<Id, Row | null>[], call: ReadCall): Promise<void> {
-    const request = { space: space.name, ids: reads.map(({ item }) => item) };
-    let reply: OkReply;
-    try {
-      reply = await this.#read('records.get', request, call);
-    } catch (error) {
-      if (!(error instanceof BytesExceededError) || reads.length === 1) throw error;
-      const half = Math.ceil(reads.length / 2);
-      await this.#getPart(space, reads.slice(0, half), call);
-      return this.#getPart(space, reads.slice(half), call);
-    }
-    const found = new Map(
-      parseRows(space, reply['rows']).map((row) => [keyOfId(space, idOf(space, row)), row]),
-    );
-    const bytes = Number(reply['bytes'] ?? 0) / reads.length;
-    for (const { item, operation, resolve, reject } of reads) {
-      const error = this.#bytes.add(operation, bytes);
-      if (error === null) resolve(found.get(keyOfId(space, item)) ?? null);
-      else reject(error);
-    }
   }
 
   /** Continues all scans together, until each has its rows. */
@@ -250,10 +215,4 @@ class PartialScan {
     };
     return false;
   }
-}
-
-export function parseRows(space: Space, rows: unknown): readonly Row[] {
-  if (!Array.isArray(rows)) throw new TypeError(`A reply without rows of ${space.name}`);
-  const SpaceRow = rowClassOf(space);
-  return rows.map((values) => new SpaceRow(values));
 }

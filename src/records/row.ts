@@ -89,6 +89,12 @@ export function outputOf(row: Row, field: SpaceField): unknown {
 export const idOf = ({ key }: Space, row: Row): Id =>
   key.length === 1 ? Row.idPart(row, key[0]) : key.map((field) => Row.idPart(row, field));
 
+export function parseRows(space: Space, rows: unknown): readonly Row[] {
+  if (!Array.isArray(rows)) throw new TypeError(`A reply without rows of ${space.name}`);
+  const SpaceRow = rowClassOf(space);
+  return rows.map((values) => new SpaceRow(values));
+}
+
 const rowClasses = new WeakMap<Space, typeof Row>();
 
 /** The class of the rows of a space, with a property for each field. For type-graphql it is an object type, whose fields are added later. */

@@ -85,8 +85,8 @@ export const isId = ({ graphqlName }: SpaceField): boolean => graphqlName === 'i
 export const hasSerialIds = ({ key: [first] }: Space): boolean => first.isSerial && isId(first);
 
 /** True if the bucket of a row is in a generated id. Otherwise it is a hash, as always in an existing space. */
-export const isShardedById = ({ shardingKey, isExisting }: Space): boolean =>
-  !isExisting && shardingKey?.length === 1 && shardingKey[0].isSerial;
+export const isShardedById = (shardingKey: Fields | null): boolean =>
+  shardingKey?.length === 1 && shardingKey[0].isSerial && !shardingKey[0].isExisting;
 
 /** The fields that a client can give for a new row. */
 export const inputFieldsOf = ({ fields, bucketField }: Space): readonly SpaceField[] =>

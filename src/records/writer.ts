@@ -5,9 +5,8 @@ import type { Reply } from '../tarantool/reply.js';
 import { encodeBookmark } from './bookmark.js';
 import { MutationOutcomeUnknownError } from './errors.js';
 import type { Id } from './ids.js';
-import { parseRows } from './reader.js';
 import { errorOf } from './rejection.js';
-import type { Row } from './row.js';
+import { parseRows, type Row } from './row.js';
 import type { Space } from './space.js';
 import type { StoredValue } from './stored-value.js';
 

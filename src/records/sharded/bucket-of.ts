@@ -1,12 +1,12 @@
 import { bucketOfText } from '../../shards/hash.js';
 import type { RowFilter } from '../filter.js';
 import type { Id } from '../ids.js';
-import type { Fields, Space, SpaceField } from '../space.js';
+import { isShardedById, type Fields, type Space, type SpaceField } from '../space.js';
 import { isStoredValue, type StoredValue } from '../stored-value.js';
 
 /** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in sharding/buckets.lua. */
 export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
-  if (key.length === 1 && key[0].isSerial && !key[0].isExisting) return (Number(values[0]) % bucketCount) + 1;
+  if (isShardedById(key)) return (Number(values[0]) % bucketCount) + 1;
   const parts = key.map((field, index) => luaTextOf(values[index] ?? null, field));
   return bucketOfText(parts.join(''), bucketCount);
 }

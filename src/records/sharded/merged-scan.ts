@@ -1,7 +1,7 @@
 import type { Answer } from '../../shards/scatter.js';
 import { budgetAfter, budgetOf, textOf, type Budget } from '../read-call.js';
-import { parseRows, type Scan } from '../reader.js';
-import type { Row } from '../row.js';
+import type { Scan } from '../reader.js';
+import { parseRows, type Row } from '../row.js';
 import type { Space } from '../space.js';
 import type { ListCalls } from './list-calls.js';
 import { MergeOrder, type SortKey } from './merge-order.js';

@@ -46,7 +46,11 @@ const isShardedBy = ({ shardingKey }: Space, field: SpaceField): boolean =>
 function isWithinShard(space: Space, related: Related, other: Space): boolean {
   if (space.shardingKey === null) return other.shardingKey === null;
   const [near, far] = fieldsOf(space, related, other);
-  return isShardedBy(space, near) && isShardedBy(other, far) && isShardedById(space) === isShardedById(other);
+  return (
+    isShardedBy(space, near) &&
+    isShardedBy(other, far) &&
+    isShardedById(space.shardingKey) === isShardedById(other.shardingKey)
+  );
 }
 
 /** Reads up to `limit` matching rows. */

@@ -1,10 +1,9 @@
 import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import type { Shard } from '../../shards/shards.js';
 import { Batcher, type Operation, type PendingRead, type ReadCall } from '../batcher.js';
-import { BytesExceededError, FilterTooExpensiveError } from '../errors.js';
-import { keyOfId, type Id } from '../ids.js';
+import { FilterTooExpensiveError } from '../errors.js';
+import type { Id } from '../ids.js';
 import {
-  maxIdsPerCall,
   maxPagesPerCall,
   readFrom,
   textOf,
@@ -13,8 +12,8 @@ import {
   type ReplyFields,
 } from '../read-call.js';
 import type { ReadMode } from '../read-mode.js';
-import { parseRows } from '../reader.js';
-import { idOf, type Row } from '../row.js';
+import { RowFinder } from '../row-finder.js';
+import type { Row } from '../row.js';
 import type { Space } from '../space.js';
 
 /** A missing row means something only for the `buckets` that the node has covered. */
@@ -24,19 +23,22 @@ type PendingRequest = PendingRead<object, ReplyFields>;
 
 /** Batches single calls for sharded spaces to one shard, so that no read waits for a shard that it does not need. */
 export class ShardReader {
-  readonly #shard: Shard;
   readonly #read: ReadFunction;
   readonly #bytes: ByteCounter;
-  readonly #finders = new Map<Space, Batcher<Id, Found>>();
+  readonly #finder: RowFinder<Found>;
   readonly #pages: Batcher<object, ReplyFields>;
   readonly #counts: Batcher<object, ReplyFields>;
 
-  constructor(shard: Shard, bytes: ByteCounter) {
-    this.#shard = shard;
-    this.#read = readFrom(shard.replicaSet);
+  constructor({ replicaSet }: Shard, bytes: ByteCounter) {
+    this.#read = readFrom(replicaSet);
     this.#bytes = bytes;
-    this.#pages = new Batcher(shard.replicaSet, (reads, call) => this.#readPages(reads, call));
-    this.#counts = new Batcher(shard.replicaSet, async (reads, call) => {
+    this.#finder = new RowFinder(replicaSet, {
+      bytes,
+      requestFields: { buckets: true },
+      resultOf: (row, { buckets }) => ({ row, buckets }),
+    });
+    this.#pages = new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call));
+    this.#counts = new Batcher(replicaSet, async (reads, call) => {
       const count = async (read: PendingRequest) =>
         this.#settle(read, await this.#read('records.count', read.item, call));
       await Promise.all(reads.map((read) => count(read).catch(read.reject)));
@@ -44,12 +46,7 @@ export class ShardReader {
   }
 
   find(space: Space, id: Id, mode: ReadMode, operation: Operation): Promise<Found> {
-    let finder = this.#finders.get(space);
-    if (finder === undefined) {
-      finder = new Batcher(this.#shard.replicaSet, (reads, call) => this.#getAll(space, reads, call));
-      this.#finders.set(space, finder);
-    }
-    return finder.read(keyOfId(space, id), id, mode, operation);
+    return this.#finder.find(space, id, mode, operation);
   }
 
   /** The page also has `answeredBy`, and the `positions` of its reply. */
@@ -59,28 +56,6 @@ export class ShardReader {
 
   count(request: object, mode: ReadMode, operation: Operation): Promise<ReplyFields> {
     return this.#counts.read(textOf(request), request, mode, operation);
-  }
-
-  async #getAll(space: Space, reads: readonly PendingRead<Id, Found>[], call: ReadCall): Promise<void> {
-    try {
-      if (reads.length <= maxIdsPerCall) return await this.#get(space, reads, call);
-    } catch (error) {
-      if (!(error instanceof BytesExceededError) || reads.length === 1) throw error;
-    }
-    const half = Math.ceil(reads.length / 2);
-    await this.#getAll(space, reads.slice(0, half), call);
-    return this.#getAll(space, reads.slice(half), call);
-  }
-
-  async #get(space: Space, reads: readonly PendingRead<Id, Found>[], call: ReadCall): Promise<void> {
-    const request = { space: space.name, ids: reads.map(({ item }) => item), buckets: true };
-    const { rows, bytes = 0, buckets } = await this.#read('records.get', request, call);
-    const found = new Map(parseRows(space, rows).map((row) => [keyOfId(space, idOf(space, row)), row]));
-    for (const { item, operation, resolve, reject } of reads) {
-      const error = this.#bytes.add(operation, Number(bytes) / reads.length);
-      if (error === null) resolve({ row: found.get(keyOfId(space, item)) ?? null, buckets });
-      else reject(error);
-    }
   }
 
   async #readPages(reads: readonly PendingRequest[], call: ReadCall): Promise<void> {
