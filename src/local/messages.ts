@@ -88,7 +88,7 @@ export function describeDeclarationProblems(
   return [
     `Problems of the spaces in ${configPath}; everything else works:`,
     ...problems.map((problem) => `  - ${describeDeclarationProblem(problem)}`),
-    'Correct the rows, and the leader continues by itself; or change the declaration',
+    'Change the declaration, or correct any rows that are named: the leader then continues by itself',
   ].join('\n');
 }
 

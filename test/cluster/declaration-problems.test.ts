@@ -46,7 +46,7 @@ async function run(command: string, ...options: readonly string[]) {
 
 test('npm start prints them with what to do', async () => {
   const [list] = await start.waitForOutput(
-    /Problems of the spaces in .*; everything else works:\n.*employees.*\n.*offices.*\nCorrect the rows/,
+    /Problems of the spaces in .*; everything else works:\n.*employees.*\n.*offices.*\nChange the declaration/,
   );
   expect(list).toContain(`  - ${equalNames}\n  - ${otherType}\n`);
 });
@@ -82,7 +82,9 @@ test('npm start prints the list again when a row is corrected, not when another 
   process.kill(Number(pid), 'SIGKILL');
   await start.waitForOutput(/New leader/);
   await place.query('mutation { updateEmployee(input: { id: 3, name: "Joan Doe" }) { bookmark } }');
-  await start.waitForOutput(new RegExp(`^[^]{${before}}[^]*Problems of the spaces in [^]*Correct the rows`));
+  await start.waitForOutput(
+    new RegExp(`^[^]{${before}}[^]*Problems of the spaces in [^]*Change the declaration`),
+  );
   const printed = start.output.slice(before);
   expect(printed.match(/ - spaces\..*/g)).toEqual([` - ${otherType}`]);
   expect(printed).not.toContain('no problems any more');

@@ -64,7 +64,7 @@ test('problems of declared spaces are printed with what to do', () => {
   expect(describeDeclarationProblems([problem], '/srv/config.yaml'))
     .toBe(`Problems of the spaces in /srv/config.yaml; everything else works:
   - spaces.rooms.fields[1]: title is unique, but rows 7 and 9 have equal values
-Correct the rows, and the leader continues by itself; or change the declaration`);
+Change the declaration, or correct any rows that are named: the leader then continues by itself`);
   expect(describeDeclarationProblems([], '/srv/config.yaml')).toBe(
     'The spaces in /srv/config.yaml have no problems any more',
   );
