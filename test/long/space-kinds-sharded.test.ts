@@ -30,7 +30,7 @@ const { engine } = await findTestTarantool();
 const built = kinds
   .filter(({ fields }) => fields.some(({ name }) => name === 'bucket_id'))
   .filter(({ fields }) => engine === 'tarantool3' || fields.every(({ type }) => type !== 'datetime'))
-  // On Tarantool 2.6, the stand-in cannot move the rows of a synchronous space.
+  // Synchronous spaces stall on Tarantool 2.6: docs/decisions/0003.
   .filter(({ options }) => engine === 'tarantool3' || !options.is_sync)
   .flatMap(variantsOf);
 const foreign = built.slice(0, 1).map((kind) => ({ ...kind, name: 'parcels' }));
