@@ -1,4 +1,4 @@
-import type { BucketReport } from '../shards/bucket-report.js';
+import { type BucketReport, isHomeShard } from '../shards/bucket-report.js';
 import { type Paint, alignColumns } from '../terminal.js';
 import { colors } from './checks/findings.js';
 import { checkBuckets } from './checks/sharding-checks.js';
@@ -11,7 +11,7 @@ export function renderBuckets(report: BucketReport, paint: Paint): string {
     [' ', 'shard', ...columns],
     ...report.shards.map(({ name, buckets }) => [
       ' ',
-      name,
+      buckets !== null && isHomeShard(buckets) ? `${name} (home)` : name,
       ...columns.map((column) => String(buckets?.[column] ?? '-')),
     ]),
   ]);

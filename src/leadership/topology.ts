@@ -1,4 +1,5 @@
 import { bucketStatusOf, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
+import { isHomeShard } from '../shards/bucket-report.js';
 import type { ReplicationStream as StreamStatus } from '../tarantool/node-status.js';
 import type { NodeRole, ClusterNode, ReplicationStream, Topology } from './topology.type.js';
 
@@ -9,7 +10,7 @@ export function topologyOf(view: ReplicaSetView, shard: string | null = null): T
   const buckets = bucketStatusOf(view);
   return {
     shard,
-    buckets: buckets && { ...buckets, total: buckets.count },
+    buckets: buckets && { ...buckets, total: buckets.count, isHome: isHomeShard(buckets) },
     term: view.term,
     leader: nodes.find(({ name }) => name === view.leader) ?? null,
     writable: view.leader !== null,

@@ -165,6 +165,11 @@ export class ShardBuckets {
   @Field(() => Int, { description: 'Buckets that have left, and whose rows still use memory here.' })
   readonly garbage!: number;
 
+  @Field(() => Boolean, {
+    description: 'This shard has the spaces without a sharding key, and cannot be removed.',
+  })
+  readonly isHome!: boolean;
+
   @Field(() => String, {
     nullable: true,
     description: 'What the shard must finish before buckets can move. Null if it is ready.',

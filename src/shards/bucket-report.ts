@@ -1,5 +1,6 @@
 import { bucketStatusOf, type ReplicaSetView } from '../replicaset/view.js';
 import type { BucketStatus } from '../tarantool/node-status.js';
+import { homeBucket } from './bucket-router.js';
 import { BucketSet } from './bucket-set.js';
 
 /**
@@ -44,6 +45,8 @@ export function reportBuckets(count: number, views: readonly ShardView[]): Bucke
     isMoving: reported.some(({ sending, receiving, garbage }) => sending + receiving + garbage > 0),
   };
 }
+
+export const isHomeShard = ({ readable }: BucketStatus): boolean => BucketSet.parse(readable).has(homeBucket);
 
 /** Targets are rounded, and by default vshard moves nothing for a difference of up to 1 %. */
 const isBalanced = ({ active, target }: BucketStatus): boolean =>

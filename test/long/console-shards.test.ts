@@ -32,6 +32,7 @@ test('the console shows a move, the chosen shard, and which shard has no leader'
   await page.getByText('Moving data: 29 of 30 buckets in place').waitFor();
   await card.getByText('15 buckets · receiving 1').waitFor();
   await finish();
+  expect(await page.getByText('(home)').allTextContents()).toEqual(['shard-a (home)']);
 
   await card.click();
   await page.getByRole('heading', { name: 'Leadership of shard-b' }).waitFor();

@@ -62,9 +62,9 @@ test('subscriptions, metrics and topology show the progress of a move', async ()
   const { output } = await run('topology');
   expect(output).toMatch(/^shard-a .*leader a1[^]*^shard-b .*leader b1/m);
   expect(output).toContain(`
-   shard    active  target  sending  receiving  garbage
-   shard-a  16      15      0        1          0
-   shard-b  13      15      1        0          0
+   shard           active  target  sending  receiving  garbage
+   shard-a (home)  16      15      0        1          0
+   shard-b         13      15      1        0          0
 
 2 of 30 buckets left to move`);
   await finish();

@@ -41,6 +41,7 @@ export interface BucketsState {
   readonly sending: number;
   readonly receiving: number;
   readonly garbage: number;
+  readonly isHome: boolean;
   readonly preparing: string | null;
 }
 
@@ -78,7 +79,7 @@ export interface Snapshot {
 
 const stream = '{ status lagSeconds message }';
 const topology = `{
-  shard buckets { total active target sending receiving garbage preparing }
+  shard buckets { total active target sending receiving garbage isHome preparing }
   term writable quorum leader { name } declarationProblems { path message }
   nodes {
     name uri role reachable writable readOnlyReason term version uptimeSeconds lastSeenAt

@@ -47,6 +47,7 @@ function ShardCard({ topology, live, chosen, onChoose }: Props & { topology: Top
       <strong>
         <input type="radio" name="shard" checked={shard === chosen} onChange={() => onChoose(shard)} />
         {shard}
+        {buckets?.isHome && ' (home)'}
       </strong>
       <span class="shard-status">{headline}</span>
       <span class="muted">{detailsOf([topology])}</span>
