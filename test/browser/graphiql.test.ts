@@ -1,3 +1,4 @@
+import type { Route } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { useBrowser, type Visit, type VisitOptions } from '../support/browser.js';
@@ -39,6 +40,20 @@ test('GraphiQL runs its examples, and the query of a link', async () => {
   const editor = await openGraphiql();
   await listAndAdd(editor, 'graphiql');
   await followLink(editor);
+});
+
+test('GraphiQL offers its tabs and its run button only when they work', async () => {
+  const { page, choose, run, seesResult } = await openGraphiql();
+  const held: Route[] = [];
+  await page.route('**/monaco-editor-*.js', (route) => held.push(route), { times: 1 });
+  await page.reload({ waitUntil: 'commit' });
+  const download = await waitFor('the editor is requested', async () => held[0] ?? null);
+  await page.locator('.graphiql-container').waitFor();
+  expect(await page.locator('.graphiql-execute-button:visible, [role=tab]:visible').count()).toBe(0);
+  await download.continue();
+  await choose('Watch the leader');
+  await run();
+  await seesResult(/"kind": "CURRENT"/);
 });
 
 test('a GraphiQL subscription receives a failover', async () => {
