@@ -154,7 +154,8 @@ describe.each(harnesses)('a node that is $kind', ({ start }) => {
       await expect(node.call('nap', [0.5], 30)).rejects.toMatchObject({
         code: 'TIMEOUT',
         outcome: 'unknown',
-        message: 'No reply to nap within 30 ms',
+        // The time that was left when the call was sent.
+        message: expect.stringMatching(/^No reply to nap within (?:[12]?\d|30) ms$/),
       });
       expect(systemClock.now() - before).toBeLessThan(400);
       expect(await node.call('echo', ['next'])).toEqual({ status: 'ok', values: ['next'] });
