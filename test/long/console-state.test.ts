@@ -182,7 +182,7 @@ test.each(['new', '10'])('saving row %s after a refusal is a new mutation', asyn
 });
 
 test('a row whose response was lost is added once, also after a reload', async () => {
-  const page = await open('employees&edit=new');
+  const { page } = await visit(`${gateway.url}/#space=employees&edit=new`, { intercepts: true });
   await input(page, 'name').fill('Grace');
   await input(page, 'salary').fill('1');
   await untilLoaded(page);

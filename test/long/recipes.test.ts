@@ -64,7 +64,7 @@ describe('the staff page', () => {
   test('searches after a pause, without case and accents, and follows the result', async () => {
     await hire(['Café Noir', 'Dahl']);
     await hire(['Anna'], 'Cafeteria manager');
-    const { page } = await open(origin);
+    const { page } = await open(origin, { intercepts: true });
     const names = page.locator('li b');
     await see(names, ['Anna', 'Café Noir', 'Dahl']);
     await page.clock.install({ time: 0 });
@@ -100,7 +100,7 @@ describe('the staff page', () => {
   });
 
   test('adds one row if the form is sent again after a lost response', async () => {
-    const { page } = await open(origin, { forgives: /ERR_FAILED/ });
+    const { page } = await open(origin, { forgives: /ERR_FAILED/, intercepts: true });
     await page.getByText('0 of 0').waitFor();
     await page.getByLabel('name').fill('Ada');
     await page.getByLabel('position').fill('Engineer');
@@ -119,7 +119,7 @@ test('infinite scroll loads each row once, after a new row and a failed page too
   const names = Array.from({ length: 120 }, (_, index) => `Person ${index}`);
   await hire(names.slice(0, 100));
   await hire(names.slice(100));
-  const { page } = await open(`${origin}/recipes.html`, { height: 400 });
+  const { page } = await open(`${origin}/recipes.html`, { height: 400, intercepts: true });
   const rows = page.getByRole('listitem');
   const scroll = () => page.getByText('Loading…').evaluate((end) => end.scrollIntoView());
   const all = ['Ada', ...names.toReversed()];
@@ -141,7 +141,7 @@ test('infinite scroll loads each row once, after a new row and a failed page too
 
 test('an optimistic row appears before the response, and stays only if it is stored', async () => {
   await hire(['Dahl']);
-  const { page } = await open(`${origin}/recipes.html`);
+  const { page } = await open(`${origin}/recipes.html`, { intercepts: true });
   const rows = page.getByRole('listitem');
   await see(rows, ['Dahl']);
   const tooLong = 'x'.repeat(201);

@@ -20,6 +20,8 @@ export interface VisitOptions {
   readonly script?: string;
   /** What a browser complains of because the test makes it happen, such as a gateway that is stopped. */
   readonly forgives?: RegExp;
+  /** Needed for `page.route`: a loaded page can send requests past its first route, which Chromium activates asynchronously. */
+  readonly intercepts?: boolean;
 }
 
 // No sandbox: in a container, root may not make one. Nothing but our own pages is opened.
@@ -78,6 +80,7 @@ async function open(
     colorScheme = 'light',
     script = '',
     forgives,
+    intercepts = false,
   }: VisitOptions & { readonly url: string },
 ): Promise<Visit> {
   const context = await browser.newContext({ viewport: { width, height }, colorScheme });
@@ -105,6 +108,7 @@ async function open(
   await page.exposeFunction('noteSocketProtocol', (protocol: string) => socketProtocols.push(protocol));
   await page.addInitScript(noteSockets);
   await page.addInitScript(script);
+  if (intercepts) await page.route('**/graphql', (route) => route.continue());
   await page.goto(url);
   return { page, problems, socketProtocols };
 }
