@@ -1,11 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { useCluster } from '../support/cluster.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { Load } from '../support/load.js';
-import { expectNothingLost, waitForReplication } from '../support/replication.js';
+import { expectNothingLost, waitForLinks, waitForReplication } from '../support/replication.js';
 
 /*
  * Without early elections, followers wait for four missed heartbeats: here 8 s, which is longer than these tests wait.
@@ -58,6 +58,46 @@ test('when the leader’s process exits, an election follows long before the hea
   expect((await cluster().status(next)).term).toBeGreaterThan(term);
 });
 
+const ownVotes = 'Tarantool 2.6 requests votes on separate connections';
+
+describe('right after the restart of a follower, one election is enough', () => {
+  beforeEach(({ skip }) => skip(cluster().tarantool.engine !== 'tarantool3', ownVotes));
+
+  /** Resolves before the other nodes replicate from the follower again, which takes them one `timeout`. */
+  async function restartFollower(): Promise<{ leader: string; follower: string; term: number }> {
+    await cluster().restart(...cluster().names);
+    await waitForReplication(cluster());
+    const leader = await cluster().waitForLeader();
+    const follower = cluster().names.find((name) => name !== leader) ?? '';
+    await cluster().kill(follower);
+    await cluster().restart(follower);
+    await waitFor(`${follower} follows`, async () => {
+      const status = await cluster().status(follower);
+      return status.leader === leader && status.readOnlyReason !== 'orphan';
+    });
+    return { leader, follower, term: (await cluster().status(leader)).term };
+  }
+
+  test('if the leader is killed', async () => {
+    const { leader, term } = await restartFollower();
+    await cluster().kill(leader);
+    expect((await cluster().status(await cluster().waitForLeader())).term).toBe(term + 1);
+  });
+
+  test('if leadership is transferred to the follower', async () => {
+    const { leader, follower, term } = await restartFollower();
+    const transfer = async () => {
+      const reply = await cluster().call(leader, 'replicaset.transfer_leadership', {
+        to: follower,
+        timeout: 4,
+      });
+      return Object(reply).reason !== 'UNREACHABLE' && reply;
+    };
+    expect(await waitFor('the leader reaches the follower', transfer)).toEqual({ status: 'ok' });
+    expect(await cluster().status(follower)).toMatchObject({ role: 'leader', term: term + 1 });
+  });
+});
+
 /** Counts the elections that a node has started, by the log of Tarantool 3. */
 async function candidaciesOf(name: string): Promise<number> {
   const log = await readFile(join(cluster().directory, 'data', name, 'node.log'), 'utf8');
@@ -75,7 +115,7 @@ const applySlowly = `
 `;
 
 test('a voter with a replication lag votes and does not become a second candidate', async ({ skip }) => {
-  skip(cluster().tarantool.engine !== 'tarantool3', 'Tarantool 2.6 requests votes on separate connections');
+  skip(cluster().tarantool.engine !== 'tarantool3', ownVotes);
   await cluster().restart(...cluster().names);
   await waitForReplication(cluster());
   const load = Load.start(cluster(), { writers: 32 });
@@ -94,7 +134,7 @@ test('a voter with a replication lag votes and does not become a second candidat
       candidacies: 0,
     });
     await cluster().restart(leader);
-    await waitFor(`${leader} follows`, async () => (await cluster().status(leader)).leader === next);
+    await waitForLinks(cluster());
     await cluster().evaluate(slow, 'box.space.requests:on_replace(nil, box.space.requests:on_replace()[1])');
   }
   await load.stop();

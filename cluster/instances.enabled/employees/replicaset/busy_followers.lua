@@ -22,7 +22,7 @@ local function ask_majority(name, argument, accepts)
     for _, answer in pairs(peers.ask_all(early_election.peers, name, {argument}, box.cfg.replication_timeout)) do
         count = count + (accepts(answer) and 1 or 0)
     end
-    return count > (#members.peers() + 1) / 2
+    return count >= members.quorum()
 end
 
 -- Returns true if a majority starts no election for now.

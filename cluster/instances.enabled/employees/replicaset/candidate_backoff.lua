@@ -68,6 +68,17 @@ function candidate_backoff.is_orphan()
     return box.info.status == 'orphan'
 end
 
+-- True if replication runs in both directions with a majority, not counting the node `absent`. Otherwise Tarantool begins a
+-- term and gives it up at once, which costs an election timeout. Nodes take up to a heartbeat to reconnect to a restarted peer.
+function candidate_backoff.has_voters(absent)
+    local count = 1
+    for _, replica in pairs(box.info.replication) do
+        local is_linked = (replica.upstream or {}).status == 'follow' and (replica.downstream or {}).status == 'follow'
+        count = count + (is_linked and members.name_of(replica) ~= absent and 1 or 0)
+    end
+    return count >= members.quorum()
+end
+
 -- A leader is an orphan for a moment whenever its list of peers changes: it steps down only if that lasts.
 local function update_candidacy(orphan_since)
     local is_lasting = fiber.clock() - orphan_since > box.cfg.election_timeout
@@ -142,13 +153,13 @@ end
 
 -- Starts an election if a quorum, this node included, backs off; `list` is all peers. Returns true if this node was
 -- elected.
-function candidate_backoff.start_election(list, term, quorum)
+function candidate_backoff.start_election(list, term)
     local function has_quorum(answers)
         local count = 1
         for _, answer in pairs(answers) do
             count = count + (answer.yields and 1 or 0)
         end
-        return count >= quorum
+        return count >= members.quorum()
     end
     is_electing = true
     local can_start = has_quorum(request_backoff(list, CALL_TIMEOUT, has_quorum)) and box.info.election.term == term

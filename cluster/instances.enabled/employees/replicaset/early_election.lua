@@ -15,8 +15,7 @@ local peers = require('replicaset.peers')
 -- Seconds.
 local STAGGER = 0.03
 local CALL_TIMEOUT = 0.1
--- The nodes detect that a process has exited within a few milliseconds of each other, so a node asks more than once.
-local ATTEMPTS, ATTEMPT_INTERVAL = 20, 0.005
+local ATTEMPT_INTERVAL = 0.005
 
 local early_election = {}
 -- {name -> connection} to each peer; empty before the start.
@@ -63,7 +62,7 @@ end
 
 -- Returns false if it must be tried again.
 local function replace(leader)
-    if candidate_backoff.is_active() then
+    if candidate_backoff.is_active() or not candidate_backoff.has_voters(leader) then
         return false
     end
     local term = box.info.election.term
@@ -76,8 +75,7 @@ local function replace(leader)
             answers[name] = nil
         end
     end
-    local quorum = math.floor((#members.peers() + 1) / 2) + 1
-    if agreeing < quorum then
+    if agreeing < members.quorum() then
         return false
     end
     local rank = rank_among(answers)
@@ -86,7 +84,13 @@ local function replace(leader)
         return true
     end
     log.info('The process of leader %s has exited: starting an election', leader)
-    return candidate_backoff.start_election(early_election.peers, term, quorum)
+    return candidate_backoff.start_election(early_election.peers, term)
+end
+
+-- The nodes detect that a process has exited within a few milliseconds of each other, and reconnect to a voter that has just
+-- restarted within a heartbeat.
+local function count_attempts()
+    return (CALL_TIMEOUT + box.cfg.replication_timeout) / ATTEMPT_INTERVAL
 end
 
 local function leader_name()
@@ -102,7 +106,7 @@ function early_election.start()
     local worker = fiber.new(function()
         while true do
             changed:wait(1)
-            for _ = 1, ATTEMPTS do
+            for _ = 1, count_attempts() do
                 local leader = leader_name()
                 local peer = early_election.peers[leader]
                 if peer == nil or not peer.is_down or replace(leader) then

@@ -69,6 +69,11 @@ function members.replica_of(name)
     return nil
 end
 
+-- The smallest majority of the members.
+function members.quorum()
+    return math.floor((#members.peers() + 1) / 2) + 1
+end
+
 -- Describes the upstream of a peer that box.info.replication has none for.
 function members.missing_upstream(name)
     return engine.missing_upstream(name)

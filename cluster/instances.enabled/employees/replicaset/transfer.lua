@@ -1,8 +1,8 @@
 -- replicaset.transfer_leadership(): leadership transfer to a named node (Ongaro's dissertation, 3.10). The leader's
 -- side, on both engines; the target's side is in transfer_target.lua.
 --
--- 1. Writes continue until the target answers, replicates from this leader, and holds every row that the leader had at
--- the start.
+-- 1. Writes continue until the target answers, replicates with this leader and a majority, and holds every row that the
+-- leader had at the start.
 -- 2. This node suspends writes and reads as the leader, and the gateway queues them. It waits until every write is
 -- confirmed and held by the target.
 -- 3. The target starts an election. This node stays suspended until it observes a higher term.
@@ -93,8 +93,10 @@ end
 
 -- Step 1. Returns nil or the refusal.
 local function find_obstacle(peer, term, deadline)
-    local request = {leader = members.self(), term = term}
-    local answer = peer:call('replicaset.can_take_over', {request}, 2 * box.cfg.replication_timeout)
+    local function ask()
+        return peer:call('replicaset.can_take_over', {{leader = members.self(), term = term}}, 2 * box.cfg.replication_timeout)
+    end
+    local answer = ask()
     if answer == nil then
         return refused('UNREACHABLE')
     end
@@ -112,8 +114,15 @@ local function find_obstacle(peer, term, deadline)
     local function has_caught_up()
         return count_missing(peer.name, vclock) == 0
     end
-    if not wait_until(has_caught_up, math.min(deadline, fiber.clock() + election_time())) then
+    local function has_voters()
+        return (ask() or {}).lacks_voters == false
+    end
+    local ready_by = math.min(deadline, fiber.clock() + election_time())
+    if not wait_until(has_caught_up, ready_by) then
         return refused('LAGGING', {rows_behind = count_missing(peer.name, box.info.vclock)})
+    end
+    if answer.lacks_voters and not wait_until(has_voters, ready_by) then
+        return refused('NOT_READY')
     end
     return nil
 end

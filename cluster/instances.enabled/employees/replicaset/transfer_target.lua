@@ -17,6 +17,8 @@ function transfer_target.can_take_over(request)
         status = 'ok',
         has_stopped = upstream ~= nil and upstream.status == 'stopped',
         is_orphan = candidate_backoff.is_orphan(),
+        -- Tarantool 2.6 requests votes on separate connections.
+        lacks_voters = box.info.election ~= nil and not candidate_backoff.has_voters(),
     }
 end
 
