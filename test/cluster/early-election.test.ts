@@ -104,14 +104,15 @@ async function candidaciesOf(name: string): Promise<number> {
   return log.split('enter candidate state').length - 1;
 }
 
-/** Slows down replication on a node, which still answers calls. */
+/** Slows down replication on a node until 0.5 s after a process has exited: within one backoff, however busy the machine is. */
 const applySlowly = `
-  local clock = require('clock')
-  local function spin()
-      local deadline = clock.monotonic() + 0.002
+  local clock, ffi, ends_at, pid = require('clock'), require('ffi'), math.huge, ...
+  ffi.cdef('int kill(int pid, int signal);')
+  box.space.requests:on_replace(function()
+      ends_at = ffi.C.kill(pid, 0) == 0 and ends_at or math.min(ends_at, clock.monotonic() + 0.5)
+      local deadline = math.min(ends_at, clock.monotonic() + 0.002)
       while clock.monotonic() < deadline do end
-  end
-  box.space.requests:on_replace(spin)
+  end)
 `;
 
 test('a voter with a replication lag votes and does not become a second candidate', async ({ skip }) => {
@@ -125,7 +126,7 @@ test('a voter with a replication lag votes and does not become a second candidat
     // The last by name: with equal logs, the first by name is the candidate.
     const slow = cluster().names.findLast((name) => name !== leader) ?? '';
     const before = await candidaciesOf(slow);
-    await cluster().evaluate(slow, applySlowly);
+    await cluster().evaluate(slow, applySlowly, cluster().process(leader).pid);
     await load.waitForProgress(300);
     await cluster().kill(leader);
     const next = await cluster().waitForLeader();
@@ -135,7 +136,6 @@ test('a voter with a replication lag votes and does not become a second candidat
     });
     await cluster().restart(leader);
     await waitForLinks(cluster());
-    await cluster().evaluate(slow, 'box.space.requests:on_replace(nil, box.space.requests:on_replace()[1])');
   }
   await load.stop();
   await expectNothingLost(cluster(), load.ledger);
