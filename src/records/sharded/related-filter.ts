@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import { allOf, combined, type Related, type RowFilter } from '../filter.js';
+import { allOf, combined, type Conditions, type Related, type RowFilter } from '../filter.js';
 import { maxListLength } from '../operators.js';
 import { fits, Row } from '../row.js';
 import { findSpace, isShardedById, type Space, type SpaceField } from '../space.js';
@@ -53,6 +53,12 @@ function isWithinShard(space: Space, related: Related, other: Space): boolean {
   );
 }
 
+/** Copies `eq` and `in` to the other side of a relation: one customer's orders are few, however many orders there are. */
+const restrictionOf = (far: SpaceField, conditions: Conditions = {}): readonly RowFilter[] =>
+  Object.entries(conditions)
+    .filter(([operator]) => operator === 'eq' || operator === 'in')
+    .map(([operator, value]) => ({ [far.name]: { [operator]: value } }));
+
 /** Reads up to `limit` matching rows. */
 type ReadRows = (space: Space, filter: RowFilter, limit: number) => Promise<readonly Row[]>;
 
@@ -67,29 +73,38 @@ export class RelationResolver {
     this.#readRows = readRows;
   }
 
-  /** One relation after the other, so that a filter beyond the limit reads no more than that. */
-  async resolve(space: Space, filter: RowFilter): Promise<RowFilter> {
+  /**
+   * One relation after the other, so that a filter beyond the limit reads no more than that. `around` has the conditions of
+   * the enclosing filters: the result need not be right for rows that fail them.
+   */
+  async resolve(space: Space, filter: RowFilter, around: readonly RowFilter[] = []): Promise<RowFilter> {
     const { $and = [], $or, $not, $related = [], ...fields } = filter;
-    const parts = await this.#resolveEach(space, $and);
-    if ($or !== undefined) parts.push(combined({ $or: await this.#resolveEach(space, $or) }));
-    if ($not !== undefined) parts.push(combined({ $not: await this.resolve(space, $not) }));
-    for (const related of $related) parts.push(await this.#resolveRelation(space, related));
+    const known = [...around, fields];
+    const parts = await this.#resolveEach(space, $and, known);
+    if ($or !== undefined) parts.push(combined({ $or: await this.#resolveEach(space, $or, known) }));
+    if ($not !== undefined) parts.push(combined({ $not: await this.resolve(space, $not, known) }));
+    for (const related of $related) parts.push(await this.#resolveRelation(space, related, known));
     return allOf([fields, ...parts]);
   }
 
-  async #resolveEach(space: Space, filters: readonly RowFilter[]): Promise<RowFilter[]> {
+  async #resolveEach(
+    space: Space,
+    filters: readonly RowFilter[],
+    known: readonly RowFilter[],
+  ): Promise<RowFilter[]> {
     const resolved = [];
-    for (const filter of filters) resolved.push(await this.resolve(space, filter));
+    for (const filter of filters) resolved.push(await this.resolve(space, filter, known));
     return resolved;
   }
 
-  async #resolveRelation(space: Space, related: Related): Promise<RowFilter> {
+  async #resolveRelation(space: Space, related: Related, known: readonly RowFilter[]): Promise<RowFilter> {
     const other = findSpace(related.space, this.#spaces);
     const filter = await this.resolve(other, related.filter);
     if (isWithinShard(space, related, other)) return combined({ $related: [{ ...related, filter }] });
     const [near, far] = fieldsOf(space, related, other);
+    const relevant = known.flatMap(({ [near.name]: conditions }) => restrictionOf(far, conditions));
     // Inside `$and`, the filter has a budget, as it has inside a relation.
-    const rows = await this.#readRows(other, combined({ $and: [filter] }), this.#rowsLeft + 1);
+    const rows = await this.#readRows(other, combined({ $and: [filter, ...relevant] }), this.#rowsLeft + 1);
     this.#rowsLeft -= rows.length;
     if (this.#rowsLeft < 0) throw new TooManyRelatedRowsError(other);
     const referring = rows.filter((row) => fits(Row.readOrDefault(row, far), far));
