@@ -9,8 +9,7 @@ import { BucketSet } from './bucket-set.js';
  */
 export interface BucketReport {
   readonly count: number;
-  /** `buckets` is null if no reachable node reports them. */
-  readonly shards: readonly { readonly name: string; readonly buckets: BucketStatus | null }[];
+  readonly shards: readonly ShardReport[];
   /** On no shard that reports. */
   readonly missing: BucketSet;
   /** On several shards. */
@@ -20,13 +19,30 @@ export interface BucketReport {
   readonly isMoving: boolean;
 }
 
+interface ShardReport {
+  readonly name: string;
+  /** Null if no reachable node reports them. */
+  readonly buckets: BucketStatus | null;
+  /** True if nodes reply, but none has restarted with `sharding`. */
+  readonly lacksSharding: boolean;
+  /** The names of these nodes. */
+  readonly unreachable: readonly string[];
+}
+
 interface ShardView {
   readonly name: string;
   readonly view: Pick<ReplicaSetView, 'leader' | 'nodes'>;
 }
 
+function reportShard({ name, view }: ShardView): ShardReport {
+  const buckets = bucketStatusOf(view);
+  const unreachable = view.nodes.filter(({ reach }) => reach !== 'reachable').map((node) => node.name);
+  const lacksSharding = buckets === null && unreachable.length < view.nodes.length;
+  return { name, buckets, lacksSharding, unreachable };
+}
+
 export function reportBuckets(count: number, views: readonly ShardView[]): BucketReport {
-  const shards = views.map(({ name, view }) => ({ name, buckets: bucketStatusOf(view) }));
+  const shards = views.map(reportShard);
   const reported = shards.flatMap(({ buckets }) => buckets ?? []);
   const all = BucketSet.range(1, count);
   let [missing, atMostOnce] = [all, all];

@@ -50,6 +50,8 @@ export interface BucketStatus {
   readonly target: number;
   /** What the shard must finish before buckets can move. */
   readonly preparing: string | null;
+  /** Describes the sharding key of each space that has one. Absent from a node without the role. */
+  readonly keys?: readonly { readonly space: string; readonly text: string }[] | undefined;
 }
 
 /** What keeps a space from being as config.yaml declares it. Everything else is served. */
@@ -131,6 +133,7 @@ const bucketStatus = z.object({
   garbage: count,
   target: count,
   preparing: orNull(text),
+  keys: z.array(z.object({ space: z.string(), text: z.string() })).optional(),
 });
 
 const nodeStatus = z

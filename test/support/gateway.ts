@@ -1,7 +1,7 @@
 import { createClient } from 'graphql-ws';
 import { pino } from 'pino';
 import { WebSocket } from 'ws';
-import { chooseLogin } from '../../src/config/cluster-config.js';
+import { chooseLogin, readClusterConfig } from '../../src/config/cluster-config.js';
 import { createGateway } from '../../src/gateway.js';
 import { packageRoot } from '../../src/package-root.js';
 import { parseSettings } from '../../src/config/settings.js';
@@ -51,10 +51,12 @@ export async function startGateway(
     { PORT: '0', LOG_LEVEL: 'silent', CLUSTER_CONFIG: cluster.definition.path, ...environment },
     { cwd: cluster.directory, packageRoot },
   );
-  const login = chooseLogin(cluster.definition, { user: settings.tarantoolUser, password: null });
+  const path = environment['CLUSTER_CONFIG'];
+  const definition = path === undefined ? cluster.definition : await readClusterConfig(path);
+  const login = chooseLogin(definition, { user: settings.tarantoolUser, password: null });
   const logger = pino({ level: settings.logLevel });
   const gateway = await createGateway(
-    { settings, cluster: cluster.definition, login, trustedManifest: null, warnings: [] },
+    { settings, cluster: definition, login, trustedManifest: null, warnings: [] },
     logger,
   );
   const { url } = await gateway.start();

@@ -133,8 +133,9 @@ const warnAsynchronous = ({ name }: { readonly name: string }): Finding =>
   );
 
 function missingDiagnostics(facts: ClusterFacts): readonly Finding[] {
-  return reachableNodes(facts).flatMap(({ name, diagnosis }) =>
-    diagnosis instanceof NodeError
+  return reachableNodes(facts).flatMap(({ name, status, diagnosis }) =>
+    // A new shard makes its grants when it has joined the others, and the check of the buckets says what it waits for.
+    diagnosis instanceof NodeError && !(status.awaitsGrants === true && status.buckets?.preparing != null)
       ? [
           warning(
             `${name} does not return its configuration (${diagnosis.message})`,

@@ -1,3 +1,4 @@
+import { findKeyConflict, sameConfigAdvice } from '../../records/sharded/sharding-conflict.js';
 import { type BucketReport, reportBuckets } from '../../shards/bucket-report.js';
 import type { BucketSet } from '../../shards/bucket-set.js';
 import type { Right } from '../../tarantool/node-diagnosis.js';
@@ -21,11 +22,17 @@ export const shardingChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
       return [...groupBy(reachableNodes(facts), ({ status }) => describeCount(status.buckets?.count ?? null))]
         .filter(([count]) => count !== own)
         .map(([count, nodes]) =>
-          error(
-            `${count} on ${namesOf(nodes)}, but ${own} in CLUSTER_CONFIG`,
-            'use the same config.yaml for nodes and gateway, and restart the nodes before the gateways',
-          ),
+          error(`${count} on ${namesOf(nodes)}, but ${own} in CLUSTER_CONFIG`, sameConfigAdvice),
         );
+    },
+  },
+  'sharding-keys': {
+    rule: 'Nodes and gateway have the same `sharding_key` for each space.',
+    run: (facts) => {
+      const conflicts = reachableNodes(facts).flatMap(({ status: { buckets } }) =>
+        facts.cluster.spaces.flatMap((space) => (buckets && findKeyConflict(space, buckets)) ?? []),
+      );
+      return [...new Set(conflicts)].map((conflict) => error(conflict, sameConfigAdvice));
     },
   },
   buckets: {
@@ -66,6 +73,14 @@ const ifStuck = 'wait; without progress, see BucketMoveStuck in docs/runbook.md'
 /** At least one finding. `topology` prints them, too. */
 export function checkBuckets(report: BucketReport): readonly Finding[] {
   const { count, shards, missing, duplicated, toMove, isMoving } = report;
+  const unsharded = shards.filter(({ lacksSharding }) => lacksSharding);
+  if (unsharded.length > 0)
+    return [
+      warning(
+        `the nodes of ${namesOf(unsharded)} report no buckets, as before their restart with sharding`,
+        sameConfigAdvice,
+      ),
+    ];
   const misplaced = (buckets: BucketSet, where: string, alert: string): readonly Finding[] => {
     if (buckets.isEmpty) return [];
     const text = `${buckets.size} of ${count} buckets on ${where}: ${abbreviate(buckets.toString())}`;
@@ -84,10 +99,22 @@ export function checkBuckets(report: BucketReport): readonly Finding[] {
     ),
   ];
   // vshard starts no move while buckets are missing.
-  if (toMove > 0 && (isMoving || missing.isEmpty))
-    found.push(warning(`${toMove} of ${count} buckets left to move`, ifStuck));
+  if (toMove > 0 && (isMoving || missing.isEmpty)) found.push(describeMove(report));
   else if (isMoving) found.push(warning('the last moves of buckets are not finished', ifStuck));
   return found.length > 0 ? found : [ok(`${count} buckets, each on one shard`)];
+}
+
+function describeMove({ count, shards, toMove }: BucketReport): Finding {
+  const left = `${toMove} of ${count} buckets left to move`;
+  const absent = shards.flatMap(({ unreachable }) => unreachable).join(', ');
+  if (absent !== '') return warning(`${left}: paused while ${absent} cannot be reached`, 'start every node');
+  // Each target is rounded, and the home shard keeps one bucket.
+  const wanted = shards.reduce((sum, { buckets }) => sum + (buckets?.target ?? 0), 0);
+  if (wanted <= count + shards.length) return warning(left, ifStuck);
+  return warning(
+    `${left}: the shards have different replica sets or weights in their configuration`,
+    "run require('config'):reload() on every node, with the same config.yaml",
+  );
 }
 
 const abbreviate = (ranges: string): string => ranges.replace(/^((?:[^,]+,){10}).+/, '$1...');

@@ -10,7 +10,7 @@ import type { ReadMode } from '../read-mode.js';
 import { modeOnShard } from './shard-mode.js';
 import type { ShardReader } from './shard-reader.js';
 
-interface ListOptions {
+export interface ListOptions {
   readonly router: BucketRouter;
   readonly clock: Clock;
   readonly readerOf: (shard: Shard) => ShardReader;

@@ -12,12 +12,13 @@ import { RecordReader, type Reader, type Scan, type ScanResult } from '../reader
 import type { Row } from '../row.js';
 import type { Space } from '../space.js';
 import { bucketOfFilter, bucketOfId } from './bucket-of.js';
-import { ListCalls } from './list-calls.js';
+import { ListCalls, type ListOptions } from './list-calls.js';
 import { positionsAround, positionsOf } from './list-positions.js';
 import { MergedScan } from './merged-scan.js';
 import { crossesShards, RelationResolver } from './related-filter.js';
 import { modeOnShard } from './shard-mode.js';
 import { ShardReader } from './shard-reader.js';
+import { assertSameSharding } from './sharding-conflict.js';
 
 /** Reads the spaces of a cluster with `sharding`. Methods reject like those of `RecordReader` and `BucketRouter`. */
 export class ShardedReader implements Reader {
@@ -43,7 +44,7 @@ export class ShardedReader implements Reader {
       return this.#home.find(space, id, await this.#homeMode(mode, operation), operation);
     const router = this.#router;
     const ask = (question: { shard: Shard; needsLeader: boolean }) =>
-      this.#readerOf(question.shard).find(space, id, modeOnShard(mode, question, router), operation);
+      this.#readerOf(question.shard, space).find(space, id, modeOnShard(mode, question, router), operation);
     const bucket = bucketOfId(space, id, router.bucketCount);
     if (bucket === null) {
       const answers = await new Scatter(router, operation, ask).all();
@@ -63,11 +64,18 @@ export class ShardedReader implements Reader {
       return this.#home.scan(space, scan, await this.#homeMode(mode, operation), operation);
     if (matchesNothing(scan.filter)) return { rows: [], answeredBy: null, position: null };
     const bucket = bucketOfFilter(space, scan.filter, this.#router.bucketCount);
-    const { rows, first } = await new MergedScan(space, scan, this.#callsFor(bucket, mode, operation)).read();
+    const { rows, first } = await new MergedScan(
+      space,
+      scan,
+      this.#callsFor(space, { bucket, mode, operation }),
+    ).read();
     const nodes = new Set(first.map(({ result }) => String(result['answeredBy'])));
     const position = async () => {
       if (bucket === null || first[0] === undefined) return positionsOf(space, first);
-      const later = await this.#callsFor(null, mode, operation).start('page', { ...scan, limit: 1 });
+      const later = await this.#callsFor(space, { bucket: null, mode, operation }).start('page', {
+        ...scan,
+        limit: 1,
+      });
       return positionsAround(space, first[0], later);
     };
     return { rows, answeredBy: [...nodes].toSorted().join(', '), position };
@@ -78,7 +86,8 @@ export class ShardedReader implements Reader {
     if (space.shardingKey === null)
       return this.#home.count(space, filter, await this.#homeMode(mode, operation), operation);
     if (matchesNothing(filter)) return 0;
-    const calls = this.#callsFor(bucketOfFilter(space, filter, this.#router.bucketCount), mode, operation);
+    const bucket = bucketOfFilter(space, filter, this.#router.bucketCount);
+    const calls = this.#callsFor(space, { bucket, mode, operation });
     const request = { space: space.name, filter, after: null, ...budgetOf(space, { filter }) };
     return totalOf(await calls.start('count', request), request, calls);
   }
@@ -122,12 +131,13 @@ export class ShardedReader implements Reader {
     return modeOnShard(mode, { shard }, router);
   }
 
-  #callsFor(bucket: number | null, mode: ReadMode, operation: Operation): ListCalls {
-    const readerOf = (shard: Shard) => this.#readerOf(shard);
-    return new ListCalls({ router: this.#router, clock: this.#clock, readerOf, mode, operation, bucket });
+  #callsFor(space: Space, list: Pick<ListOptions, 'bucket' | 'mode' | 'operation'>): ListCalls {
+    const readerOf = (shard: Shard) => this.#readerOf(shard, space);
+    return new ListCalls({ router: this.#router, clock: this.#clock, readerOf, ...list });
   }
 
-  #readerOf(shard: Shard): ShardReader {
+  #readerOf(shard: Shard, space: Space): ShardReader {
+    assertSameSharding(space, shard, this.#router.bucketCount);
     let reader = this.#readers.get(shard);
     if (reader === undefined) this.#readers.set(shard, (reader = new ShardReader(shard, this.#bytes)));
     return reader;

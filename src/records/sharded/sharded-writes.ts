@@ -7,6 +7,7 @@ import { SeveralShardsError } from '../errors.js';
 import type { IdDrawer, WriteMessage, WriteScope, WriteSharding } from '../writer.js';
 import { needsFindings, readFindings, type Search } from './findings.js';
 import { bucketOfRow, bucketOfWrite } from './row-buckets.js';
+import { assertSameSharding } from './sharding-conflict.js';
 
 /** Sends each write to the bucket that stores its outcome, by the rules of sharding/placement.lua. */
 export class ShardedWrites implements WriteSharding {
@@ -23,7 +24,7 @@ export class ShardedWrites implements WriteSharding {
     const findings = scope.writes.some((write) => needsFindings(write, this.#source.spaces))
       ? await readFindings(scope.writes, { ...this.#source, bucketCount, operation: options })
       : null;
-    const sendTo = (bucket: number) => this.#call({ ...message, bucket, findings }, options);
+    const sendTo = (bucket: number) => this.#call({ ...message, bucket, findings }, scope, options);
     const first = await sendTo(this.#firstBucket(message, scope));
     const reply = isRejected(first, 'FORWARDED') ? await sendTo(Number(first['bucket'])) : first;
     if (isRejected(reply, 'SEVERAL_SHARDS'))
@@ -62,14 +63,16 @@ export class ShardedWrites implements WriteSharding {
   /** WRONG_BUCKET does not settle an earlier attempt: its outcome can have left with the bucket. */
   async #call(
     message: WriteMessage & { readonly bucket: number; readonly findings: unknown },
+    { spaces }: WriteScope,
     options: WriteOptions,
   ): Promise<Reply> {
     const attempts: FailedAttempts[] = [];
     const onRetried = (failed: readonly FailedAttempts[]) => void attempts.push(...failed);
     try {
-      return await this.#buckets.withBucket(message.bucket, options, ({ replicaSet }) =>
-        replicaSet.write('records.write', [message], { ...options, onRetried }),
-      );
+      return await this.#buckets.withBucket(message.bucket, options, (shard) => {
+        for (const space of spaces) assertSameSharding(space, shard, this.#buckets.bucketCount);
+        return shard.replicaSet.write('records.write', [message], { ...options, onRetried });
+      });
     } catch (error) {
       throw unknownOutcomeOf(attempts, error) ?? error;
     }

@@ -1,8 +1,11 @@
-import { beforeAll, expect, test } from 'vitest';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { decodeList } from '../../../src/records/cursor.js';
 import { bucketOf } from '../../../src/records/sharded/bucket-of.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { startGateway } from '../../support/gateway.js';
 import { bucketCount, useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 import { addTwins, readPages, twinSpaces } from '../../support/twin-spaces.js';
 import { fieldWith } from '../../unit/records/declared.js';
@@ -73,6 +76,43 @@ test('a relation within a bucket can match any number of rows', async () => {
     items: { totalCount: 2, nodes: [{ id: '1' }, { id: '20' }] },
   });
 });
+
+test('a relation reads only the rows that a condition on the id leaves', async () => {
+  const items = 'items: { id: { gt: 1 } }';
+  expect(
+    await ask(`{
+      with: shops(filter: { id: { eq: 1 }, ${items} }) { nodes { title } }
+      without: shops(filter: { id: { in: [2, 3] }, not: { ${items} } }) { nodes { title } }
+    }`),
+  ).toEqual({ with: { nodes: [{ title: 'North' }] }, without: { nodes: [{ title: 'Empty' }] } });
+});
+
+test.each([
+  ['bucket_count: 30', 'bucket_count: 20', 'The nodes have 30 buckets, but CLUSTER_CONFIG has 20'],
+  [
+    /(?<=sharding_key:\s+- )item_id/,
+    'line',
+    'parts has sharding_key [item_id] (a generated id) on the nodes',
+  ],
+])(
+  'a gateway with other sharding than the nodes refuses, and misses no row: %s',
+  async (old, wrong, text) => {
+    const path = join(cluster().nodes.directory, 'wrong.yaml');
+    await writeFile(path, (await readFile(cluster().nodes.definition.path, 'utf8')).replace(old, wrong));
+    const other = await startGateway(cluster().nodes, { CLUSTER_CONFIG: path });
+    onTestFinished(() => other.stop());
+    const { parts: stored } = await ask('{ parts(filter: { line: { eq: 20 } }) { nodes { id } } }');
+    const id = JSON.stringify(stored.nodes[0].id);
+    for (const query of [
+      `{ part(id: ${id}) { line } }`,
+      '{ parts(filter: { line: { eq: 20 } }) { totalCount } }',
+      `mutation { removePart(input: { id: ${id} }) { bookmark } }`,
+    ]) {
+      const refusal = { message: expect.stringContaining(text), extensions: { code: 'NOT_AVAILABLE' } };
+      await expect(other.ask(query)).rejects.toMatchObject(refusal);
+    }
+  },
+);
 
 test.each([
   ['shops(filter: { items: { id: { gt: 1 } } })', { code: 'LIMIT_EXCEEDED', limit: 'relatedRows' }],

@@ -99,7 +99,16 @@ test('a leader with the old config.yaml stores the bucket of a new row', async (
 
 test('a new shard creates neither buckets nor first rows, and stores later fields behind the bucket', async () => {
   const { nodes } = cluster;
-  await cluster.addShard('shard-a');
+  const setPassword = (text: string) => nodes.evaluate('b1', "box.schema.user.passwd('storage', ...)", text);
+  await setPassword('another');
+  await nodes.addNodes(['a1']);
+  await startShardNodes(nodes, ['a1']);
+  await eventually(async () => (await bucketsOn('a1').catch(() => undefined))?.preparing).toMatch(
+    /^cannot log in to shard-b .*(password|credentials)/,
+  );
+  await setPassword('storage');
+  await nodes.evaluate('b1', "require('config'):reload()");
+  await eventually(() => bucketsOn('a1')).toMatchObject({ preparing: null });
   expect(await bucketsOn('a1')).toMatchObject({ readable: '', target: 15 });
   expect([await stored('a1'), await stored('a1', 'notes')]).toEqual([[], []]);
   await nodes.reconfigure(configuration({ orders: extended }));
@@ -157,12 +166,12 @@ test.each([
 });
 
 test('the first rows of a later space are inserted on their shards', async () => {
-  await reload(
-    configuration({
-      orders: extended,
-      items: { fields: [id], sharding_key: ['id'], rows: [[null], [null]] },
-    }),
-  );
+  const items = { fields: [id], sharding_key: ['id'], rows: [[null], [null]] };
+  await reload(configuration({ orders: extended, items }), ['a1']);
+  await waitForSchema('a1');
+  // It waits for the home shard.
+  expect(await problemsOn('a1')).toEqual([]);
+  await reload(configuration({ orders: extended, items }), ['b1']);
   await eventually(async () => [await stored('b1', 'items'), await stored('a1', 'items')]).toEqual([
     [[1, 2]],
     [[2, 3]],

@@ -278,6 +278,10 @@ end
 
 -- Checks existing rows against references and unique fields, and creates the unique indexes. Adds problems to `found`.
 function space_schema.check_rows(declared, found)
+    -- A new shard waits for the format of the home shard.
+    if box.space[declared.name] == nil then
+        return
+    end
     local space = collated_fields.as_stored(bucket_field.placed(declared))
     for number, field in ipairs(space.fields) do
         try(found, space, number, 'references', function() return check_references(space, field) end)

@@ -70,7 +70,11 @@ local function ask_others(own)
             end
             has_voted = has_voted or node.vote ~= nil
         end
-        obstacle = not (has_voted and shard.has_majority) and ('waiting for %s to start with sharding'):format(other) or obstacle
+        if not (has_voted and shard.has_majority) then
+            obstacle = shard.error ~= nil and #shard.results == 0
+                and ('cannot log in to %s as the user of iproto.advertise.sharding: %s'):format(other, shard.error)
+                or ('waiting for %s to start with sharding'):format(other)
+        end
     end
     return nil, obstacle
 end

@@ -41,6 +41,29 @@ local function find_unprepared_space()
     return nil
 end
 
+-- A list of {space, text}, with the same texts as in src/records/sharded/sharding-conflict.ts. What is stored counts first.
+local function describe_keys()
+    local list = {}
+    for _, name in ipairs(entries.sorted_keys(spaces.declared)) do
+        local space = spaces.declared[name]
+        if space.sharding_key ~= nil then
+            local rule = select(2, bucket_field.find(name)) or bucket_field.entry_for(space).sharding
+            local text = ('sharding_key [%s]%s'):format(rule.key, rule.is_by_id and ' (a generated id)' or '')
+            table.insert(list, {space = name, text = text})
+        end
+    end
+    return list
+end
+
+-- Returns {unprepared, keys}.
+local function inspect_spaces()
+    -- That list is replaced whenever a space or its declaration changes.
+    if cached.problems ~= spaces.problems() then
+        cached = {problems = spaces.problems(), unprepared = find_unprepared_space(), keys = describe_keys()}
+    end
+    return cached
+end
+
 -- Why no bucket may leave or arrive, or nil.
 local function preparing()
     local count = founding.stored_count()
@@ -52,11 +75,7 @@ local function preparing()
     elseif count ~= buckets.count() then
         return ('sharding.bucket_count must stay %d'):format(count)
     end
-    -- That list is replaced whenever a space or its declaration changes.
-    if cached.problems ~= spaces.problems() then
-        cached = {problems = spaces.problems(), text = find_unprepared_space()}
-    end
-    return cached.text or (leadership.may_write() and not schema.is_ensured() and 'updating the schema' or nil)
+    return inspect_spaces().unprepared or (leadership.may_write() and not schema.is_ensured() and 'updating the schema' or nil)
 end
 
 -- vshard makes a bucket read-only, and then waits for every member.
@@ -203,6 +222,7 @@ function shard.status()
         garbage = count('sent') + count('garbage'),
         target = target(count('pinned')),
         preparing = preparing() or box.NULL,
+        keys = inspect_spaces().keys,
     }
 end
 

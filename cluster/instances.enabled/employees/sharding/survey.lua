@@ -8,8 +8,8 @@ local survey = {}
 -- Seconds.
 local TIMEOUT = 1
 
--- Calls `read(connection)` for each node, in parallel. Returns {shard -> {results, has_majority}}, without the nodes that
--- fail or take longer than `timeout` seconds.
+-- Calls `read(connection)` for each node, in parallel. Returns {shard -> {results, has_majority, error}}, without the nodes
+-- that fail or take longer than `timeout` seconds. `error` says why a connection has failed.
 function survey.ask(read, timeout)
     local by_shard, connections, pending, ended = {}, {}, 0, fiber.cond()
     for name, shard in pairs(vshard.shards()) do
@@ -21,6 +21,7 @@ function survey.ask(read, timeout)
             fiber.new(function()
                 local done, result = pcall(function() return connection:wait_connected(TIMEOUT) and read(connection) end)
                 found.results[#found.results + 1] = done and result or nil
+                found.error = connection.error or found.error
                 found.has_majority, pending = #found.results > size / 2, pending - 1
                 ended:signal()
             end)

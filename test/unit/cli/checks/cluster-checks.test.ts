@@ -153,7 +153,15 @@ describe('the checks of sharding', () => {
   test.each([
     [holding('21-30'), 'ok: 30 buckets, each on one shard'],
     [holding('21-30', { target: 11 }), 'ok: 30 buckets, each on one shard'],
-    [holding('21-30', { target: 15 }), 'warning: 5 of 30 buckets left to move'],
+    [holding('21-30', { target: 13 }), 'warning: 3 of 30 buckets left to move'],
+    [
+      holding('21-30', { target: 15 }),
+      'warning: 5 of 30 buckets left to move: the shards have different replica sets or weights in their configuration',
+    ],
+    [
+      holding('21-30', { keys: [{ space: 'employees', text: 'sharding_key [id]' }] }),
+      'error: employees has sharding_key [id] on the nodes, but no sharding_key in CLUSTER_CONFIG',
+    ],
     [holding('21-30', { preparing: 'filling' }), `warning: of-${third} is preparing: filling`],
     [holding('21-30', { count: 40 }), `error: 40 buckets on ${third}, but 30 buckets in CLUSTER_CONFIG`],
     [holding('22-28'), 'error: 3 of 30 buckets on no reachable shard: 21,29-30'],
@@ -170,6 +178,18 @@ describe('the checks of sharding', () => {
       cluster: { ...cluster, bucketCount: 30, replicaSets },
     });
     expect(`${found?.level}: ${found?.text}`).toBe(expected);
+  });
+
+  test.each([
+    [{}, 'the nodes of all report no buckets, as before their restart with sharding'],
+    [
+      { [first]: holding('1-30', { target: 15 }), [third]: failure('TIMEOUT') },
+      `5 of 30 buckets left to move: paused while ${third} cannot be reached`,
+    ],
+  ])('say what a step of growth waits for: %#', (nodes, text) => {
+    const sharded = { ...cluster, bucketCount: 30, replicaSets: [{ name: 'all', nodes: cluster.nodes }] };
+    const found = runChecks(shardingChecks, { ...facts(nodes), cluster: sharded });
+    expect(found.filter(({ item }) => item === 'buckets')).toMatchObject([{ level: 'warning', text }]);
   });
 
   test('do not advise to wait for missing buckets', () => {
