@@ -97,8 +97,15 @@ test.each(looks)('a form shows all its errors, and focuses the first ($width px)
 test('an enum is a choice', async () => {
   const page = await open('tasks&edit=3');
   await page.locator('dialog').getByLabel('Status').selectOption('DONE');
+  expect(await page.locator('dialog [name=isUrgent]').textContent()).not.toContain('optional');
   await press(page, 'Save');
   await page.getByRole('row', { name: 'Sweep DONE' }).waitFor();
+});
+
+test('a suggestion has the typed text, by which the browser filters it again', async () => {
+  const page = await open('tasks&edit=new');
+  await page.locator('dialog').getByLabel('Owner').fill('jané');
+  await page.locator('datalist option[label="Jane Smith (jané)"]').waitFor({ state: 'attached' });
 });
 
 test('a choice says that it is optional', async () => {
@@ -106,12 +113,14 @@ test('a choice says that it is optional', async () => {
   expect(await page.locator('dialog [name=isUrgent] option:checked').textContent()).toBe('(optional)');
 });
 
-test('a refused removal of several rows names the row', async () => {
+test('a refused removal of several rows names each row in the way', async () => {
   const page = await open('employees', { width: 375 });
   await page.getByLabel('Select all on this page').check();
   await press(page, 'Remove 2 selected');
   await press(page, 'Remove');
-  await page.getByText('Nothing was removed. John Doe: This employee is in use').waitFor();
+  await page
+    .getByText(/^Nothing was removed. John Doe: This employee is in use.* Jane Smith: This/)
+    .waitFor();
 });
 
 test('a large space is searched by beginnings, and a refused filter says what to declare', async () => {

@@ -105,7 +105,7 @@ test('an empty text is the default of a new row, and removes a value that can be
   });
   const { input, problems } = typeInto(ada, { salary: '', departmentId: '' });
   expect(input).toMatchObject({ departmentId: null });
-  expect(problems).toEqual({ salary: 'Must be an integer.' });
+  expect(problems).toEqual({ salary: 'Must have a value.' });
 });
 
 test('a hidden salary is kept by an empty text, and changed without a comparison', () => {

@@ -65,7 +65,8 @@ export function parseForm(
     if (isEmpty && (row === null ? !isRequired : !isReadable)) continue;
     const isNull = isEmpty && isNullable;
     values[name] = isNull ? null : toVariable(parseValue(text, field), field);
-    if (values[name] === null && !isNull) problems[name] = problemOf(field, text);
+    if (values[name] === null && !isNull)
+      problems[name] = isEmpty ? 'Must have a value.' : problemOf(field, text);
     // Bytes that are no UTF-8 are read as U+FFFD: such a text never equals the stored one.
     const isKnown = isReadable && !String(seen).includes('\ufffd') && !(row && isInvalid(row, field));
     if (isKnown) expected[name] = toVariable(seen, field);

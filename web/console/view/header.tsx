@@ -105,7 +105,7 @@ function DisconnectedNotice({ live: { problem, snapshot, receivedAt } }: { live:
 function DeclarationProblems({ problems }: { problems: TopologyState['declarationProblems'] }) {
   return (
     <div class="banner" role="alert">
-      <strong>The cluster cannot apply these parts of config.yaml:</strong>
+      <strong>Problems of the spaces in config.yaml; everything else works:</strong>
       <ul>
         {problems.map(({ path, message }) => (
           <li key={path + message}>

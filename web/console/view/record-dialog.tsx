@@ -103,14 +103,16 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
         }}
       >
         {inputsOf(space, row).map((field) => {
-          const { name, isReadable, isRequired } = field;
+          const { name, isReadable, isRequired, isNullable } = field;
           const isHidden = row !== null && !isReadable;
+          // Only a new row gets the default.
+          const isOptional = row === null ? !isRequired : isNullable;
           return (
             <Field
               key={name}
               field={field}
               value={textOf({ row, edits }, field)}
-              placeholder={isHidden ? 'hidden – leave empty to keep' : isRequired ? null : 'optional'}
+              placeholder={isHidden ? 'hidden – leave empty to keep' : isOptional ? 'optional' : null}
               problem={problems[name] ?? null}
               onInput={(text) => edit(withText({ row, edits }, { field, text }))}
             />

@@ -56,15 +56,17 @@ function useRemoval({ space, rows, onFinish }: Props) {
   }, [error]);
 
   // The field is such as `input.tasks[3].id`.
-  const refused =
-    removed === null ? rows.find((_, index) => error?.field?.includes(`[${index}]`)) : rows[removed];
+  const refusals = (error?.errors ?? []).map((each) => {
+    const row = rows.find((_, at) => (removed === null ? each.field?.includes(`[${at}]`) : at === removed));
+    return { row, text: describeError(each) };
+  });
   const outcome = removed === null ? 'Nothing was removed.' : `Removed ${removed} of ${name}.`;
-  return { name, details, isPending, error, refused, outcome, remove };
+  return { name, details, isPending, error, refusals, outcome, remove };
 }
 
 export function RemoveDialog(props: Props) {
   const { space, live, onFinish, onCancel } = props;
-  const { name, details, isPending, error, refused, outcome, remove } = useRemoval(props);
+  const { name, details, isPending, error, refusals, outcome, remove } = useRemoval(props);
   const close = () => (isPending ? onFinish(`Stopped waiting. ${name} may still be removed.`) : onCancel());
 
   return (
@@ -72,8 +74,8 @@ export function RemoveDialog(props: Props) {
       <p>This deletes {details.join(', ')}.</p>
       {error !== null && (
         <p class="problem" role="alert">
-          {refused !== undefined && `${outcome} ${nameOf(space, refused)}: `}
-          {describeError(error)}
+          {refusals.some(({ row }) => row !== undefined) && `${outcome} `}
+          {refusals.map(({ row, text }) => (row ? `${nameOf(space, row)}: ${text}` : text)).join(' ')}
         </p>
       )}
       {isPending && <PendingNotice live={live} action="Removing" />}

@@ -64,11 +64,11 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
       />
       {relation !== null && (
         <datalist id={listId}>
-          {suggestions.map(({ id, label }) =>
+          {suggestions.map(({ id, label, foundBy }) =>
             field.input === 'id' ? (
-              <option key={id} value={referenceText(id, label)} />
+              <option key={id} value={referenceText(id, label)} label={foundBy} />
             ) : (
-              <option key={id} value={id} label={label} />
+              <option key={id} value={id} label={foundBy ?? label} />
             ),
           )}
         </datalist>
@@ -111,6 +111,13 @@ function TimeInput({ value, onInput, ...attributes }: Omit<Props, 'field' | 'typ
 interface Suggestion {
   readonly id: string;
   readonly label: string;
+  /** The label with the typed text, if it lacks that: browsers would hide `Café` from the suggestions for `cafe`. */
+  readonly foundBy: string | undefined;
+}
+
+function suggest(id: string, label: string, typed: string): Suggestion {
+  const isLiteral = label.toLowerCase().includes(typed.toLowerCase());
+  return { id, label, foundBy: isLiteral ? undefined : `${label} (${typed})` };
 }
 
 /** The first rows with this text in their label. */
@@ -124,7 +131,7 @@ function useSuggestions(relation: RelationDescription | null, text: string): rea
     const timer = window.setTimeout(() => {
       query(searchOperation(relation), { contains: text }, controller.signal).then(
         ({ page }) =>
-          setSuggestions(page.nodes.map((row) => ({ id: row.id, label: String(valueOf(row, label)) }))),
+          setSuggestions(page.nodes.map((row) => suggest(row.id, String(valueOf(row, label)), text))),
         // Without suggestions, an id can be entered.
         () => {},
       );
