@@ -5,8 +5,7 @@ import { type SubmitEvent, useState } from 'react';
 const inputs = Object.entries({ name: 'text', position: 'text', salary: 'number' });
 const mutation = gql('mutation ($input: AddEmployeeInput!) { addEmployee(input: $input) { bookmark } }');
 
-/** Reasons by field, such as `input.salary`. Empty if the error is not about the input. */
-function reasonsOf(error: unknown): Map<string, string> {
+function reasonsByField(error: unknown): Map<string, string> {
   const errors = CombinedGraphQLErrors.is(error) && error.errors[0].extensions?.errors;
   return new Map(Array.isArray(errors) ? errors.map(({ field, reason }) => [field, reason]) : []);
 }
@@ -14,14 +13,15 @@ function reasonsOf(error: unknown): Map<string, string> {
 export function EmployeeForm() {
   const [add, { error }] = useMutation(mutation, { errorPolicy: 'all' });
   const [idempotencyKey, setKey] = useState<string>(); // New after each edit: a second click adds nothing.
-  const reasons = reasonsOf(error);
-
+  const reasons = reasonsByField(error);
   async function submit(event: SubmitEvent<HTMLFormElement>) {
     event.preventDefault();
     const form = event.currentTarget;
-    const { salary, ...texts } = Object.fromEntries(new FormData(form));
-    const input = { ...texts, salary: salary === '' ? null : Number(salary), idempotencyKey };
-    if (!(await add({ variables: { input } })).error) form.reset();
+    const { salary, ...texts } = Object.fromEntries([...new FormData(form)].filter(([, text]) => text));
+    const input = { ...texts, salary: salary && Number(salary), idempotencyKey };
+    const failure = (await add({ variables: { input } })).error;
+    if (!failure) form.reset();
+    else if (reasonsByField(failure).size > 0) setKey(crypto.randomUUID()); // The old key would repeat the refusal.
   }
 
   return (

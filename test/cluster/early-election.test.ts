@@ -60,23 +60,23 @@ test('when the leader’s process exits, an election follows long before the hea
 
 const ownVotes = 'Tarantool 2.6 requests votes on separate connections';
 
+/** Resolves before the other nodes replicate from the follower again, which takes them one `timeout`. */
+async function restartFollower(): Promise<{ leader: string; follower: string; term: number }> {
+  await cluster().restart(...cluster().names);
+  await waitForReplication(cluster());
+  const leader = await cluster().waitForLeader();
+  const follower = cluster().names.find((name) => name !== leader) ?? '';
+  await cluster().kill(follower);
+  await cluster().restart(follower);
+  await waitFor(`${follower} follows`, async () => {
+    const status = await cluster().status(follower);
+    return status.leader === leader && status.readOnlyReason !== 'orphan';
+  });
+  return { leader, follower, term: (await cluster().status(leader)).term };
+}
+
 describe('right after the restart of a follower, one election is enough', () => {
   beforeEach(({ skip }) => skip(cluster().tarantool.engine !== 'tarantool3', ownVotes));
-
-  /** Resolves before the other nodes replicate from the follower again, which takes them one `timeout`. */
-  async function restartFollower(): Promise<{ leader: string; follower: string; term: number }> {
-    await cluster().restart(...cluster().names);
-    await waitForReplication(cluster());
-    const leader = await cluster().waitForLeader();
-    const follower = cluster().names.find((name) => name !== leader) ?? '';
-    await cluster().kill(follower);
-    await cluster().restart(follower);
-    await waitFor(`${follower} follows`, async () => {
-      const status = await cluster().status(follower);
-      return status.leader === leader && status.readOnlyReason !== 'orphan';
-    });
-    return { leader, follower, term: (await cluster().status(leader)).term };
-  }
 
   test('if the leader is killed', async () => {
     const { leader, term } = await restartFollower();

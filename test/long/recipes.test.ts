@@ -88,7 +88,7 @@ describe('the staff page', () => {
     await page.getByLabel('position').fill('x'.repeat(201));
     await page.keyboard.press('Enter');
     const length = 'must be 1 to 200 characters long';
-    await see(reasons, [length, length, 'is required']);
+    await see(reasons, ['is required', length, 'is required']);
     expect(await page.locator('[aria-invalid=true]').count()).toBe(3);
     await savePicture(page, 'staff-errors');
 
@@ -97,6 +97,19 @@ describe('the staff page', () => {
     await page.getByLabel('salary').fill('-1');
     await page.keyboard.press('Enter');
     await see(reasons, ['', '', expect.stringContaining('2147483647')]);
+  });
+
+  test('takes a new key after a refusal, which the old one would repeat', async () => {
+    const { page } = await open(origin, { forgives: /\b400\b/, intercepts: true });
+    await page.getByText('0 of 0').waitFor();
+    await page.getByLabel('name').fill('Ada');
+    const first = await holdRequest(page, () => page.keyboard.press('Enter'));
+    await first.continue();
+    await page.getByText('is required').first().waitFor();
+    const second = await holdRequest(page, () => page.keyboard.press('Enter'));
+    const keys = [first, second].map((each) => each.request().postDataJSON().variables.input.idempotencyKey);
+    expect(keys[1]).not.toBe(keys[0]);
+    await second.continue();
   });
 
   test('adds one row if the form is sent again after a lost response', async () => {
