@@ -51,7 +51,7 @@ local function with_writes_held(step)
     if not done then
         error(problem, 0)
     end
-    return box.info.replication[box.info.election.leader].name .. ' is the leader'
+    return box.info.replication[box.info.synchro.queue.owner].name .. ' is the leader'
 end
 
 -- The replicas do not vote yet, so the vote of the master is the quorum.
@@ -87,6 +87,12 @@ local function assert_candidates()
     end
 end
 
+-- By the owner of the synchronous queue: this node can learn that before, or without, the leader of the current term.
+local function has_successor()
+    local owner = box.info.synchro.queue.owner
+    return owner ~= 0 and owner ~= box.info.id
+end
+
 local function resign()
     -- Fibers of the application are not held.
     box.cfg({read_only = true})
@@ -95,7 +101,7 @@ local function resign()
         wait_until(function() return box.info.synchro.queue.len == 0 end, 'Writes still wait for a quorum')
         wait_for_replicas()
         box.cfg({election_mode = 'voter'})
-        wait_until(function() return box.info.synchro.queue.owner ~= box.info.id end, 'No other node was elected')
+        wait_until(has_successor, 'No other node was elected')
     end)
     box.cfg({read_only = false, election_mode = done and 'voter' or 'candidate'})
     assert(done, problem)
