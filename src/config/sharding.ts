@@ -39,7 +39,8 @@ const servesRecords = ({ instances }: ConfiguredReplicaSet): boolean =>
 /** The options that the gateway reads, by Tarantool's rules for their types and scopes. */
 function checkOptions({ scopes }: Instance): readonly string[] {
   return scopes.flatMap(({ kind, path, options: { sharding, weight } }) => {
-    if (weight != null) return [`${path}weight: write it as "sharding: { weight: 0 }"`];
+    if (weight != null)
+      return [`${path}weight: write it as "sharding: { weight: ${JSON.stringify(weight)} }"`];
     if (sharding == null) return [];
     if (!isMap(sharding)) return [`${path}sharding must be a map, such as { roles: [storage] }`];
     const { roles, bucket_count: count } = sharding;

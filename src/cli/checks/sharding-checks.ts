@@ -73,11 +73,10 @@ const ifStuck = 'wait; without progress, see BucketMoveStuck in docs/runbook.md'
 /** At least one finding. `topology` prints them, too. */
 export function checkBuckets(report: BucketReport): readonly Finding[] {
   const { count, shards, missing, duplicated, toMove, isMoving } = report;
-  const unsharded = shards.filter(({ lacksSharding }) => lacksSharding);
-  if (unsharded.length > 0)
+  if (shards.every(({ lacksSharding }) => lacksSharding))
     return [
       warning(
-        `the nodes of ${namesOf(unsharded)} report no buckets, as before their restart with sharding`,
+        `the nodes of ${namesOf(shards)} report no buckets, as before their restart with sharding`,
         sameConfigAdvice,
       ),
     ];

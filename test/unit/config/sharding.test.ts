@@ -89,6 +89,7 @@ test.each<[string, Changes]>([
   ['instances.a1.sharding.roles: move it to the replica set', { [`${a}/instances/a1/sharding`]: storage }],
   ['replicasets.b.sharding.bucket_count: move it to the top level', { [`${b}/sharding/bucket_count`]: 30 }],
   ['replicasets.b.weight: write it as "sharding: { weight: 0 }"', { [`${b}/weight`]: 0 }],
+  ['write it as "sharding: { weight: 2 }"', { [`${b}/weight`]: 2 }],
   ['sharding.bucket_count must be a positive integer', { 'sharding/bucket_count': '30' }],
   ['a has roles.records, but is no shard', { 'groups/g/sharding': null, [`${b}/sharding`]: storage }],
   ['the shard b lacks roles.records', { [`${b}/roles`]: [] }],

@@ -192,6 +192,13 @@ describe('the checks of sharding', () => {
     expect(found.filter(({ item }) => item === 'buckets')).toMatchObject([{ level: 'warning', text }]);
   });
 
+  test('report the buckets of a shard that has lost its sharding as missing', () => {
+    const tested = facts({ [first]: holding('1-10'), [second]: holding('11-20') });
+    const sharded = { ...cluster, bucketCount: 30, replicaSets };
+    const texts = runChecks(shardingChecks, { ...tested, cluster: sharded }).map(({ text }) => text);
+    expect(texts).toContain('10 of 30 buckets on no reachable shard: 21-30');
+  });
+
   test('do not advise to wait for missing buckets', () => {
     const tested = facts({
       [first]: holding('1-10'),
