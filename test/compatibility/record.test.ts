@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 
 import { buildGatewaySchema, printGatewaySchema } from '../../src/graphql/build-schema.js';
 import { type RecordedType, employees, record } from './record.js';
+import { employees as followed, follow, waitForList } from '../support/changes.js';
 import { findTestTarantool } from '../support/tarantool.js';
 import { releasedFile } from './releases.js';
 import { node, startStage } from './stage.js';
@@ -25,12 +26,16 @@ const fields = [
   { name: 'key', type: 'uuid', ...nullable, unique: true },
   { name: 'amount', type: 'decimal', ...nullable, index: true },
   { name: 'employee_id', type: 'unsigned', ...nullable, references: 'employees' },
+  { name: 'title', type: 'string', ...nullable, index: true, collation: 'unicode_ci' },
+  { name: 'state', type: 'string', values: ['OPEN', 'DONE'], default: 'OPEN', index: true },
+  { name: 'details', type: 'map', ...nullable },
+  { name: 'image', type: 'varbinary', ...nullable },
 ];
 const moment = { name: 'moment', type: 'datetime', ...nullable, index: true };
 
 const samples: RecordedType = {
   name: 'Sample',
-  fields: 'id text small large whole anyNumber precise flag key amount employeeId',
+  fields: 'id text small large whole anyNumber precise flag key amount employeeId title state details image',
   rows: [
     {},
     { text: '', small: 0, large: '0', whole: 0, anyNumber: 0, precise: 0, flag: false, amount: '0' },
@@ -40,6 +45,7 @@ const samples: RecordedType = {
       amount: '-12345678901234567890.123456789',
       employeeId: '2',
     },
+    { title: 'Ærø’s Straße', state: 'DONE', details: { sizes: [1, 2.5], note: null }, image: 'AP8=' },
   ],
   last: { text: 'Last', small: 2_147_483_647, flag: true, employeeId: '1' },
 };
@@ -65,7 +71,10 @@ test.runIf(version !== '')('this version is recorded', async () => {
   await mkdir(directory, { recursive: true });
   const isCurrent = engine === 'tarantool3';
   const stage = await startStage((config) => {
-    const { spaces } = Object(config['roles_cfg'])['roles.records'];
+    const settings = Object(config['roles_cfg'])['roles.records'];
+    const { spaces } = settings;
+    // A hundred years.
+    settings.changes = { ttl: 3_153_600_000 };
     const declared = isCurrent ? [...fields, moment] : fields;
     spaces.samples = {
       singular: 'sample',
@@ -76,12 +85,15 @@ test.runIf(version !== '')('this version is recorded', async () => {
   }, null);
   const { cluster, gateway } = stage;
   const types = isCurrent ? { ...samples, fields: `${samples.fields} moment` } : samples;
+  const list = await waitForList(gateway.url, followed);
   const recorded = await record(
     (query, variables) => gateway.ask(query, variables),
     [employees, types],
     () => cluster.evaluate(node, 'box.snapshot()'),
   );
   expect(recorded.length).toBeGreaterThan(10);
+  const changes = await (await follow([gateway], followed, list)).expectComplete();
+  await writeFile(join(directory, 'changes.json'), `${JSON.stringify({ list, changes }, null, 1)}\n`);
   const schema = printGatewaySchema(buildGatewaySchema(cluster.definition.spaces));
   await writeFile(releasedFile(version, 'schema.graphql'), schema);
   await writeFile(releasedFile(version, 'surface.txt'), `${(await stage.readSurface()).join('\n')}\n`);

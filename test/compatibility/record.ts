@@ -61,6 +61,15 @@ async function writeRows({ name, fields, rows, last }: RecordedType, send: Ask):
   const update = { ...changes, id: changed, idempotencyKey: `${name}-changed` };
   await send(mutation('update', name, fields), { input: update });
   await send(mutation('remove', name, fields), { input: { id: removed, idempotencyKey: `${name}-removed` } });
+  const list = `${lower(name)}s`;
+  for (const [verb, item] of [
+    ['Update', { ...changes, id: changed }],
+    ['Remove', { id: changed }],
+  ] as const) {
+    const field = `${lower(verb)}${name}s(input: $input) { ${list} { ${fields} } }`;
+    const input = { [list]: [item], idempotencyKey: `${name}-batch-${verb}` };
+    await send(`mutation ($input: ${verb}${name}sInput!) { ${field} }`, { input });
+  }
 }
 
 async function readRows({ name, fields }: RecordedType, send: Ask): Promise<void> {

@@ -1,11 +1,20 @@
+import { existsSync } from 'node:fs';
 import { parseEnv } from 'node:util';
 import { buildSchema, findBreakingChanges } from 'graphql';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readClusterConfig } from '../../src/config/cluster-config.js';
 import { readConfiguration } from '../../src/config/configuration.js';
 import { buildGatewaySchema, printGatewaySchema } from '../../src/graphql/build-schema.js';
+import { employees, follow } from '../support/changes.js';
 import { findTestTarantool } from '../support/tarantool.js';
-import { type Recorded, readReleased, releasedFile, releases, withConfigOf } from './releases.js';
+import {
+  type Recorded,
+  type RecordedChanges,
+  readReleased,
+  releasedFile,
+  releases,
+  withConfigOf,
+} from './releases.js';
 import { type Stage, startStage } from './stage.js';
 
 /* Each released version, as it is recorded in releases/, against this one. */
@@ -33,6 +42,28 @@ describe.each(releases)('version %s', (version) => {
     const recorded: readonly Recorded[] = JSON.parse(readReleased(version, engine, 'operations.json'));
     for (const { query, variables, data } of recorded)
       expect(await stage.gateway.ask(query, variables)).toEqual(data);
+  });
+
+  test.runIf(existsSync(releasedFile(version, 'tarantool3', 'changes.json')))(
+    'its cursor of changes resumes, with the same events and cursors, and then with new ones',
+    async () => {
+      const { list, changes }: RecordedChanges = JSON.parse(readReleased(version, engine, 'changes.json'));
+      const live = await follow([stage.gateway], employees, list);
+      await stage.gateway.ask('mutation { updateEmployee(input: {id: 1, salary: 1}) { bookmark } }');
+      expect(await live.expectComplete()).toEqual([
+        ...changes,
+        expect.objectContaining({ kind: 'UPDATED', id: '1' }),
+      ]);
+    },
+  );
+
+  test('its idempotency keys are not free for other mutations', async () => {
+    const input = '{name: "Other", position: "Other", salary: 1, idempotencyKey: "Employee-0"}';
+    await expect(
+      stage.gateway.ask(`mutation { addEmployee(input: ${input}) { bookmark } }`),
+    ).rejects.toMatchObject({
+      codes: ['IDEMPOTENCY_KEY_REUSED'],
+    });
   });
 
   test('its clients find every type, field and argument of the GraphQL schema', async () => {

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import type { Change, List } from '../../tools/testkit/check-changes.js';
 import type { Adjust } from '../../tools/testkit/private-config.js';
 
 const directory = join(import.meta.dirname, 'releases');
@@ -23,6 +24,12 @@ export const withConfigOf =
     for (const key of Object.keys(config)) delete config[key];
     Object.assign(config, parse(readReleased(version, engine, 'config.yaml')), { groups });
   };
+
+/** The employees before the operations, and the events that the release sent from that cursor on. */
+export interface RecordedChanges {
+  readonly list: List;
+  readonly changes: readonly Change[];
+}
 
 /** One operation, and the data that the release returned. */
 export interface Recorded {
