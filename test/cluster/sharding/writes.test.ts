@@ -178,6 +178,12 @@ test('the rows of one mutation can refer to each other', async () => {
   expect(await failureOf(many('remove', '{id: 160} {id: 161}'))).toBeNull();
 });
 
+test('a parent is not removed with one child while a second child is on another shard', async () => {
+  await mutate(many('add', '{id: 220} {id: 250 parentId: 220}'));
+  await mutate(one('add', 'id: 260 parentId: 220'));
+  expect(await failureOf(many('remove', '{id: 250} {id: 220}'))).toMatchObject({ code: 'ORDER_IN_USE' });
+});
+
 test('the copies that a bucket has left behind neither refer to a row, nor can be referred to', async () => {
   await mutate(many('add', '{id: 190} {id: 186 parentId: 190}'));
   const finish = await cluster.pauseMove(7, 'shard-b', 'arrived');

@@ -1,6 +1,13 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { beginning, CursorExpiredError, onlyPosition } from '../../../src/records/changes/position.js';
+import {
+  beginning,
+  CursorExpiredError,
+  decodeChangesCursor,
+  onlyPosition,
+} from '../../../src/records/changes/position.js';
+import { changeOf } from '../../../src/records/changes/row-change.js';
 import { ShardedFeed } from '../../../src/records/changes/sharded-feed.js';
+import { Row } from '../../../src/records/row.js';
 import { findSpace } from '../../../src/records/space.js';
 import { BucketRouter } from '../../../src/shards/bucket-router.js';
 import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
@@ -28,6 +35,16 @@ test('a shard that the gateway does not know ends a subscription, and the calls 
   vi.advanceTimersByTime(10_000);
   await expect(events.next()).rejects.toThrow(CursorExpiredError);
   expect(replicaSet.calls[0]?.signal?.aborted).toBe(true);
+});
+
+test('subscribers at different positions on another shard each get their own cursor', () => {
+  const space = findSpace('employees', spaces);
+  const entry = { number: 5, at: 6, previous: null, row: new Row([7, 'Ann', 'Developer', 1]), bytes: 1 };
+  const visible = { space, fields: space.fields, matches: () => true };
+  for (const number of [1, 2, 1]) {
+    const positions = new Map([['a', { number: 5, at: 6 }]]).set('b', { number, at: 3 });
+    expect(decodeChangesCursor(space, changeOf(entry, visible, positions)?.cursor ?? '')).toEqual(positions);
+  }
 });
 
 test('a gateway without sharding continues from the cursor of one shard, but not of two', () => {

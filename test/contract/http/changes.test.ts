@@ -136,6 +136,21 @@ test('a variable below the root field keeps executions apart', async () => {
   expect(changesIn(listeners.flat())).toEqual([{ id: '1', kind: 'UPDATED' }, { id: '1' }]);
 });
 
+test('a variable in a nested argument named `filter` keeps executions apart', async () => {
+  const query = `subscription ($after: String, $name: String) { change: employeeChanged(after: $after) {
+    employee { department { employees(filter: {name: {eq: $name}}) { totalCount } } } } }`;
+  const [after, transport] = [await cursorOf(), overSocket(gateway)];
+  onTestFinished(() => transport.dispose());
+  const listeners = ['Ann', 'Bob'].map(
+    (name) => transport.listen({ query, variables: { after, name } }).results,
+  );
+  await update('salary: 20');
+  await waitFor('both have it', () => listeners.flat().length === 2);
+  expect(changesIn(listeners.flat())).toEqual(
+    [1, 0].map((totalCount) => ({ employee: { department: { employees: { totalCount } } } })),
+  );
+});
+
 test('a client that does not read is not buffered for, delays no other, and loses nothing', async () => {
   const slow = await openAcknowledged(gateway.socketUrl);
   const payload = { query: queryOf('id employee { name }'), variables: { after: await cursorOf() } };

@@ -51,6 +51,25 @@ describe('the most permissions that an operation can need', () => {
   });
 });
 
+test('a filter in a variable needs the permission of a private field three spaces away', () => {
+  const id = { name: 'id', type: 'unsigned' };
+  const chain = declare({
+    lines: { fields: [id, { name: 'order_id', type: 'unsigned', references: 'orders' }] },
+    orders: { fields: [id, { name: 'customer_id', type: 'unsigned', references: 'customers' }] },
+    customers: { fields: [id, { name: 'debt', type: 'unsigned', permission: 'debts:read' }] },
+  });
+  const chainSchema = buildGatewaySchema(chain, []);
+  const permissions = validateFieldPermissions(fieldPermissionsOf(chain), chainSchema);
+  const asked = {
+    ...operationIn('query ($f: LineFilter) { lines(filter: $f) { totalCount } }'),
+    variables: { f: { order: { customer: { debt: { gt: 0 } } } } },
+  };
+  const identity = identityWith('lines:read', 'orders:read', 'customers:read');
+  expect(createOperationAuthorizer(chainSchema, permissions)(asked, identity)).toMatchObject({
+    extensions: { code: 'FORBIDDEN', permission: 'debts:read' },
+  });
+});
+
 test('variables are read only if the identity lacks one of these permissions', () => {
   let reads = 0;
   const variables = {

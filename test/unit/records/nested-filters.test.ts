@@ -69,6 +69,7 @@ test.each<[object, number[], hasBudget: boolean]>([
   [{ not: { size: { gt: 1 } } }, [1, 3], true],
   [{ or: [{ id: { gte: '3' } }, { size: { eq: 1 } }] }, [1, 3], true],
   [{ id: { ne: '1' }, and: [{ id: { ne: '2' } }] }, [3], true],
+  [{ and: [{ not: { size: { eq: 1 } } }, { not: { label: { eq: 'b' } } }] }, [3], true],
   [{ and: [], not: null }, [1, 2, 3], false],
   [{ or: [] }, [], true],
 ])('%j matches the changes of %j', (given, ids, hasBudget) => {
