@@ -48,6 +48,7 @@ interface ObservedNode {
   readonly reach: 'unknown' | 'reachable' | 'unreachable';
   readonly status: {
     readonly memory: { readonly used: number; readonly limit: number } | null;
+    readonly fiberFailures?: readonly { readonly count: number }[] | undefined;
     readonly replication: readonly {
       readonly peer: string;
       readonly upstream: { readonly status: string; readonly lagSeconds: number | null } | null;

@@ -131,6 +131,17 @@ const metrics: readonly Metric[] = [
       ),
   },
   {
+    name: 'node_fiber_failures_total',
+    help: 'Uncaught errors in the background fibers of the node since its start',
+    labelNames: ['node'],
+    read: (source) =>
+      reachable(source).flatMap(({ name, status }) =>
+        status?.fiberFailures === undefined
+          ? []
+          : [[status.fiberFailures.reduce((sum, { count }) => sum + count, 0), { node: name }]],
+      ),
+  },
+  {
     name: 'requests_total',
     help: 'Requests to the replica set, by result',
     labelNames: Object.keys(withDeprecatedKeys({ result: '' })),

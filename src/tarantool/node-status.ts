@@ -32,7 +32,18 @@ export interface NodeStatus {
   readonly declarationProblems?: readonly DeclarationProblem[] | undefined;
   /** Absent without `sharding`. */
   readonly buckets?: BucketStatus | undefined;
+  /** Since the start of the node; absent from older nodes. */
+  readonly fiberFailures?: readonly FiberFailure[] | undefined;
   readonly replication: readonly ReplicationLink[];
+}
+
+/** The uncaught errors in the fibers of one name. */
+export interface FiberFailure {
+  readonly fiber: string;
+  readonly count: number;
+  /** Of the last error. */
+  readonly message: string;
+  readonly ageSeconds: number;
 }
 
 /** The buckets of a shard, as one of its nodes knows them. */
@@ -124,6 +135,10 @@ const declarationProblems = z
   .array(z.object({ space: text, path: text, message: text }))
   .transform(listDeclarationProblems);
 
+const fiberFailure = z
+  .object({ fiber: text, count, message: text, age: z.number() })
+  .transform(({ age, ...same }) => ({ ...same, ageSeconds: age }));
+
 const bucketStatus = z.object({
   readable: z.string().regex(/^[\d,-]*$/),
   count,
@@ -158,6 +173,7 @@ const nodeStatus = z
     memory: orNull(z.object({ used: z.number(), limit: z.number().positive() })),
     declaration_problems: declarationProblems.nullish(),
     buckets: bucketStatus.nullish(),
+    fiber_failures: z.array(fiberFailure).optional(),
     replication: z
       .array(z.object({ peer: text, upstream: orNull(stream), downstream: orNull(stream) }))
       .max(100),
@@ -174,11 +190,13 @@ const nodeStatus = z
       wall_time,
       declaration_problems,
       buckets,
+      fiber_failures,
       ...same
     }): NodeStatus => ({
       ...same,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
+      fiberFailures: fiber_failures,
       clocks:
         monotonic_time === null || wall_time === null
           ? null

@@ -22,7 +22,7 @@ test('30 s of kills, freezes, partitions and lost replies: every check passes', 
   const kinds = ['kill', 'freeze', 'partition', 'reset'] as const;
   const tarantool = await findTestTarantool();
   const run = await runFaults({
-    plan: { mode: 'chaos', seed: 5, durationMs: 30_000, kinds },
+    plan: { mode: 'chaos', seed: 5, durationMs: 30_000, kinds, busyProcesses: 0 },
     target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
     directory,
     signal: new AbortController().signal,

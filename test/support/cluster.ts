@@ -1,11 +1,26 @@
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { PrivateCluster, type PrivateClusterOptions } from '../../tools/testkit/private-cluster.js';
 import type { Adjust } from '../../tools/testkit/private-config.js';
+import { expectCleanLogs, expectRequestsToWork } from './final-checks.js';
 import { waitForLinks } from './replication.js';
 import { findTestTarantool } from './tarantool.js';
 
 /** Which cluster a test wants; three nodes with the shipped names otherwise. */
-export type ClusterOptions = Omit<PrivateClusterOptions, 'tarantool' | 'directory'>;
+export interface ClusterOptions extends Pick<PrivateClusterOptions, 'names' | 'adjust' | 'links'> {
+  /** The errors in the logs of the nodes that the test provokes. */
+  readonly expectedErrors?: RegExp;
+  /** True if the test leaves nodes that run, but cannot serve. */
+  readonly endsBroken?: boolean;
+}
+
+const withFinalChecks = async (options: ClusterOptions): Promise<PrivateClusterOptions> => ({
+  ...options,
+  tarantool: await findTestTarantool(),
+  beforeStop: async (cluster) => {
+    await expectCleanLogs(cluster, options.expectedErrors);
+    if (options.endsBroken !== true) await expectRequestsToWork(cluster);
+  },
+});
 
 /** Adds settings of the role `roles.records`. */
 export const withSettings =
@@ -14,20 +29,20 @@ export const withSettings =
     Object.assign(Object(config['roles_cfg'])['roles.records'], settings);
   };
 
-/** Real Tarantool processes that belong to a test. */
+/** Real Tarantool processes that belong to a test. `stop` fails the test if the final checks do. */
 export type TestCluster = PrivateCluster;
 
 export const TestCluster = {
   /** Starts every node, and resolves when all replicate: two nodes can have a leader before the third has joined. */
   start: async (options: ClusterOptions = {}): Promise<TestCluster> => {
-    const cluster = await PrivateCluster.start({ ...options, tarantool: await findTestTarantool() });
+    const cluster = await PrivateCluster.start(await withFinalChecks(options));
     await waitForLinks(cluster);
     return cluster;
   },
 
   /** All but the processes: `restart` starts them one by one. */
   prepare: async (options: ClusterOptions = {}): Promise<TestCluster> =>
-    PrivateCluster.prepare({ ...options, tarantool: await findTestTarantool() }),
+    PrivateCluster.prepare(await withFinalChecks(options)),
 };
 
 /** A cluster for the tests of a file, started before the first; a test that fails prints the logs of its nodes. */

@@ -24,7 +24,7 @@ TARANTOOL names the binary for private nodes. Exit code: 0 if all checks pass, 1
 fails, 2 for invalid arguments. Ctrl-C ends the faults early; recovery and checks follow.`;
 
 export const usage = {
-  chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--json FILE] [--keep DIR]
+  chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--json FILE] [--keep DIR]
 
 Starts three nodes with a proxy on each link, a gateway and its clients, injects faults, and
 compares the responses that the clients received with the final state of the nodes.
@@ -36,6 +36,7 @@ compares the responses that the clients received with the final state of the nod
 ${Object.entries(faultDescriptions)
   .map(([kind, description]) => `                   ${kind.padEnd(17)} ${description}`)
   .join('\n')}
+  --starve N     keeps N more processes busy during the faults, up to 64 (default 0)
 ${commonUsage}`,
   drill: `Usage: npm run drill -- [--kills N] [--signal NAME] [--seconds S] [--json FILE] [--keep DIR]
 
@@ -60,7 +61,7 @@ export function parseArguments(
   newSeed: () => number,
 ): ChaosArguments | { readonly kind: 'help' } {
   const problems: string[] = [];
-  const own = mode === 'chaos' ? ['minutes', 'seed', 'faults'] : ['kills', 'signal', 'seconds'];
+  const own = mode === 'chaos' ? ['minutes', 'seed', 'faults', 'starve'] : ['kills', 'signal', 'seconds'];
   const given = readOptions(args, { withValue: [...own, 'json', 'keep'] }, problems);
   if (given.has('help')) return { kind: 'help' };
   const plan: RunPlan =
@@ -70,6 +71,7 @@ export function parseArguments(
           durationMs: readPositiveNumber(given, 'minutes', { usual: 2, upTo: 600 }, problems) * 60_000,
           seed: readInteger(given, 'seed', { usual: newSeed(), from: 0, to: maxSeed }, problems),
           kinds: readKinds(given.get('faults'), problems),
+          busyProcesses: readInteger(given, 'starve', { usual: 0, from: 0, to: 64 }, problems),
         }
       : {
           mode,

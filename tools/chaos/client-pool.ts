@@ -13,6 +13,8 @@ export interface ClientPool {
   readonly writers: Writers;
   readonly registers: Registers;
   readonly batches: Batches;
+  /** Of an employee that stays until the end. */
+  readonly counterId: number;
   readonly subscribers: readonly SubscriptionRecorder[];
   /** Resolves when each client has ended, after the signal. */
   readonly finished: Promise<void>;
@@ -63,6 +65,7 @@ export async function startClients(
     writers,
     registers,
     batches,
+    counterId: counter.id,
     subscribers,
     finished: Promise.all(working).then(() => undefined),
     waitForWrites: async (count, signal) => {

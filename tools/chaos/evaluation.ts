@@ -37,6 +37,11 @@ export function evaluate(run: Run): readonly Check[] {
     checkResponses(run),
     checkAccounting(run),
     {
+      name: 'service',
+      basis: 'writes, and reads and lists of each consistency, at the end',
+      problems: run.brokenRequests.map((kind) => `${kind} fail`),
+    },
+    {
       name: 'node errors',
       basis: `exits of nodes, and their logs${run.logErrors.repairs === 0 ? '' : `; ${run.logErrors.repairs} repairs by a restart`}`,
       problems: [...run.deaths, ...run.logErrors.lines],

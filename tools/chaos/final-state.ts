@@ -7,6 +7,7 @@ import type { History } from '../testkit/history.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { type SeenTopology, checkView } from './check-view.js';
 import type { Action } from './clients/client-context.js';
+import { counterPosition } from './clients/counters.js';
 import type { TargetCluster } from './running-cluster.js';
 
 export type RowsByNode = ReadonlyMap<string, readonly StoredEmployee[]>;
@@ -60,6 +61,17 @@ export async function readFinalState(deps: FinalStateDeps): Promise<FinalState> 
   } catch (error) {
     return { kind: 'unreadable', problem: String(error) };
   }
+}
+
+/** The kinds of reads that fail, or miss the counter, on a cluster that has recovered. */
+export async function findBrokenReads(api: EmployeesApi, counterId: number): Promise<readonly string[]> {
+  const broken: string[] = [];
+  for (const consistency of ['LEADER', 'LINEARIZABLE', 'REPLICA'] as const) {
+    const outcome = await api.salaryOf(counterId, { consistency });
+    if (outcome.kind !== 'ok' || outcome.value === null) broken.push(`${consistency} reads by id`);
+    if ((await api.countOf(counterPosition, { consistency })) !== 1) broken.push(`${consistency} lists`);
+  }
+  return broken;
 }
 
 /** Compares the gateway's topology with the statuses of the nodes until there is no problem, or the time is up. */

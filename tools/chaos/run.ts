@@ -9,20 +9,23 @@ import { DisposeStack } from '../../src/dispose-stack.js';
 import { EmployeesApi } from '../testkit/employees-api.js';
 import { GraphQLClient } from '../testkit/graphql-client.js';
 import { History } from '../testkit/history.js';
+import { findLogErrors } from '../testkit/log-errors.js';
 import { SeededRandom } from '../testkit/random.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './clients/client-context.js';
 import { LiveLists } from './clients/live-lists.js';
 import { type DrillPlan, type RunContext, type TimelineEvent, runDrill } from './drill.js';
-import { readFinalState, removeRows } from './final-state.js';
+import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
 import { Injector } from './injector.js';
-import { findLogErrors } from './log-errors.js';
 import type { Target } from './open-cluster.js';
 import { type SchedulePlan, planFaults } from './schedule.js';
+import { starve } from './starvation.js';
 
 /** Faults from a seed, or the drill. */
-export type RunPlan = ({ readonly mode: 'chaos' } & SchedulePlan) | ({ readonly mode: 'drill' } & DrillPlan);
+export type RunPlan =
+  | ({ readonly mode: 'chaos'; readonly busyProcesses: number } & SchedulePlan)
+  | ({ readonly mode: 'drill' } & DrillPlan);
 
 interface RunOptions {
   readonly plan: RunPlan;
@@ -142,10 +145,13 @@ async function injectFaults({ plan, target: { cluster }, signal, progress }: Run
     return `${typeof phase === 'string' ? phase : phase()}; ${counts}, ${leader ?? 'no leader'} in term ${term}`;
   };
   if (progress !== undefined) progress.describe = describe;
+  const endStarvation = starve(plan.mode === 'chaos' ? plan.busyProcesses : 0);
   try {
     await (plan.mode === 'drill' ? runDrill(plan, context) : runSchedule(plan, context));
   } catch (error) {
     if (!signal.aborted) throw error;
+  } finally {
+    endStarvation();
   }
 
   context.setPhase('recovering and checking');
@@ -159,10 +165,14 @@ async function recover({ cluster, configuration }: Target, load: Load) {
   const { requestTimeoutMs } = configuration.settings;
   await cluster.restart(...cluster.names);
   const recoveredAt = performance.now();
-  await clients.waitForWrites(100);
+  const hasWrites = await clients.waitForWrites(100);
   await load.stopClients();
   const endedAt = performance.now();
   const finalState = await readFinalState({ ...load, cluster, recoveredAt, requestTimeoutMs });
+  const brokenRequests = [
+    ...(hasWrites ? [] : ['writes']),
+    ...(await findBrokenReads(load.api, clients.counterId)),
+  ];
   await clients.unsubscribe(finalState.kind === 'read' ? finalState.topology.leader : null);
   return {
     clusterName: shard.name,
@@ -171,6 +181,8 @@ async function recover({ cluster, configuration }: Target, load: Load) {
     endedAt,
     requestTimeoutMs,
     finalState,
+    /** The kinds of requests that fail after the recovery. */
+    brokenRequests,
     /** Nodes that exited without a signal from the run. */
     deaths: cluster.deaths,
     logErrors: await findLogErrors(cluster.directory, cluster.names),

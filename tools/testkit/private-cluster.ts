@@ -29,6 +29,8 @@ export interface PrivateClusterOptions {
   readonly directory?: string | undefined;
   /** `proxied`: a proxy on each link, between the nodes and from the gateway to them. */
   readonly links?: 'direct' | 'proxied';
+  /** Runs before the nodes are stopped. `stop` rejects with its error. */
+  readonly beforeStop?: ((cluster: PrivateCluster) => Promise<void>) | undefined;
 }
 
 const defaultNames = ['instance001', 'instance002', 'instance003'];
@@ -45,6 +47,7 @@ interface PrivateClusterDeps {
   readonly tarantool: TarantoolBinary;
   readonly nodes: LocalNodes;
   readonly links: Links | null;
+  readonly beforeStop: PrivateClusterOptions['beforeStop'];
 }
 
 /**
@@ -76,7 +79,7 @@ export class PrivateCluster {
       return cluster;
     } catch (error) {
       const logs = await cluster.readLogs();
-      await cluster.stop();
+      await cluster.#release();
       throw new Error(`The cluster did not start\n${logs}`, { cause: error });
     }
   }
@@ -119,6 +122,7 @@ export class PrivateCluster {
       tarantool,
       nodes: new LocalNodes(commands, await findParentDeathWrapper()),
       links,
+      beforeStop: options.beforeStop,
     });
   }
 
@@ -319,6 +323,16 @@ export class PrivateCluster {
 
   /** Kills every process, frozen or not, and removes the directory if it is temporary. */
   async stop(): Promise<void> {
+    const { beforeStop } = this.#deps;
+    this.#deps = { ...this.#deps, beforeStop: undefined };
+    try {
+      await beforeStop?.(this);
+    } finally {
+      await this.#release();
+    }
+  }
+
+  async #release(): Promise<void> {
     const { nodes, links, directory, isTemporary } = this.#deps;
     this.#connections.stop();
     for (const name of this.running) this.#stopping.add(this.process(name));

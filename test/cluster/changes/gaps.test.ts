@@ -116,6 +116,32 @@ test.each([
   await followNotes();
 });
 
+test('writes are recorded while a shutdown stops the role, as Tarantool 3.4 and later do', async ({
+  skip,
+}) => {
+  skip(cluster().tarantool.engine !== 'tarantool3', 'Tarantool 2.6 never stops a role');
+  const live = await followNotes();
+  // Without roles.failover, the leader stays writable.
+  await run(`
+    require('roles.failover').stop()
+    box.ctl.on_shutdown(function()
+      require('roles.records').stop()
+      notes:auto_increment({'last'})
+    end)`);
+  await cluster().kill(node, 'SIGTERM');
+  await cluster().restart(node);
+  await addNote();
+  expect((await live.expectComplete()).map(({ row }) => row?.['text'])).toEqual(['new', 'last', 'new']);
+});
+
+test('a role that is stopped without a shutdown ends the recording', async () => {
+  const live = await followNotes();
+  await run(`require('roles.records').stop()`);
+  await live.expectFailure('CHANGES_NOT_RECORDED');
+  await restart();
+  await followNotes();
+});
+
 test('subscriptions go on when a field is appended, and older entries have its default', async () => {
   const live = await followNotes();
   await cluster().reconfigure((config) => {

@@ -17,7 +17,7 @@ function problemsOf(...args: Parameters<typeof parse>): readonly string[] {
 
 describe('The arguments of npm run chaos', () => {
   test('are optional', () => {
-    const plan = { mode: 'chaos', durationMs: 120_000, seed: 42, kinds: faultKinds };
+    const plan = { mode: 'chaos', durationMs: 120_000, seed: 42, kinds: faultKinds, busyProcesses: 0 };
     expect(parse('chaos')).toEqual({ kind: 'run', plan, json: null, directory: null });
   });
 
@@ -26,6 +26,7 @@ describe('The arguments of npm run chaos', () => {
       '--minutes',
       '0.5',
       '--seed=7',
+      '--starve=8',
       '--faults',
       'partition, kill',
       '--json',
@@ -33,7 +34,13 @@ describe('The arguments of npm run chaos', () => {
       '--keep',
       'b',
     ];
-    const plan = { mode: 'chaos', durationMs: 30_000, seed: 7, kinds: ['kill', 'partition'] };
+    const plan = {
+      mode: 'chaos',
+      durationMs: 30_000,
+      seed: 7,
+      kinds: ['kill', 'partition'],
+      busyProcesses: 8,
+    };
     expect(parse('chaos', ...args)).toEqual({ kind: 'run', plan, json: 'a', directory: 'b' });
     expect(parse('chaos', '--faults', 'all')).toMatchObject({ plan: { kinds: faultKinds } });
   });

@@ -2,6 +2,7 @@
 -- gets a reset, so that no reader passes the gap.
 local buckets = require('sharding.buckets')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
 local moves = require('changes.moves')
@@ -150,9 +151,9 @@ local SCHEMA_TRIGGERS = {
 
 local function attach_when_created(_, row)
     if row ~= nil and wanted[row.name] ~= nil then
-        fiber.new(attach, row.name)
+        fibers.start('change_triggers', attach, row.name)
     elseif row ~= nil and row.name == '_bucket' then
-        fiber.new(attach_to_buckets)
+        fibers.start('change_triggers', attach_to_buckets)
     end
 end
 
@@ -207,7 +208,7 @@ function recorder.configure(declared)
     space_trigger = space_trigger or box.space._space:on_replace(attach_when_created)
     if not box.info.ro and log.index() ~= nil then
         -- A reload: the mark must precede the first write that is not recorded.
-        fiber.create(recorder.mark_spaces)
+        fibers.start_now('change_marks', recorder.mark_spaces)
     end
 end
 

@@ -117,15 +117,9 @@ local function sweep()
     return #entries >= MIN_BATCH
 end
 
-function retention.sweep_forever()
-    while true do
-        local done, more = pcall(sweep)
-        if not done then
-            box.rollback()
-        end
-        log.has_grown:wait(done and more and 0 or IDLE_PAUSE)
-        fiber.testcancel()
-    end
+-- Removes one batch, and returns when the next is due.
+function retention.sweep()
+    log.has_grown:wait(sweep() and 0 or IDLE_PAUSE)
 end
 
 return retention

@@ -272,21 +272,12 @@ local function sweep(requests)
     return #keys == SWEEP_ROWS
 end
 
-local function sweep_all()
+-- Removes one batch, and returns when the next is due.
+function outcomes.sweep()
     -- On every node: a new leader can receive the rest of a bucket.
     outcomes.watch_moves()
     local has_more = sweep(ownership.requests())
-    return sweep(of_buckets()) or has_more
-end
-
-function outcomes.sweep_forever()
-    while true do
-        local done, more = pcall(sweep_all)
-        if not done then
-            box.rollback()
-        end
-        fiber.sleep(done and more and BUSY_PAUSE or IDLE_PAUSE)
-    end
+    fiber.sleep((sweep(of_buckets()) or has_more) and BUSY_PAUSE or IDLE_PAUSE)
 end
 
 return outcomes

@@ -5,6 +5,7 @@
 local buckets = require('sharding.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local outcomes = require('records.outcomes')
@@ -133,18 +134,14 @@ local function sweep_all(held)
     return buckets.is_on() and sweep(write_spaces.JOURNAL, held) or has_more
 end
 
-function vinyl_writes.sweep_forever()
-    while true do
-        local held = {}
-        local done, more = pcall(sweep_all, held)
-        if not done then
-            box.rollback()
-        end
-        for _, bucket in ipairs(held) do
-            buckets.release(bucket)
-        end
-        fiber.sleep(done and more and 0 or IDLE_PAUSE)
+-- Removes one batch, and returns when the next is due.
+function vinyl_writes.sweep()
+    local held = {}
+    local done, has_more = fibers.attempt(sweep_all, held)
+    for _, bucket in ipairs(held) do
+        buckets.release(bucket)
     end
+    fiber.sleep(done and has_more and 0 or IDLE_PAUSE)
 end
 
 return vinyl_writes

@@ -1,6 +1,7 @@
 -- Pauses writes to a space while the leader changes its indexes or its format. With MVCC, each committed write aborts
 -- such a change, so under load it would never finish.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local busy_followers = require('replicaset.busy_followers')
 local leadership = require('replicaset.leadership')
 
@@ -36,12 +37,11 @@ local function finish()
     ended:broadcast()
 end
 
--- Ends the pause at its limit, or when this node is deposed.
+-- Returns at the limit of the pause, or when this node is deposed.
 local function watch()
     while paused ~= nil and fiber.clock() < ends_at and leadership.may_write() do
         fiber.sleep(POLL_INTERVAL)
     end
-    finish()
 end
 
 local function begin(space_name)
@@ -50,7 +50,7 @@ local function begin(space_name)
         fiber.sleep(SHORT_PAUSE)
     end
     paused, ends_at = space_name, fiber.clock() + LIMIT
-    fiber.new(watch):name('write_pause', {truncate = true})
+    fibers.start('write_pause', fibers.finally, finish, watch)
 end
 
 local function is_conflict(err)

@@ -4,6 +4,7 @@
 -- data may be on a member that is down.
 local errno = require('errno')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local log = require('log')
 local msgpack = require('msgpack')
 local socket = require('socket')
@@ -95,21 +96,15 @@ end
 -- While box.cfg() waits for all of `list`: reports what is missing, and calls `restart(purpose)` when a leader can be
 -- joined without the missing nodes. Returns a function that ends this.
 function bootstrap.watch(list, restart)
-    local worker = fiber.new(function()
-        while true do
-            fiber.sleep(bootstrap.REPORT_INTERVAL)
-            local found = bootstrap.survey(list)
-            if found.leader == nil then
-                bootstrap.report(found)
-            elseif #found.missing > 0 then
-                restart('join the leader')
-            end
+    return fibers.loop('bootstrap', function()
+        fiber.sleep(bootstrap.REPORT_INTERVAL)
+        local found = bootstrap.survey(list)
+        if found.leader == nil then
+            bootstrap.report(found)
+        elseif #found.missing > 0 then
+            restart('join the leader')
         end
     end)
-    worker:name('bootstrap', {truncate = true})
-    return function()
-        pcall(worker.cancel, worker)
-    end
 end
 
 return bootstrap

@@ -5,6 +5,7 @@
 -- another. Instead, the leader asks its peers by calls, which they answer while they are busy, to start no election.
 local clock = require('clock')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local log = require('log')
 local early_election = require('replicaset.early_election')
 local leadership = require('replicaset.leadership')
@@ -66,8 +67,7 @@ end
 
 local function keep_leading(state)
     local started_at = clock.monotonic()
-    lead_until_committed(state)
-    box.cfg({election_fencing_mode = state.fencing_mode})
+    fibers.finally(function() box.cfg({election_fencing_mode = state.fencing_mode}) end, lead_until_committed, state)
     -- A follower that is slower than the majority would depose this leader. It gets as long again.
     local deadline = 2 * clock.monotonic() - started_at
     while leadership.may_write() and not all_follow() and clock.monotonic() < deadline do
@@ -79,12 +79,8 @@ end
 local function commit()
     local state = {has_ended = false, fencing_mode = box.cfg.election_fencing_mode}
     box.cfg({election_fencing_mode = 'off'})
-    fiber.new(keep_leading, state):name('busy_followers', {truncate = true})
-    local done, err = pcall(box.commit)
-    state.has_ended = true
-    if not done then
-        error(err, 0)
-    end
+    fibers.start('busy_followers', keep_leading, state)
+    fibers.finally(function() state.has_ended = true end, box.commit)
 end
 
 -- Returns a function that commits the open transaction, and returns when a majority has applied it. To be called before that transaction,

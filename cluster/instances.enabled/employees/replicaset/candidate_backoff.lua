@@ -8,6 +8,7 @@
 --
 -- An orphan is no candidate either: Tarantool would elect it, and it stays read-only.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local log = require('log')
 local members = require('replicaset.members')
 local peers = require('replicaset.peers')
@@ -50,7 +51,7 @@ local function back_off(term)
         return
     end
     box.cfg({election_mode = 'voter'})
-    local worker = fiber.new(function()
+    fibers.loop('candidate_backoff', function()
         repeat
             fiber.sleep(0.005)
             local election = box.info.election
@@ -59,8 +60,8 @@ local function back_off(term)
         if not is_excluded_orphan then
             box.cfg({election_mode = 'candidate'})
         end
+        return false
     end)
-    worker:name('candidate_backoff', {truncate = true})
 end
 
 -- True if this node has started and has not caught up with its peers.
@@ -89,25 +90,19 @@ local function update_candidacy(orphan_since)
         box.cfg({election_mode = 'voter'})
     elseif is_excluded_orphan and not must_exclude then
         log.info('This node is no longer an orphan: it can be a candidate')
-        is_excluded_orphan = false
         box.cfg({election_mode = 'candidate'})
+        is_excluded_orphan = false
     end
 end
 
 -- Excludes this node from candidacy while it is an orphan. Returns a function that ends this.
 function candidate_backoff.watch_orphan()
-    local worker = fiber.new(function()
-        local orphan_since = fiber.clock()
-        while true do
-            orphan_since = candidate_backoff.is_orphan() and orphan_since or fiber.clock()
-            update_candidacy(orphan_since)
-            fiber.sleep(ORPHAN_CHECK_INTERVAL)
-        end
+    local orphan_since = fiber.clock()
+    return fibers.loop('orphan_watcher', function()
+        orphan_since = candidate_backoff.is_orphan() and orphan_since or fiber.clock()
+        update_candidacy(orphan_since)
+        fiber.sleep(ORPHAN_CHECK_INTERVAL)
     end)
-    worker:name('orphan_watcher', {truncate = true})
-    return function()
-        pcall(worker.cancel, worker)
-    end
 end
 
 -- Called by a peer that starts an election. Refuses a peer that cannot win, since its log is shorter. If two nodes ask
@@ -143,7 +138,7 @@ local function repeat_requests(list)
 end
 
 local function promote(list)
-    fiber.new(repeat_requests, list):name('backoff_requests', {truncate = true})
+    fibers.start('backoff_requests', repeat_requests, list)
     local done, err = pcall(box.ctl.promote)
     if not done then
         log.info('The election was not won: %s', err)
@@ -162,10 +157,10 @@ function candidate_backoff.start_election(list, term)
         return count >= members.quorum()
     end
     is_electing = true
-    local can_start = has_quorum(request_backoff(list, CALL_TIMEOUT, has_quorum)) and box.info.election.term == term
-    local is_elected = can_start and promote(list)
-    is_electing = false
-    return is_elected
+    return fibers.finally(function() is_electing = false end, function()
+        local can_start = has_quorum(request_backoff(list, CALL_TIMEOUT, has_quorum)) and box.info.election.term == term
+        return can_start and promote(list)
+    end)
 end
 
 -- Starts an election at the request of `leader`, which backs off without being asked.

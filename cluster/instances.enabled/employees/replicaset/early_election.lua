@@ -6,6 +6,7 @@
 -- find the leader's port closed. The follower with the longest log goes first, the others STAGGER apart: simultaneous
 -- candidates split the vote, which costs an election timeout. See also candidate_backoff.lua.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local log = require('log')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local leadership = require('replicaset.leadership')
@@ -103,22 +104,19 @@ function early_election.start()
     local changed = fiber.cond()
     local stop_peers
     early_election.peers, stop_peers = peers.connect(members.peers(), function() changed:broadcast() end)
-    local worker = fiber.new(function()
-        while true do
-            changed:wait(1)
-            for _ = 1, count_attempts() do
-                local leader = leader_name()
-                local peer = early_election.peers[leader]
-                if peer == nil or not peer.is_down or replace(leader) then
-                    break
-                end
-                fiber.sleep(ATTEMPT_INTERVAL)
+    local stop_worker = fibers.loop('early_election', function()
+        changed:wait(1)
+        for _ = 1, count_attempts() do
+            local leader = leader_name()
+            local peer = early_election.peers[leader]
+            if peer == nil or not peer.is_down or replace(leader) then
+                break
             end
+            fiber.sleep(ATTEMPT_INTERVAL)
         end
     end)
-    worker:name('early_election', {truncate = true})
     return function()
-        pcall(worker.cancel, worker)
+        stop_worker()
         stop_peers()
     end
 end

@@ -3,6 +3,7 @@
 -- `native` is Tarantool 3's own election; tarantool2/election.lua replaces it on Tarantool 2.6. Elected and writable
 -- are two facts: a new leader is read-only until it owns the synchronous queue.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local linearizable = require('replicaset.linearizable')
 local readiness = require('replicaset.readiness')
 local stall = require('replicaset.stall')
@@ -96,17 +97,14 @@ function native.on_writable(callback)
     local changed = fiber.cond()
     local watcher = box.watch('box.status', function() changed:broadcast() end)
     local wanted, done = 1, 0
-    local worker = fiber.new(function()
-        while true do
-            local round = wanted
-            done = native.is_writable_leader() and (done == round or callback()) and round
-            changed:wait(1)
-        end
+    local stop_worker = fibers.loop('on_writable', function()
+        local round = wanted
+        done = native.is_writable_leader() and (done == round or callback()) and round
+        changed:wait(1)
     end)
-    worker:name('on_writable', {truncate = true})
     local function stop()
         watcher:unregister()
-        pcall(worker.cancel, worker)
+        stop_worker()
     end
     return stop, function()
         wanted = wanted + 1
@@ -171,8 +169,8 @@ function leadership.election_timeout()
     return engine.election_timeout()
 end
 
--- Commits the open transaction and returns when a majority holds it. Raises an error of Tarantool's, or a string if the
--- outcome is not known after `timeout` seconds.
+-- Commits the open transaction and returns when a majority holds it. Raises an error of Tarantool's:
+-- SYNC_QUORUM_TIMEOUT on 2.6, if the outcome is not known after `timeout` seconds.
 function leadership.commit(timeout)
     return engine.commit(timeout)
 end
@@ -219,20 +217,17 @@ function leadership.start()
     return engine.start()
 end
 
--- Calls `callback` in a fiber each time this node becomes writable, and again until it returns true. Returns a function
--- that ends this, and one that has `callback` called again, after a call in progress.
+-- Calls `callback` in a fiber each time this node becomes writable, and again until it returns true; also after an
+-- error. Returns a function that ends this, and one that has `callback` called again, after a call in progress.
 function leadership.on_writable(callback)
     return engine.on_writable(function()
         if is_suspended then
             return false
         end
         preparing = preparing + 1
-        local done, result = pcall(callback)
+        local done, result = fibers.attempt(callback)
         preparing = preparing - 1
-        if not done then
-            error(result, 0)
-        end
-        return result
+        return done and result
     end)
 end
 

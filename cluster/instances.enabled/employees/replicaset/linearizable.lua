@@ -4,6 +4,7 @@
 -- Reads share these transactions: one is in progress at a time, and reads that arrive meanwhile share the next one.
 -- With one transaction per read, 3,000 reads per second were possible instead of 11,000 (measured).
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 
 local linearizable = {}
 
@@ -26,7 +27,8 @@ local function ask_majority()
     while true do
         local done, err = pcall(box.begin, {txn_isolation = 'linearizable', timeout = timeout})
         if done then
-            box.commit()
+            -- The timeout also limits the transaction: on a busy machine it can have expired, and a commit would fail.
+            box.rollback()
             return
         end
         if type(err) == 'cdata' and err.code == UNSUPPORTED then
@@ -45,7 +47,11 @@ local function run_rounds()
     while upcoming ~= nil do
         local round = upcoming
         upcoming = nil
-        round.code, round.problem = ask_majority()
+        local done, code, problem = fibers.attempt(ask_majority)
+        round.code, round.problem = code, problem
+        if not done then
+            round.code, round.problem = 'TRY_AGAIN', 'The majority could not be asked: see the log of the node'
+        end
         round.has_ended = true
         round.ended:broadcast()
     end
@@ -57,7 +63,7 @@ local function next_round()
     upcoming = upcoming or {ended = fiber.cond(), has_ended = false}
     if not is_running then
         is_running = true
-        fiber.new(run_rounds):name('linearizable', {truncate = true})
+        fibers.start('linearizable', run_rounds)
     end
     return upcoming
 end

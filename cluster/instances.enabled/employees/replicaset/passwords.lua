@@ -22,9 +22,11 @@ end
 function passwords.watch()
     local has_led = false
     return leadership.on_writable(function()
-        local done = not has_led or pcall(store)
+        if has_led then
+            store()
+        end
         has_led = true
-        return done
+        return true
     end)
 end
 

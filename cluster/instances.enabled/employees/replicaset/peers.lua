@@ -2,6 +2,7 @@
 -- and its port refuses connections.
 local errno = require('errno')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local net_box = require('net.box')
 local socket = require('socket')
 local uri = require('uri')
@@ -96,20 +97,18 @@ local peers = {}
 -- Keeps a connection to each of `list` ({name, uri, login, password}). `on_change(peer)` is called when a connection
 -- opens and when `peer.is_down` changes. Returns {name -> peer} and a function that ends this.
 function peers.connect(list, on_change)
-    local by_name, workers = {}, {}
+    local by_name, stops = {}, {}
     for _, peer in ipairs(list) do
         local this = setmetatable({
             name = peer.name, uri = peer.uri, login = peer.login, password = peer.password,
             is_down = false, connection = nil, problem = 'Not connected yet', on_change = on_change,
         }, Peer)
         by_name[peer.name] = this
-        local worker = fiber.new(this.run, this)
-        worker:name('peer_' .. peer.name, {truncate = true})
-        table.insert(workers, worker)
+        table.insert(stops, fibers.loop('peer_' .. peer.name, this.run, this))
     end
     return by_name, function()
-        for _, worker in ipairs(workers) do
-            pcall(worker.cancel, worker)
+        for _, stop in ipairs(stops) do
+            stop()
         end
         for _, peer in pairs(by_name) do
             if peer.connection ~= nil then
@@ -128,12 +127,11 @@ function peers.ask_all(by_name, name, arguments, timeout, is_enough)
     for _, peer in pairs(by_name) do
         if peer.connection ~= nil then
             pending = pending + 1
-            local worker = fiber.new(function()
+            fibers.start('ask_' .. peer.name, function()
                 answers[peer.name] = peer:call(name, arguments, timeout)
                 pending = pending - 1
                 answered:broadcast()
             end)
-            worker:name('ask_' .. peer.name, {truncate = true})
         end
     end
     local deadline = fiber.clock() + timeout

@@ -1,6 +1,7 @@
--- Restarts this process in place (execve(2)): same pid, parent and environment. Some states of Tarantool have no other
--- way out. As safe as a crash.
+-- The end of this process: its shutdown, and a restart in place (execve(2)) with the same pid, parent and environment.
+-- Some states of Tarantool have no other way out. A restart is as safe as a crash.
 local ffi = require('ffi')
+local fiber = require('fiber')
 local fio = require('fio')
 local log = require('log')
 
@@ -20,6 +21,15 @@ local FD_MARGIN = 1024
 local start_directory = fio.cwd()
 
 local process = {}
+
+local is_stopping = false
+box.ctl.on_shutdown(function() is_stopping = true end)
+
+-- True during a shutdown. Yields first, because the caller can be a shutdown trigger that was started before ours.
+function process.is_stopping()
+    fiber.yield()
+    return is_stopping
+end
 
 -- Sockets and the lock on the data directory must not stay open in the new program. The kernel closes them when it ends
 -- the other threads: closed earlier, they would make one of these threads abort the process.

@@ -9,6 +9,7 @@
 -- leader with a smaller one: "got a request with lsn from an already processed range" (1 of about 30 freezes under
 -- load, measured). Only the memory is wrong: the log has both records in order, so a restart recovers.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local fio = require('fio')
 local log = require('log')
 local members = require('replicaset.members')
@@ -87,7 +88,8 @@ end
 -- Calls `reconnect` when replication has stopped and can continue. Returns a function that ends this.
 function recovery.watch(reconnect)
     local backoff, reconnected_at = 0, -math.huge
-    local function check()
+    return fibers.loop('replication_recovery', function()
+        fiber.sleep(CHECK_INTERVAL)
         local reason, restart_reason = find_errors()
         if restart_reason ~= nil then
             recovery.restart(restart_reason)
@@ -103,22 +105,12 @@ function recovery.watch(reconnect)
             fiber.sleep(DISK_CHECK_INTERVAL)
         end
         reconnected_at = fiber.clock()
-        reconnect()
-    end
-    local worker = fiber.new(function()
-        while true do
-            fiber.sleep(CHECK_INTERVAL)
-            local done, err = pcall(check)
-            if not done then
-                fiber.testcancel()
-                log.warn('Replication could not reconnect: %s', err)
-            end
+        local done, err = pcall(reconnect)
+        if not done then
+            fiber.testcancel()
+            log.warn('Replication could not reconnect: %s', err)
         end
     end)
-    worker:name('replication_recovery', {truncate = true})
-    return function()
-        pcall(worker.cancel, worker)
-    end
 end
 
 return recovery

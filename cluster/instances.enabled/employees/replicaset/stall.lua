@@ -2,6 +2,7 @@
 -- leader acts on what it knew before: on Tarantool 3, `box.info.ro` is false until fencing has run.
 local clock = require('clock')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 
 local stall = {}
 
@@ -29,17 +30,11 @@ end
 -- Checks all the time, so that the time between two calls does not count as a freeze. Returns a function that ends
 -- this.
 function stall.watch()
-    local watcher = fiber.new(function()
-        while true do
-            local timeout = box.cfg.replication_timeout
-            check(timeout)
-            fiber.sleep(timeout / 10)
-        end
+    return fibers.loop('stall_watcher', function()
+        local timeout = box.cfg.replication_timeout
+        check(timeout)
+        fiber.sleep(timeout / 10)
     end)
-    watcher:name('stall_watcher', {truncate = true})
-    return function()
-        pcall(watcher.cancel, watcher)
-    end
 end
 
 return stall

@@ -2,6 +2,7 @@
 local clock = require('clock')
 local shard = require('sharding.shard')
 local uuid = require('uuid')
+local fibers = require('replicaset.fibers')
 local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
@@ -79,6 +80,7 @@ local function status()
         awaits_grants = grants.are_pending(leader.term),
         declaration_problems = declaration_problems(),
         buckets = shard.status(),
+        fiber_failures = fibers.failures(),
         -- Seconds. Deadlines are measured by the monotonic clock; the gateway compares the wall clock with its own.
         monotonic_time = clock.monotonic(),
         wall_time = clock.time(),

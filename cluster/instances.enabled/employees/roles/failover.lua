@@ -5,6 +5,7 @@ local early_election = require('replicaset.early_election')
 local fiber = require('fiber')
 local log = require('log')
 local passwords = require('replicaset.passwords')
+local process = require('replicaset.process')
 local readiness = require('replicaset.readiness')
 local replication_recovery = require('replicaset.replication_recovery')
 
@@ -38,7 +39,7 @@ function role.validate(config)
     end
 end
 
-function role.stop()
+local function stop_all()
     if #running > 0 then
         box.ctl.on_shutdown(nil, resign)
     end
@@ -48,9 +49,16 @@ function role.stop()
     running = {}
 end
 
+-- Tarantool 3.4 and later also call this at a shutdown, which needs resign().
+function role.stop()
+    if not process.is_stopping() then
+        stop_all()
+    end
+end
+
 -- Called again when the configuration is reloaded, because the members may have changed.
 function role.apply()
-    role.stop()
+    stop_all()
     -- Tarantool 2.6: tarantool2/election.lua does the same. Another way of failover is left alone.
     if box.info.election == nil or not readiness.has_elections() then
         return

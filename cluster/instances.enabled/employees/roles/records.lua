@@ -4,7 +4,7 @@ local declaration = require('records.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
 local entries = require('records.entries')
-local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local globals = require('records.globals')
 local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
@@ -12,6 +12,7 @@ local log = require('log')
 local older_leaders = require('changes.older_leaders')
 local outcomes = require('records.outcomes')
 local problems = require('records.problems')
+local process = require('replicaset.process')
 local query = require('records.query')
 local read_changes = require('changes.read')
 local recorder = require('changes.recorder')
@@ -136,8 +137,7 @@ function role.apply_as(name, config)
         return done and result
     end)
     for sweeper, module in pairs(SWEEPERS) do
-        running[sweeper] = fiber.new(module.sweep_forever)
-        running[sweeper]:name(sweeper, {truncate = true})
+        running[sweeper] = fibers.loop(sweeper, module.sweep)
     end
     running.stop_watching = leadership.start()
 end
@@ -147,12 +147,16 @@ function role.apply(config)
     role.apply_as('roles.records', config)
 end
 
+-- Tarantool 3.4 and later also call this at a shutdown, while the node still accepts writes: they must be recorded.
 function role.stop()
+    if process.is_stopping() then
+        return
+    end
     running.stop()
     running.stop_watching()
     shard.stop()
     for sweeper in pairs(SWEEPERS) do
-        pcall(running[sweeper].cancel, running[sweeper])
+        running[sweeper]()
     end
     recorder.configure({})
     running = {}

@@ -1,5 +1,6 @@
 -- Candidacy (Raft 5.2) with a pre-vote (Ongaro's dissertation, 9.6): a node that only lost its own connection to the
 -- leader does not depose it by a higher term.
+local fibers = require('replicaset.fibers')
 local log_position = require('tarantool2.log_position')
 local peers = require('replicaset.peers')
 local state = require('tarantool2.raft_state')
@@ -37,8 +38,9 @@ function candidate.start_election()
     local term, timeout = state.term, state.configuration.timeout
     is_requesting_pre_votes = true
     -- In a leadership transfer the leader itself has resigned, so there is no pre-vote.
-    local can_start = state.is_transfer_target or request_votes(term + 1, true)
-    is_requesting_pre_votes = false
+    local can_start = fibers.finally(function() is_requesting_pre_votes = false end, function()
+        return state.is_transfer_target or request_votes(term + 1, true)
+    end)
     if not can_start then
         -- The peers detect the leader's exit within a few milliseconds. Without a majority, this is repeated less
         -- often.

@@ -2,6 +2,7 @@
 -- used, because their queue survives neither concurrent writers nor a restart: docs/decisions/0003.
 local clock = require('clock')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 
 -- Seconds. Tarantool 2.6 does not report acknowledgements of followers, so they are polled while a write waits.
 local POLL_INTERVAL = 0.0003
@@ -147,11 +148,11 @@ function commitment.wait_until_reads_commit(deadline)
     return commitment.wait_for_majority(deadline)
 end
 
--- `options`: configuration, led_term() and run_forever() of raft_state.lua.
+-- `options`: configuration and led_term() of raft_state.lua.
 function commitment.start(options)
     configuration = options.configuration
     get_led_term = options.led_term
-    options.run_forever('commitment', wake_committed)
+    fibers.loop('commitment', wake_committed)
 end
 
 return commitment

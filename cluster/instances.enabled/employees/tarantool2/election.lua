@@ -14,6 +14,7 @@
 -- prefix of the leader's. Otherwise it has rows that no majority held: it discards its data and resyncs from the
 -- leader.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local candidate = require('tarantool2.candidate')
 local commitment = require('tarantool2.commitment')
 local follower = require('tarantool2.follower')
@@ -114,7 +115,6 @@ function election.start(configuration, list)
     commitment.start({
         configuration = configuration,
         led_term = function() return state.role == 'leader' and state.term or nil end,
-        run_forever = state.run_forever,
     })
     leader.start(function()
         for _, callback in ipairs(callbacks) do
@@ -122,8 +122,8 @@ function election.start(configuration, list)
         end
     end)
     election.set_peers(list)
-    state.run_forever('election_timer', check_timers)
-    state.run_forever('election_replication', update_replication)
+    fibers.loop('election_timer', check_timers)
+    fibers.loop('election_replication', update_replication)
     replication_recovery.watch(state.reconnect)
     box.ctl.on_shutdown(leader.resign)
 end
@@ -184,7 +184,8 @@ engine.is_writable_leader = engine.may_write
 function engine.commit(timeout)
     leader.write_through(box.commit)
     if not commitment.wait_for_majority(state.now() + timeout) then
-        error('The write is in the log of this leader, but no majority has confirmed it', 0)
+        local reason = 'The write is in the log of this leader, but no majority has confirmed it'
+        box.error({code = box.error.SYNC_QUORUM_TIMEOUT, reason = reason})
     end
 end
 
@@ -246,7 +247,7 @@ function engine.on_writable(callback)
         is_running = false
     end
     local function call_again()
-        fiber.new(repeat_until_done)
+        fibers.start('on_writable', repeat_until_done)
     end
     table.insert(callbacks, repeat_until_done)
     call_again()

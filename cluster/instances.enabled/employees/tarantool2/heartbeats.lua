@@ -1,6 +1,7 @@
 -- Heartbeats of the leader. They keep followers from electing another, and the answers prove that this node still
 -- leads: for one lease, or for a single read.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local state = require('tarantool2.raft_state')
 
 local heartbeats = {}
@@ -79,7 +80,7 @@ end
 
 -- Sends heartbeats to a peer for as long as it is one.
 function heartbeats.send_to(peer)
-    state.run_forever('heartbeats_' .. peer.name, function()
+    fibers.loop('heartbeats_' .. peer.name, function()
         local started_at = state.now()
         local can_send = state.role == 'leader' and peer.connection ~= nil
         if can_send then

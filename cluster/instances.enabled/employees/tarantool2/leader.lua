@@ -1,5 +1,6 @@
 -- The leader: promotion, lease, resignation, and leadership transfer.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local log = require('log')
 local commitment = require('tarantool2.commitment')
 local heartbeats = require('tarantool2.heartbeats')
@@ -35,7 +36,7 @@ function leader.write_through(fn, ...)
     if type(result) == 'cdata' and result.code == WAL_IO and failed_term ~= state.term then
         failed_term = state.term
         log.error('Resigning as the leader, because the log cannot be written: %s', result)
-        fiber.create(leader.resign)
+        fibers.start_now('resign', leader.resign)
     end
     error(result, 0)
 end
@@ -78,7 +79,12 @@ function leader.begin()
     heartbeats.begin()
     log.info('Elected in term %d', term)
     state.heartbeat_due:broadcast()
-    fiber.new(promote, term):name('promote')
+    fibers.start('promote', function()
+        -- Otherwise this node would keep its term, and never be writable. After a failure of the log it resigns already.
+        if not fibers.attempt(promote, term) and state.term == term and failed_term ~= term then
+            leader.resign()
+        end
+    end)
 end
 
 -- Check quorum (Ongaro's dissertation, 6.2): a leader without a majority steps down, because another can be elected.

@@ -1,6 +1,7 @@
 -- The election state of this node, and the only functions that change it.
 local clock = require('clock')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local fio = require('fio')
 local log = require('log')
 local commitment = require('tarantool2.commitment')
@@ -92,6 +93,11 @@ end
 
 local lock = {held = false, released = fiber.cond()}
 
+local function unlock()
+    lock.held = false
+    lock.released:signal()
+end
+
 -- Runs `fn` alone: changes of the term, the vote and the sources yield.
 function state.with_lock(fn)
     while lock.held do
@@ -99,28 +105,7 @@ function state.with_lock(fn)
         fiber.testcancel()
     end
     lock.held = true
-    local done, result = pcall(fn)
-    lock.held = false
-    lock.released:signal()
-    if not done then
-        error(result, 0)
-    end
-    return result
-end
-
--- Repeats `fn` in a fiber until it returns false. Errors are logged.
-function state.run_forever(name, fn)
-    local worker = fiber.new(function()
-        local done, result
-        repeat
-            done, result = pcall(fn)
-            if not done then
-                log.error('%s: %s', name, result)
-                fiber.sleep(0.1)
-            end
-        until done and result == false
-    end)
-    worker:name(name, {truncate = true})
+    return fibers.finally(unlock, fn)
 end
 
 -- While this is true, this node votes for no other (Ongaro's dissertation, 4.2.3).

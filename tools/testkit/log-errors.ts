@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -10,6 +11,9 @@ interface LogErrors {
 
 /** Diverged histories, and crashes of Tarantool itself. */
 const forbidden = /split-brain|assertion .* failed|segmentation fault|panicking/i;
+/** As replicaset/fibers.lua and Tarantool report an uncaught error, and a mistake in Lua code that some warning quotes. */
+const luaError =
+  /Fiber \S+ has failed|E> LuajitError|\.lua:\d+: (?:attempt to|bad argument|assertion failed)/;
 /** How Tarantool reports the corrupted queue (replicaset/replication_recovery.lua); the data is intact. */
 const corruptedQueue = /already processed range/;
 const repair = /Restarting to recover the synchronous queue/;
@@ -19,7 +23,8 @@ export async function findLogErrors(directory: string | null, names: readonly st
   if (directory === null) return { lines: [], repairs: 0 };
   const found = await Promise.all(
     names.map(async (name) => {
-      const { lines, repairs } = readLog(await readFile(join(directory, 'data', name, 'node.log'), 'utf8'));
+      const path = join(directory, 'data', name, 'node.log');
+      const { lines, repairs } = readLog(existsSync(path) ? await readFile(path, 'utf8') : '');
       return { lines: lines.map((line) => `${name}: ${line}`), repairs };
     }),
   );
@@ -36,7 +41,7 @@ function readLog(log: string): LogErrors {
     if (repair.test(line)) {
       repairs += 1;
       lines = lines.filter((earlier) => !corruptedQueue.test(earlier));
-    } else if (forbidden.test(line)) lines.push(line);
+    } else if (forbidden.test(line) || luaError.test(line)) lines.push(line);
   }
   return { lines, repairs };
 }

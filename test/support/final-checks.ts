@@ -1,0 +1,68 @@
+import { expect } from 'vitest';
+import type { Space } from '../../src/records/space.js';
+import { NodeError } from '../../src/tarantool/errors.js';
+import type { Reply } from '../../src/tarantool/reply.js';
+import { findLogErrors } from '../../tools/testkit/log-errors.js';
+import type { PrivateCluster } from '../../tools/testkit/private-cluster.js';
+import { waitFor } from '../../tools/testkit/wait-for.js';
+import { writeRequest } from './writes.js';
+
+/* What must hold for every cluster after its tests, whatever they were about. */
+
+/** Resolves to a final reply: `ok` or `rejected`. */
+type Call = (fn: string, ...args: readonly unknown[]) => Promise<Reply>;
+
+/** Fails if the log of a node has an error of the Lua application, or a crash. */
+export async function expectCleanLogs(cluster: PrivateCluster, expected?: RegExp): Promise<void> {
+  const { lines } = await findLogErrors(cluster.directory, cluster.names);
+  expect(lines.filter((line) => expected?.test(line) !== true)).toEqual([]);
+}
+
+/** Fails unless each replica set of which a majority still answers serves every kind of request. */
+export async function expectRequestsToWork(cluster: PrivateCluster): Promise<void> {
+  const { replicaSets, spaces } = cluster.definition;
+  for (const { name, nodes } of replicaSets) {
+    const statuses = () => cluster.truth(nodes.map((node) => node.name));
+    if ((await statuses()).length <= nodes.length / 2) continue;
+    await waitFor(`${name} serves every kind of request after the test`, async () => {
+      const leader = (await statuses()).find(({ writable }) => writable);
+      if (leader === undefined) throw new Error('It has no leader');
+      const call: Call = (fn, ...args) => cluster.call(leader.name, fn, ...args);
+      await read(call, spaces.slice(0, 3));
+      await writeAndFollow(call);
+      return true;
+    });
+  }
+}
+
+/** Tests declare spaces that the nodes refuse, or edit their config.yaml directly. */
+function unlessUnsupported(error: unknown): null {
+  if (error instanceof NodeError && error.code === 'UNSUPPORTED') return null;
+  throw error;
+}
+
+async function read(call: Call, spaces: readonly Space[]): Promise<void> {
+  for (const consistency of ['any', 'leader', 'linearizable']) {
+    await call('records.pages', [], { consistency });
+    for (const { name: space, key } of spaces) {
+      const page = { space, order: key[0].name, descending: false, limit: 1 };
+      await call('records.get', { space, ids: [] }, { consistency }).catch(unlessUnsupported);
+      await call('records.pages', [page], { consistency }).catch(unlessUnsupported);
+    }
+  }
+}
+
+/** Without the usual `employees`, an empty batch still commits its outcome. */
+async function writeAndFollow(call: Call): Promise<void> {
+  await call('records.write', {
+    ...writeRequest('add', { writes: [] }),
+    space: undefined,
+    operation: 'batch',
+  });
+  const follow = (changes: object) => call('records.get', { space: 'employees', changes });
+  const before = await follow({}).catch(unlessUnsupported);
+  const add = writeRequest('add', { rows: [[null, 'Last', 'Last', 1]] });
+  const added = await call('records.write', add).catch(unlessUnsupported);
+  if (added?.status !== 'ok' || before?.status !== 'ok' || !Array.isArray(before['start'])) return;
+  expect(JSON.stringify(await follow({ from: before['start'][0] }))).toContain('"Last"');
+}
