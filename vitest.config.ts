@@ -27,6 +27,7 @@ const project = (
   test: {
     name,
     globalSetup: options.globalSetup ?? [],
+    setupFiles: ['test/support/seed.ts'],
     include: [`test/${name}/**/*.test.ts`],
     testTimeout: options.timeoutMs,
     hookTimeout: options.timeoutMs,
