@@ -1,4 +1,5 @@
-import { mkdir, open, readdir, stat } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import { access, mkdir, open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperatorError } from '../errors.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
@@ -13,16 +14,39 @@ const snapshotEnd = Buffer.from([0xd5, 0x10, 0xad, 0xed]);
 
 /** Creates missing directories. Rejects with OperatorError. */
 export async function createNodeDirectories(dataDir: string, names: readonly string[]): Promise<void> {
-  try {
-    await Promise.all(names.map((name) => mkdir(join(dataDir, name), { recursive: true })));
-  } catch (error) {
-    const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error';
-    const fix = 'set DATA_DIR to a writable directory';
-    throw new OperatorError(`Cannot write to the data directory ${dataDir} (${code})`, [fix], {
-      cause: error,
-    });
-  }
+  await Promise.all(names.map((name) => mkdir(join(dataDir, name), { recursive: true }))).catch(
+    refuseDirectory(dataDir),
+  );
 }
+
+/** A start with sudo leaves files that belong to root. Rejects with OperatorError. */
+export async function checkDataAccess(dataDir: string, names: readonly string[]): Promise<void> {
+  const { R_OK, W_OK } = constants;
+  const check = async (path: string): Promise<void> => {
+    const isDirectory = (await stat(path)).isDirectory();
+    // Tarantool only reads and removes its older files.
+    await access(path, isDirectory || /\.(?:log|pid)$/.test(path) ? R_OK | W_OK : R_OK);
+    if (!isDirectory) return;
+    const entries = await readdir(path);
+    const used =
+      path === dataDir ? entries.filter((name) => [...names, 'gateway.log'].includes(name)) : entries;
+    for (const name of used) await check(join(path, name));
+  };
+  await check(dataDir).catch(refuseDirectory(dataDir));
+}
+
+const refuseDirectory =
+  (dataDir: string) =>
+  (cause: NodeJS.ErrnoException): never => {
+    const own =
+      cause.code === 'EACCES'
+        ? `this user has no permission for ${cause.path}; change its owner (chown -R), or `
+        : '';
+    const fix = `${own}set DATA_DIR to a writable directory`;
+    throw new OperatorError(`Cannot write to the data directory ${dataDir} (${cause.code})`, [fix], {
+      cause,
+    });
+  };
 
 /** The reason why this Tarantool cannot use a data directory, and what to do; null if it can. */
 export async function findObstacle(directory: string, { engine, version }: Engine): Promise<string | null> {

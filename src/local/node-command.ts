@@ -61,6 +61,9 @@ export function nodeCommand(
   };
 }
 
+/** Lua's search paths have no way to escape their two special characters. */
+export const breaksLuaPath = (folder: string): boolean => /[?;]/.test(folder);
+
 /** `;;` stands for the default path. */
 function luaPathOf(project: string, { LUA_PATH: others = ';' }: NodeJS.ProcessEnv): string {
   const folders = [project, join(project, '.rocks/share/tarantool')];

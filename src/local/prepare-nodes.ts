@@ -6,12 +6,12 @@ import type { DisposeStack } from '../dispose-stack.js';
 import { OperatorError } from '../errors.js';
 import type { Terminal } from '../terminal.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
-import { createNodeDirectories } from './data-directory.js';
-import { lockDirectory } from './directory-lock.js';
+import { checkDataAccess, createNodeDirectories } from './data-directory.js';
 import { LocalNodes } from './local-nodes.js';
-import { nodeCommand } from './node-command.js';
+import { lockDirectory } from './locks.js';
+import { breaksLuaPath, nodeCommand } from './node-command.js';
 import { findParentDeathWrapper, noParentDeathSignal } from './parent-death-signal.js';
-import { checkPlan } from './preflight.js';
+import { checkPaths, checkPlan } from './preflight.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
 import { checkVshard } from './vshard.js';
 
@@ -28,7 +28,7 @@ interface PrepareDeps {
 }
 
 /**
- * Checks that the nodes can start, and locks their data directory until `releases` are released. Starts nothing. Rejects with
+ * Checks that the nodes can start, and locks their data directory and addresses until `releases` are released. Starts nothing. Rejects with
  * OperatorError.
  */
 export async function prepareNodes(
@@ -38,15 +38,19 @@ export async function prepareNodes(
   const { cluster, settings } = configuration;
   const { dataDir } = settings;
   const names = cluster.nodes.map(({ name }) => name);
+  checkPaths(dataDir, tarantool);
   await createNodeDirectories(dataDir, names);
-  releases.push(await lockDirectory(dataDir));
-  await checkPlan({ cluster, dataDir, tarantool, gateway });
+  await lockDirectory(dataDir, { cluster, releases });
+  await checkDataAccess(dataDir, names);
+  await checkPlan({ cluster, dataDir, tarantool, gateway, releases });
   const wrapper = await findParentDeathWrapper();
   if (wrapper === noParentDeathSignal)
     terminal.say(
       'setpriv (util-linux) is missing: after a SIGKILL of this process, the nodes continue to run',
     );
   const place = await placeConfig({ configuration, gateway }, await readConfigText(cluster.path));
+  if (breaksLuaPath(place.project ?? ''))
+    terminal.say(`The nodes cannot load Lua modules from ${place.project}: its path has "?" or ";"`);
   const commands = names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env));
   if (cluster.bucketCount !== null && commands[0] !== undefined)
     await checkVshard(tarantool, { ...place, ...commands[0] });

@@ -1,9 +1,10 @@
-import { mkdir, readFile, symlink, truncate, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, symlink, truncate, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type Launched, Place } from '../support/launched.js';
+import { packageRoot } from '../../src/package-root.js';
+import { Launched, Place } from '../support/launched.js';
 
 let place: Place;
 beforeEach(async () => {
@@ -140,6 +141,37 @@ describe('npm start prints one error with the fix', () => {
     );
   });
 
+  test('for a data directory with files of another user', async () => {
+    const log = join(place.dataDir, 'instance002/node.log');
+    await mkdir(dirname(log), { recursive: true });
+    await writeFile(log, '', { mode: 0o444 });
+    // Without this capability, root has the permissions of any owner.
+    const asUser = process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-dac_override'] : [];
+    const program = join(packageRoot, 'dist/src/cli/employee-gateway.js');
+    expect(
+      await errorOf(new Launched([...asUser, process.execPath, program, 'start'], place.environment)),
+    ).toContain(`(EACCES): this user has no permission for ${log}; change its owner`);
+  });
+
+  test.each(['a?b', 'a;b'])('for a package in the folder %s', async (name) => {
+    const folder = join(place.directory, name);
+    for (const path of ['package.json', 'dist/bundled'])
+      await cp(join(packageRoot, path), join(folder, path), { recursive: true });
+    await symlink(join(packageRoot, 'node_modules'), join(folder, 'node_modules'));
+    const command = [process.execPath, join(folder, 'dist/bundled/employee-gateway.js'), 'start'];
+    expect(await errorOf(new Launched(command, place.environment))).toMatch(
+      /^Lua cannot load modules from .*: rename the folder that has "\?" or ";" in its name$/,
+    );
+  });
+
+  test('for a DATA_DIR in which Tarantool 3 would replace a variable', async () => {
+    const TARANTOOL = await place.writeProgram('stub', 'echo Tarantool 3.3.5');
+    const DATA_DIR = join(place.directory, '{{ x }}');
+    expect(await errorOf(place.start({ TARANTOOL, DATA_DIR }))).toBe(
+      `Tarantool takes the {{ }} in ${DATA_DIR} for a variable: rename the folder, or set DATA_DIR to another one`,
+    );
+  });
+
   test('if a node exits during the start, with its last log lines', async () => {
     const stub =
       'case "$1" in --version) echo Tarantool 3.3.0;; *) echo "LuajitError: no such role" >&2; exit 3;; esac';
@@ -161,9 +193,7 @@ describe('npm start while nodes are running', () => {
     );
     const otherData = place.start({ DATA_DIR: join(place.directory, 'other') });
     expect(await otherData.exit()).toBe(1);
-    expect(otherData.output).toMatch(
-      /already listens on .* address of instance003: .*employee-gateway serve/,
-    );
+    expect(otherData.output).toMatch(/another Tarantool has .* address of instance003: stop it, or change/);
     expect(await place.nodeProcesses()).toHaveLength(3);
   });
 });
