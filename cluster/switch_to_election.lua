@@ -5,6 +5,7 @@
 -- these writes as a split brain. So the master is elected first, and resigns only when every replica has all of its writes.
 local fiber = require('fiber')
 local trigger = require('trigger')
+local uri = require('uri')
 
 -- Seconds for each wait. Healthy nodes need milliseconds.
 local TIMEOUT = 2
@@ -72,8 +73,10 @@ end
 
 -- True if the replica has been restarted with `election`: its ballot, which needs no login, says that it can lead.
 local function is_candidate(peer)
-    local address = require('uri').parse(peer)
-    local connection = require('net.box').connect(address.host, address.service, {connect_timeout = TIMEOUT, fetch_schema = false})
+    local address = uri.parse(peer)
+    address.login = nil
+    -- As one URI: from a host and a port, net.box makes one without the brackets of IPv6.
+    local connection = require('net.box').connect(uri.format(address), {connect_timeout = TIMEOUT, fetch_schema = false})
     local done, ballot = pcall(connection.watch_once, connection, 'internal.ballot', {timeout = TIMEOUT})
     connection:close()
     return done and ballot[box.iproto.key.BALLOT][box.iproto.ballot_key.CAN_LEAD]

@@ -1,4 +1,4 @@
-import type { Server } from 'node:net';
+import { type Server, SocketAddress, isIPv6 } from 'node:net';
 
 /** Where a node listens or can be reached. `host` is bare: an IPv6 address has no brackets. */
 export interface Address {
@@ -40,5 +40,13 @@ export function parseAddress(uri: string): Address | string {
   if (parts['login'] !== undefined) return 'a login does not belong into an address: give host:port alone';
   const port = Number(parts['port']);
   if (port < 1 || port > 65_535) return 'its port must be from 1 to 65535';
-  return { host: parts['ipv6'] ?? parts['host'] ?? '*', port };
+  return { host: bareHostOf(parts['ipv6'] ?? parts['host'] ?? '*'), port };
+}
+
+/** An IPv6 address has many spellings, such as `[0:0:0:0:0:0:0:1]`. Hosts are compared in the shortest, without brackets. */
+export function bareHostOf(host: string): string {
+  const address = host.replace(/^\[(.*)\]$/, '$1');
+  return isIPv6(address) && !address.includes('%')
+    ? new SocketAddress({ address, family: 'ipv6' }).address
+    : address;
 }

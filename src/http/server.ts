@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ApolloServerPlugin } from '@apollo/server';
 import type { Logger } from 'pino';
-import { urlOf } from '../address.js';
+import { type Address, formatAddress, urlOf } from '../address.js';
 import { type Authenticator, allowAll } from '../auth/identity.js';
 import { OperatorError } from '../errors.js';
 import type { GatewayContext, ContextOptions } from '../graphql/context.js';
@@ -124,7 +124,7 @@ const fixes: Readonly<Record<string, string>> = {
   ENOTFOUND: 'unknown host: set HOST to an address of this machine',
 };
 
-function listenError(cause: unknown, { host, port }: { host: string; port: number }): ListenError {
+function listenError(cause: unknown, address: Address): ListenError {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unknown error';
-  return new ListenError(`Cannot listen on ${host}:${port}`, [fixes[code] ?? code], { cause });
+  return new ListenError(`Cannot listen on ${formatAddress(address)}`, [fixes[code] ?? code], { cause });
 }

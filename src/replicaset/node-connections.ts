@@ -1,3 +1,4 @@
+import { formatAddress } from '../address.js';
 import type { Address } from '../address.js';
 import type { Clock } from '../clock.js';
 import { TarantoolNode, type NodePhase, type TarantoolNodeOptions } from '../tarantool/node.js';
@@ -132,4 +133,4 @@ function newlyUnreachable(before: ReplicaSetView, after: ReplicaSetView): string
   );
 }
 
-export const memberAt = ({ name, host, port }: NodeAddress): Member => ({ name, uri: `${host}:${port}` });
+export const memberAt = (node: NodeAddress): Member => ({ name: node.name, uri: formatAddress(node) });

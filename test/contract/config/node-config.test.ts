@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { formatAddress } from '../../../src/address.js';
 import { parseClusterConfig } from '../../../src/config/cluster-config.js';
 import { asError } from '../../../src/errors.js';
 import { packageRoot } from '../../../src/package-root.js';
@@ -42,7 +43,7 @@ async function readByBoth(text: string): Promise<{ readonly node: string; readon
 function readByGateway(path: string, text: string): string {
   try {
     const [first] = parseClusterConfig(path, text).nodes;
-    return `${first?.host}:${first?.port}`;
+    return first === undefined ? 'none' : formatAddress(first);
   } catch (error) {
     return `refused: ${asError(error).message}`;
   }
@@ -52,6 +53,13 @@ const listen = "- uri: '127.0.0.1:3301'";
 
 test.each<[string, (text: string) => string, string]>([
   ['as it is', (text) => text, '127.0.0.1:3301'],
+  ['with IPv6 in upper case', (text) => text.replace('127.0.0.1', '[FD00::A]'), '[fd00::a]:3301'],
+  [
+    'with a unix socket for peers',
+    (text) =>
+      text.replace(listen, `${listen}\n              advertise: { peer: { uri: 'unix/:/run/a.sock' } }`),
+    '127.0.0.1:3301',
+  ],
   [
     'with a unix socket before the address',
     (text) => text.replace(listen, `- uri: unix/:/run/a.sock\n                ${listen}`),
@@ -100,4 +108,10 @@ test.each<[string, (text: string) => string]>([
   const { node, gateway } = await readByBoth(change(shipped));
   expect(node).toContain(`refused: ${reason}`);
   expect(gateway).toContain(reason);
+});
+
+test('a password of the replicator that does not fit into a URI is refused by the node, and not shown', async () => {
+  const { node } = await readByBoth(shipped.replace('topsecret', 'top/se@cret'));
+  expect(node).toMatch(/^refused: Tarantool 2\.6 needs the password of replicator in a URI: remove/);
+  expect(node).not.toContain('cret');
 });

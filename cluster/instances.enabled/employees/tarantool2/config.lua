@@ -93,12 +93,16 @@ local function uuid_of(...)
     return ('%s-%s-4%s-a%s-%s'):format(hex:sub(1, 8), hex:sub(9, 12), hex:sub(14, 16), hex:sub(18, 20), hex:sub(21, 32))
 end
 
+local function is_unix_socket(uri)
+    return uri:match('^unix/') or uri:match('^%.*/')
+end
+
 -- Tarantool 2.6 listens on one address: the one that others use, if none is advertised. Unix sockets are for this machine only.
 local function listen_of(iproto, is_advertised)
     local first
     for _, entry in ipairs(iproto.listen) do
         local uri = tostring(entry.uri)
-        if not uri:match('^unix/') and not uri:match('^%.*/') then
+        if not is_unix_socket(uri) then
             first = first or uri
             if is_advertised or not (uri:match('^0%.0%.0%.0:') or uri:match('^%[::%]:') or uri:match('^%*:')) then
                 return uri
@@ -108,12 +112,23 @@ local function listen_of(iproto, is_advertised)
     return first or error('iproto.listen has no address such as 127.0.0.1:3301', 0)
 end
 
--- The address for peers, and the one to listen on.
+-- The address for peers, and the one to listen on. Tarantool 2.6 parses IPv6 only in lower case.
 local function uris_of(document, name)
     local iproto = scope_of(document, name).iproto
-    local advertised = iproto.advertise.peer.uri or iproto.advertise.client
+    local peer = iproto.advertise.peer.uri
+    local advertised = peer and not is_unix_socket(tostring(peer)) and peer or iproto.advertise.client
     local listen = listen_of(iproto, advertised ~= nil)
-    return advertised or listen, listen
+    return tostring(advertised or listen):lower(), listen:lower()
+end
+
+-- Tarantool 2.6 takes the login of a peer only as part of a URI, and would log one that it misreads with the password.
+local function password_of(users, login)
+    local password = users[login].password
+    local parsed = require('uri').parse(('%s:%s@host:1'):format(login, password or ''))
+    if password ~= nil and (parsed == nil or parsed.password ~= tostring(password)) then
+        error(('Tarantool 2.6 needs the password of %s in a URI: remove characters such as @ / : # ? and spaces'):format(login), 0)
+    end
+    return password
 end
 
 local function directory(variable, name)
@@ -144,7 +159,7 @@ local function shard_of(document, replicaset)
         local scope = scope_of(document, name)
         if is_storage(scope) then
             local login = (scope.iproto.advertise.sharding or scope.iproto.advertise.peer).login
-            local password = scope.credentials.users[login].password
+            local password = password_of(scope.credentials.users, login)
             shard = shard or {weight = scope.sharding.weight or 1, replicas = {}}
             shard.replicas[name] = {uri = ('%s:%s@%s'):format(login, password, uris_of(document, name))}
         end
@@ -193,7 +208,7 @@ function config.load(path, name)
         quorum = tonumber(os.getenv('TT_REPLICATION_SYNCHRO_QUORUM')) or math.floor(#members / 2) + 1,
         users = users,
         login = login,
-        password = users[login].password,
+        password = password_of(users, login),
         timeout = replication.timeout or 1,
         election_timeout = replication.election_timeout or 5,
         net_msg_max = scope.iproto.net_msg_max or 768,
