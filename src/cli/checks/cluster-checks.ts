@@ -20,7 +20,8 @@ import { type Check, type Finding, error, ok, warning } from './findings.js';
 /** Reads of replicas are as old as the lag, and leadership cannot be transferred to such a node. */
 const maxLagSeconds = 5;
 
-const minVersion = '3.3.5';
+/** The first release of each series whose leader is not writable too early (gh-12333). 3.4 has none; 3.7 and later all have the fix. */
+const minVersions = ['3.3.5', '3.5.2', '3.6.3'];
 
 export const nodesCheck: Check<ClusterFacts> = {
   rule: 'Every node is reachable and accepts the login of the gateway.',
@@ -63,14 +64,14 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     },
   },
   version: {
-    rule: `All nodes run the same version of Tarantool, ${minVersion} or later.`,
+    rule: `All nodes run the same version of Tarantool: at least ${minVersions.join(', ')} in its series, or 3.7.`,
     run: (facts) => {
       const versions = groupBy(reachableNodes(facts), ({ status }) => status.version.replace(/-.*$/, ''));
-      if (versions.size > 1) {
-        const list = [...versions].map(([version, nodes]) => `${version} on ${namesOf(nodes)}`).join(', ');
-        return warning(`Tarantool ${list}`, 'finish the upgrade, one node at a time');
-      }
-      return [...versions.keys()].map(checkVersion);
+      const each = [...versions.keys()].map(checkVersion);
+      if (versions.size <= 1) return each;
+      const list = [...versions].map(([version, nodes]) => `${version} on ${namesOf(nodes)}`).join(', ');
+      const mixed = warning(`Tarantool ${list}`, 'finish the upgrade, one node at a time');
+      return [mixed, ...each.filter(({ level }) => level !== 'ok')];
     },
   },
   'public-rights': {
@@ -101,13 +102,16 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
 export function checkVersion(version: string): Finding {
   if (version.startsWith('2.'))
     return warning(`Tarantool ${version} is for development only`, 'use Tarantool 3 in production');
-  return version.localeCompare(minVersion, 'en', { numeric: true }) < 0
-    ? warning(
-        `Tarantool ${version} has defects in elections and indexes`,
-        `upgrade to ${minVersion} or later`,
-      )
+  const needed = minVersions.find((min) => compareVersions(seriesOf(min), seriesOf(version)) >= 0);
+  return needed !== undefined && compareVersions(version, needed) < 0
+    ? warning(`Tarantool ${version} has defects in elections`, `upgrade to ${needed}, or to 3.7 or later`)
     : ok(`Tarantool ${version}`);
 }
+
+const seriesOf = (version: string): string => version.split('.', 2).join('.');
+
+const compareVersions = (one: string, other: string): number =>
+  one.localeCompare(other, 'en', { numeric: true });
 
 /** Tarantool 3 has `read` on a function, which allows nothing, and which it refuses to revoke. */
 const isMeaningful = ({ privileges, object }: Right): boolean =>

@@ -301,8 +301,8 @@ describe('the checks of the cluster', () => {
     ],
     [
       'two versions',
-      { [third]: { status: { version: '3.4.1-0-gabc' } } },
-      /^version: warning: Tarantool 3\.3\.5 on instance001, instance002, 3\.4\.1 on instance003: finish/,
+      { [third]: { status: { version: '3.5.2-0-gabc' } } },
+      /^version: warning: Tarantool 3\.3\.5 on instance001, instance002, 3\.5\.2 on instance003: finish/,
     ],
     [
       'a clock that is behind',
@@ -394,16 +394,27 @@ describe('the checks of the cluster', () => {
     );
   });
 
-  test.each(['3.0.2', '3.3.4', '3.3.5', '3.3.10', '3.10.0'])(
-    'warn about Tarantool %s if it is before 3.3.5',
-    (version) => {
+  test.each([
+    ['3.0.2 3.2.4 3.3.4', '3.3.5'],
+    ['3.4.0 3.4.2 3.5.0 3.5.1', '3.5.2'],
+    ['3.6.0 3.6.2', '3.6.3'],
+    ['3.3.5 3.3.10 3.5.2 3.6.3 3.6.10 3.7.0 3.8.0 3.10.0 4.0.0', null],
+  ])('advise for Tarantool %s the upgrade to %s', (versions, needed) => {
+    for (const version of versions.split(' ')) {
       const same = { status: { version: `${version}-0-gabc` } };
-      const warning = `version: warning: Tarantool ${version} has defects in elections and indexes: upgrade to 3.3.5 or later`;
+      const warning = `version: warning: Tarantool ${version} has defects in elections: upgrade to ${needed}, or to 3.7 or later`;
       expect(problemsOf(facts({ [first]: same, [second]: same, [third]: same }))).toEqual(
-        ['3.0.2', '3.3.4'].includes(version) ? [warning] : [],
+        needed === null ? [] : [warning],
       );
-    },
-  );
+    }
+  });
+
+  test('warn about the target of an upgrade that has begun', () => {
+    expect(problemsOf(facts({ [third]: { status: { version: '3.6.2-0-gabc' } } }))).toEqual([
+      expect.stringContaining('finish the upgrade'),
+      expect.stringContaining('Tarantool 3.6.2 has defects'),
+    ]);
+  });
 
   test('do not take a clock that is ahead for a replication lag', () => {
     const upstream = { status: 'follow', lagSeconds: 60, idleSeconds: 0, message: null };
