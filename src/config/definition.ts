@@ -109,7 +109,22 @@ function defineRecords(
     );
   }
   // Nodes that found their spaces have the role without naming it: another role can depend on it.
-  return { spaces, warnings, isPlain: !hasRole && (!elects || spaces.every(({ isExisting }) => isExisting)) };
+  const isPlain = !hasRole && (!elects || spaces.every(({ isExisting }) => isExisting));
+  // Nodes without the role do not read the declaration.
+  const ofTemplates = isPlain ? [] : warnOfTemplates(declared[0], 'spaces');
+  return { spaces, warnings: [...warnings, ...ofTemplates], isPlain };
+}
+
+/** The gateway and older nodes take these texts as they are. Tarantool has no way to escape the braces. */
+function warnOfTemplates(value: unknown, path: string): readonly string[] {
+  if (Array.isArray(value)) return value.flatMap((item, index) => warnOfTemplates(item, `${path}[${index}]`));
+  if (isMap(value))
+    return Object.entries(value).flatMap(([key, item]) => warnOfTemplates(item, `${path}.${key}`));
+  return hasTemplate(asText(value))
+    ? [
+        `${path}: Tarantool 3.6 and later take {{ }} for a variable, and replace it or stop with "Unknown variable"; write the text without double braces`,
+      ]
+    : [];
 }
 
 function usersOf(instances: readonly Instance[]): ReadonlyMap<string, string | null> {

@@ -41,5 +41,5 @@ export function fillTemplate(text: string, variables: Readonly<Record<string, st
 }
 
 export function hasTemplate(text: string): boolean {
-  return /\{\{.*\}\}/.test(text);
+  return /\{\{.*\}\}/s.test(text);
 }

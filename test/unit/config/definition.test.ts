@@ -379,3 +379,22 @@ test.each([
     problem === null ? { kind: 'valid' } : { problems: [`roles_cfg["roles.records"].${problem}`] },
   );
 });
+
+test.each(['Dear {{ name }}', '{{name}}', '{{}}', '{{ instance_name }}', '{{\nname }}'])(
+  'the text %j in a declaration has a warning, since Tarantool 3.6 takes it for a variable',
+  (text) => {
+    const letter = {
+      name: 'letter',
+      type: 'string',
+      multiline: true,
+      default: text,
+      description: '{ a } {{',
+    };
+    const spaces = { rooms: { description: text, fields: [...fields, letter] } };
+    const everywhere = { ...election, roles_cfg: { 'roles.records': { spaces } } };
+    expect(define(oneReplicaSet({ a: listening('127.0.0.1:3301') }, everywhere)).warnings).toEqual([
+      expect.stringMatching(/^spaces\.rooms\.description: Tarantool 3\.6 and later .*"Unknown variable"/),
+      expect.stringMatching(/^spaces\.rooms\.fields\[2\]\.default: /),
+    ]);
+  },
+);
