@@ -1,6 +1,5 @@
 import { systemClock } from '../clock.js';
 import { checkAccessMode } from '../config/access-mode.js';
-import { readConfiguration } from '../config/configuration.js';
 import { loadOperations } from '../operations/load.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
 import { openTerminal } from '../terminal.js';
@@ -12,13 +11,13 @@ import { plainChecks } from './checks/plain-checks.js';
 import { gatherSettingsFacts, settingsChecks } from './checks/settings-checks.js';
 import { shardingChecks } from './checks/sharding-checks.js';
 import { timingChecks } from './checks/timing-checks.js';
-import { readEnvironment } from './environment-file.js';
+import { readCommandConfiguration } from './command-configuration.js';
 import { readOrReport } from './run-command.js';
 
 /** `employee-gateway check`: docs/operations.md and docs/security.md list the checks. Resolves to the exit code. */
 export async function check(options: readonly string[], environmentFile?: string): Promise<number> {
   const facts = await readOrReport(async () => {
-    const configuration = await readConfiguration(await readEnvironment(environmentFile));
+    const configuration = await readCommandConfiguration(environmentFile);
     checkAccessMode(configuration);
     const operations = await loadOperations(configuration.cluster);
     const warnings = [...configuration.warnings, ...warnOfMixedWrites(operations)];

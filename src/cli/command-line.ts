@@ -65,9 +65,11 @@ export const commands = {
     options: {},
     run: async () => {
       const { buildGatewaySchema, printGatewaySchema } = await import('../graphql/build-schema.js');
-      const { readConfiguration } = await import('../config/configuration.js');
+      const { printWarnings, readCommandConfiguration } = await import('./command-configuration.js');
       const { loadOperations } = await import('../operations/load.js');
-      const { cluster } = await readConfiguration(process.env);
+      const configuration = await readCommandConfiguration();
+      printWarnings(configuration);
+      const { cluster } = configuration;
       const schema = buildGatewaySchema(cluster.spaces, undefined, await loadOperations(cluster));
       process.stdout.write(printGatewaySchema(schema));
       return 0;
@@ -132,7 +134,8 @@ export function renderHelp(version: string): string {
     ...alignColumns([...rows, ['  --help', 'Show this help'], ['  --version', 'Show the version']]),
     '',
     'Settings are environment variables, such as CLUSTER_CONFIG, the path of the config.yaml of the nodes.',
-    'Without it, the commands use ./config.yaml, or else an example.',
+    'Without it, the commands use the config.yaml in this folder or above, or else an example.',
+    'Only start also reads the .env of the project.',
     `Documentation: ${packageRoot}docs`,
   ].join('\n');
 }

@@ -1,11 +1,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { Environment } from '../config/environment.js';
+import { type Environment, maxEnvironmentBytes } from '../config/environment.js';
 import { ConfigError, messageOf } from '../errors.js';
 import { readTextFile } from '../text-file.js';
-
-/** Far more than all settings together. */
-const maxBytes = 2 ** 20;
 
 /**
  * The variables of `--environment-file`, without those of this process: a service does not see them either. Without a path,
@@ -13,7 +10,7 @@ const maxBytes = 2 ** 20;
  */
 export async function readEnvironment(path: string | undefined): Promise<Environment> {
   if (path === undefined) return process.env;
-  const text = await readTextFile(path, maxBytes).catch((error: unknown) => {
+  const text = await readTextFile(path, maxEnvironmentBytes).catch((error: unknown) => {
     throw new ConfigError(`Invalid environment file ${path}`, [messageOf(error)]);
   });
   const variables = Object.entries(parseEnvironmentFile(text));

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { readClusterConfig } from '../config/cluster-config.js';
 import { findProjectConfig } from '../config/project-config.js';
 import { OperatorError, messageOf } from '../errors.js';
@@ -13,15 +13,16 @@ const gitignore = 'node_modules/\n.data/\nvar/\n*.env\n';
 
 /** `employee-gateway init`: makes the working directory a project. Resolves to the exit code; rejects with OperatorError. */
 export async function init(): Promise<number> {
-  const { problem } = await findProjectConfig(process.cwd());
-  if (problem !== undefined)
+  const { path = resolve('config.yaml'), problem } = await findProjectConfig(process.cwd());
+  // The config.yml of another program is not in the way.
+  if (problem !== undefined && existsSync(path))
     throw new OperatorError('Cannot create a project here', [`${problem}: run init in another folder`]);
   const config = withSpacesOnTop(await readFile(defaultClusterConfigIn(packageRoot), 'utf8'));
   // The example needs the space of this config.yaml.
-  if (await create('config.yaml', config.replaceAll('docs/', docs)))
+  if (await create(basename(path), config.replaceAll('docs/', docs)))
     await create(exampleOperation, await readFile(join(packageRoot, 'examples', exampleOperation), 'utf8'));
   if (existsSync('operations') && !existsSync('operations/spaces.d.ts')) {
-    await writeSpaceTypes(await readClusterConfig(resolve('config.yaml')));
+    await writeSpaceTypes(await readClusterConfig(path));
     say('Wrote operations/spaces.d.ts, the types of the spaces for editors and `tsc -p operations`');
   }
   if (!(await create('.gitignore', gitignore))) say('      It should list .data/, the data of the nodes');

@@ -1,12 +1,13 @@
 import { once } from 'node:events';
 import type { Logger } from 'pino';
 import { type Clock, systemClock } from '../clock.js';
-import { type Configuration, readConfiguration } from '../config/configuration.js';
+import type { Configuration } from '../config/configuration.js';
 import type { Settings } from '../config/settings.js';
 import { createGateway } from '../gateway.js';
 import { type OpenLog, openLog } from '../observability/log.js';
 import { OperatorError } from '../errors.js';
 import { type NodePhase, TarantoolNode } from '../tarantool/node.js';
+import { readCommandConfiguration } from './command-configuration.js';
 import type { Shutdown } from './run-command.js';
 
 /** Time to close idle connections, which takes milliseconds. */
@@ -17,7 +18,7 @@ const loginTimeoutMs = 5_000;
 
 /** `employee-gateway serve`: the gateway, for nodes that run already. Resolves to the exit code. */
 export async function serve(shutdown: Shutdown): Promise<number> {
-  const configuration = await readConfiguration(process.env);
+  const configuration = await readCommandConfiguration();
   const log = await openLog(configuration.settings);
   try {
     return await run(configuration, log, shutdown);
@@ -33,13 +34,13 @@ async function run(
 ): Promise<number> {
   const { settings, cluster } = configuration;
   const { signal } = shutdown;
+  for (const warning of configuration.warnings) logger.warn(warning);
   const gateway = await createGateway(configuration, logger, { logOutput: output });
   // At a terminal, SIGHUP means that it was closed: stop. Elsewhere it means: reload the configuration.
   if (!process.stdout.isTTY) shutdown.onHangUp = () => void gateway.readConfigAgain();
   try {
     const { url } = await gateway.start();
     const nodes = cluster.nodes.map(({ name }) => name);
-    for (const warning of configuration.warnings) logger.warn(warning);
     logger.info({ url, nodes }, `Listening on ${url}/graphql for the nodes of ${cluster.path}`);
     await checkLogin(configuration, systemClock, signal);
     if (!signal.aborted) await once(signal, 'abort');

@@ -1,5 +1,5 @@
 import { systemClock, timeoutSignal } from '../clock.js';
-import { type Configuration, readConfiguration } from '../config/configuration.js';
+import type { Configuration } from '../config/configuration.js';
 import { silentLog } from '../observability/log.js';
 import { nodeOpenerOf } from '../plain/plain-node.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
@@ -8,7 +8,7 @@ import { waitForViews } from '../shards/observed-shards.js';
 import { OpenShards } from '../shards/open-shards.js';
 import { openTerminal, type Paint } from '../terminal.js';
 import { renderBuckets } from './buckets-text.js';
-import { readEnvironment } from './environment-file.js';
+import { printWarnings, readCommandConfiguration } from './command-configuration.js';
 import { renderSummaryLine, renderTopology } from './topology-text.js';
 
 /** Healthy nodes respond in milliseconds; a frozen one is detected after a second. */
@@ -23,7 +23,8 @@ export async function topology(
   options: readonly string[],
   environmentFile?: string,
 ): Promise<number> {
-  const configuration = await readConfiguration(await readEnvironment(environmentFile));
+  const configuration = await readCommandConfiguration(environmentFile);
+  printWarnings(configuration);
   const shards = await readViews(configuration, signal);
   const { bucketCount } = configuration.cluster;
   const report = bucketCount === null ? null : reportBuckets(bucketCount, shards);

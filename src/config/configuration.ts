@@ -1,11 +1,13 @@
+import { resolve } from 'node:path';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
 import { permissionsWith } from '../auth/field-permissions.js';
 import { findUnknownPermissions } from '../auth/roles.js';
 import { ConfigError } from '../errors.js';
 import { packageRoot } from '../package-root.js';
 import { type ClusterDefinition, type Login, readClusterConfig } from './cluster-config.js';
+import { bareValueOf } from './environment.js';
 import { readLogin } from './login.js';
-import { findProjectConfig } from './project-config.js';
+import { findNearestProject } from './project-config.js';
 import { readTrustedManifest } from './setting-files.js';
 import { type Settings, checkNames, parseSettings } from './settings.js';
 
@@ -22,8 +24,9 @@ export interface Configuration {
 /** Reads the environment and the files that it names. Rejects with ConfigError, also when settings and files conflict. */
 export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise<Configuration> {
   const cwd = process.cwd();
-  const project = environment['CLUSTER_CONFIG']?.trim() ? {} : await findProjectConfig(cwd);
-  const settings = parseSettings(environment, { cwd, packageRoot, projectConfig: project.path });
+  const project =
+    bareValueOf(environment['CLUSTER_CONFIG'] ?? '') === '' ? await findNearestProject(cwd) : null;
+  const settings = parseSettings(environment, { cwd, packageRoot, projectConfig: project?.path });
   const cluster = await readClusterConfig(settings.clusterConfig);
   // The config.yaml of `adopt` has one user.
   const isUserImplied = cluster.isPlain && cluster.users.size === 1 && !environment['TARANTOOL_USER']?.trim();
@@ -31,8 +34,12 @@ export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise
   const { login, warnings: loginWarnings } = await readLogin({ ...settings, tarantoolUser }, cluster);
   validateConfiguration(settings, cluster);
   const trustedManifest = await readTrustedManifest(settings);
+  // In a clone, the example is the project.
+  const isMissing = project !== null && project.path === undefined && cwd !== resolve(packageRoot);
+  const problem =
+    project?.problem ?? (isMissing ? `No config.yaml of a project is in ${cwd} or above` : null);
   const warnings = [
-    ...(project.problem === undefined ? [] : [`${project.problem}: using ${cluster.path}`]),
+    ...(problem === null ? [] : [`${problem}: using ${cluster.path}`]),
     ...checkNames(environment),
     ...loginWarnings,
     ...warningsAbout(settings, cluster),

@@ -4,6 +4,9 @@ import { deprecatedPermissions, deprecatedSettings } from '../deprecated-names.j
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
+/** The size of a file with variables: far more than all settings together. */
+export const maxEnvironmentBytes = 2 ** 20;
+
 interface GivenSettings {
   /** By today's names, without empty ones. */
   readonly values: Environment;
@@ -68,10 +71,35 @@ function misspeltNames(
 ): readonly string[] {
   return names.flatMap((name) => {
     if (known.includes(name) || Object.hasOwn(deprecatedSettings, name)) return [];
-    const meant = known.find((candidate) => !given.has(candidate) && isMisspelt(name, candidate));
+    const unset = known.filter((setting) => !given.has(setting));
+    const meant =
+      unset.find((setting) => meaningOf(setting) === meaningOf(name)) ??
+      unset.find((setting) => isMisspelt(name, setting));
     return meant === undefined ? [] : [`${name} is not a setting: did you mean ${meant}?`];
   });
 }
+
+/** Words that people omit, add or exchange when they guess a name. Kubernetes sets `<SERVICE>_PORT` for each service. */
+const guesses: readonly (readonly [words: RegExp, meaning: string])[] = [
+  [/^(?:JWT|GRAPHQL|GATEWAY|EMPLOYEE_GATEWAY)_(?!PORT$)/, ''],
+  [/_(?:MS|MSEC|MILLIS|MILLISECONDS|S|SECS?|SECONDS|PER_SUBJECT|PER_USER)$/, ''],
+  [/_(?:SIZE|LENGTH|(?:SIZE_)?(?:BYTES|KB|MB))$/, '_BYTES'],
+  [/_(?:REQUEST_)?BODY_/, '_REQUEST_'],
+  [/_(?:QUERY|OPERATION|ALLOWED)(?=_|$)/, ''],
+  [/_(?:URI|ENDPOINT)$/, '_URL'],
+  [/_PATH$/, '_FILE'],
+  [/_CONFIG_FILE$/, '_CONFIG'],
+  [/_DIRECTORY$/, '_DIR'],
+  [/_USER_?NAME$/, '_USER'],
+];
+
+/** The words of a name that tell settings apart, in any order. */
+const meaningOf = (name: string): string =>
+  guesses
+    .reduce((text, [words, meaning]) => text.replace(words, meaning), name.toUpperCase())
+    .split('_')
+    .toSorted()
+    .join('_');
 
 /** An environment has many variables of other programs, so that a short name must have all letters of the setting. */
 function isMisspelt(name: string, setting: string): boolean {

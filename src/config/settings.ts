@@ -1,6 +1,6 @@
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { parseAddress } from '../address.js';
+import { bareHostOf, parseAddress } from '../address.js';
 import { algorithms } from '../auth/algorithms.js';
 import { isLoopbackHost } from '../auth/loopback.js';
 import { parseRolePermissions } from '../auth/roles.js';
@@ -17,7 +17,7 @@ const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']
 interface Directories {
   readonly cwd: string;
   readonly packageRoot: string;
-  /** The config.yaml of the project in `cwd`, if there is one. */
+  /** The config.yaml of the project that `cwd` is in, if there is one. */
   readonly projectConfig?: string | undefined;
 }
 
@@ -30,6 +30,7 @@ const variables = ({ cwd, packageRoot, projectConfig }: Directories) => ({
   HOST: z
     .string()
     .regex(/^[^\s/]+$/, { error: 'use a host name or an address, such as 0.0.0.0' })
+    .transform(bareHostOf)
     .default('127.0.0.1'),
   // As in the examples of Apollo Server.
   PORT: integer({ min: 0, max: 65_535, note: ' (0: any free port)' }).default(4000),
@@ -42,7 +43,12 @@ const variables = ({ cwd, packageRoot, projectConfig }: Directories) => ({
   // Tried when a node refuses the password. The file can be missing or empty until a rotation begins.
   TARANTOOL_NEXT_PASSWORD_FILE: optional(path(cwd)),
   // Data and logs of the nodes that `start` runs. Never in node_modules, which an upgrade replaces.
-  DATA_DIR: path(cwd).default(join(cwd.replace(/\/node_modules(?:\/.*)?$/, '/'), '.data')),
+  DATA_DIR: path(cwd).default(
+    join(
+      (projectConfig === undefined ? cwd : dirname(projectConfig)).replace(/\/node_modules(?:\/.*)?$/, '/'),
+      '.data',
+    ),
+  ),
   // The binary for these nodes. A name without a slash is searched on the PATH.
   TARANTOOL: optional(z.string().transform((value) => (value.includes('/') ? resolve(cwd, value) : value))),
   // Adds a tenth to the second that replacing a frozen leader takes, and costs a node 10 small calls a second.
@@ -183,6 +189,12 @@ export function checkNames(environment: Environment): readonly string[] {
   const { misspelt, deprecated } = findSettings(environment, settingNames());
   return [...misspelt, ...deprecated];
 }
+
+/** True if the variable is a setting whose value is a path. */
+export const isPathSetting = (name: string, value: string): boolean =>
+  name === 'TARANTOOL'
+    ? value.includes('/')
+    : value !== '' && /_(?:CONFIG|DIR|FILE|MANIFEST)$/.test(name) && settingNames().includes(name);
 
 const settingNames = (): readonly string[] => Object.keys(variables({ cwd: '/', packageRoot: '/' }));
 

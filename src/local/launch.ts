@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { checkAccessMode } from '../config/access-mode.js';
 import type { Address } from '../address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
+import { loadDotEnv } from '../config/dot-env.js';
 import type { Settings } from '../config/settings.js';
 import { DisposeStack } from '../dispose-stack.js';
 import { messageOf } from '../errors.js';
@@ -73,7 +74,10 @@ interface Launch {
  * Stops in this order: the service, the followers, the leaders. Resolves to the exit code.
  */
 export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory): Promise<number> {
+  // Into the environment of the process, which operations and nodes read, too.
+  const dotEnvWarnings = await loadDotEnv(process.env);
   const terminal = openTerminal(process.stdout, process.env);
+  for (const warning of dotEnvWarnings) terminal.say(terminal.paint('yellow', warning));
   const configuration = await readConfiguration(process.env);
   checkOwnership(configuration);
   checkLogin(configuration);

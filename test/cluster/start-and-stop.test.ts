@@ -1,7 +1,9 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { existing, fieldsOf } from '../support/existing-spaces.js';
+import { hasIPv6 } from '../support/ipv6.js';
 import { Place } from '../support/launched.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 
@@ -47,6 +49,46 @@ describe('npm start', () => {
     second.signal('SIGTERM');
     expect(await second.exit()).toBe(0);
     expect(await place.nodeProcesses()).toEqual([]);
+  });
+
+  test.runIf(hasIPv6)('runs on IPv6, with settings from .env below those of the environment', async () => {
+    await writeFile(
+      place.configPath,
+      (await readFile(place.configPath, 'utf8')).replaceAll(
+        /127\.0\.0\.1:\d+/g,
+        (uri) => `'${uri.replace('127.0.0.1', '[::1]')}'`,
+      ),
+    );
+    await writeFile(join(place.directory, '.env'), 'export HOST="[::1]"\r\nPORT=1 # loses\r\n');
+    const launched = place.start();
+    await launched.waitForOutput(isUp);
+    expect(launched.output).toContain(`http://[::1]:${place.environment['PORT']}/graphql`);
+    expect(launched.output).toContain(`instance001  [::1]:${place.ports[0]}`);
+  });
+
+  test('does not lead a second project with the same ports to the data of the first', async () => {
+    await place.start().waitForOutput(isUp);
+    const CLUSTER_CONFIG = join(place.directory, 'second/config.yaml');
+    await cp(place.configPath, CLUSTER_CONFIG);
+    const outputOf = async (command: string, changes: Record<string, string>) => {
+      const launched = place.run('src/cli/employee-gateway.js', changes, [command]);
+      await launched.exit();
+      return launched.output;
+    };
+    const second = await outputOf('start', {
+      CLUSTER_CONFIG,
+      DATA_DIR: join(place.directory, 'second/data'),
+    });
+    for (const port of place.ports)
+      expect(second).toMatch(new RegExp(`:${port}, .*change this port in ${CLUSTER_CONFIG}`));
+    expect(second).toContain('set PORT');
+    expect(second).not.toContain('serve');
+    expect(await outputOf('start', { CLUSTER_CONFIG })).toMatch(/already running(?!.*serve)/);
+    expect(await outputOf('start', {})).toMatch(/already running.*employee-gateway serve/);
+    expect(await outputOf('check', { CLUSTER_CONFIG })).toContain(
+      `is a node of another project, ${place.directory},`,
+    );
+    expect(await outputOf('check', {})).not.toContain('another project');
   });
 
   test('gets ready although requests need a token', async () => {

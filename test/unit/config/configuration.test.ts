@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -135,6 +135,37 @@ describe('the config.yaml of the working directory', () => {
   test('is the default of CLUSTER_CONFIG', async () => {
     expect((await readConfiguration({})).cluster.path).toBe(CLUSTER_CONFIG);
     expect((await readConfiguration({ CLUSTER_CONFIG: example })).cluster.path).toBe(example);
+  });
+
+  test('can be named config.yml', async () => {
+    await rename(CLUSTER_CONFIG, join(directory, 'config.yml'));
+    expect((await readConfiguration({})).cluster.path).toBe(join(directory, 'config.yml'));
+  });
+
+  test('is found from a subfolder, which has the same data', async () => {
+    vi.spyOn(process, 'cwd').mockReturnValue(join(directory, 'operations/reports'));
+    expect(await readConfiguration({})).toMatchObject({
+      settings: { clusterConfig: CLUSTER_CONFIG, dataDir: join(directory, '.data') },
+      warnings: [],
+    });
+  });
+
+  test('is found above that of another program, with a warning', async () => {
+    const blog = join(directory, 'blog');
+    await mkdir(blog);
+    await writeFile(join(blog, 'config.yaml'), 'title: A blog');
+    vi.spyOn(process, 'cwd').mockReturnValue(blog);
+    expect((await readConfiguration({})).warnings).toEqual([
+      `${blog}/config.yaml does not name the role roles.records: using ${CLUSTER_CONFIG}`,
+    ]);
+  });
+
+  test('is not searched in a folder such as /tmp, and a warning names the example', async () => {
+    await chmod(directory, 0o1777);
+    vi.spyOn(process, 'cwd').mockReturnValue(join(directory, 'other'));
+    expect((await readConfiguration({})).warnings).toEqual([
+      `No config.yaml of a project is in ${directory}/other or above: using ${example}`,
+    ]);
   });
 
   test('is ignored with a warning if it belongs to another program', async () => {

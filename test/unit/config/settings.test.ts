@@ -196,15 +196,40 @@ describe('settings', () => {
     ['TARANTOL_PASWORD', 'TARANTOOL_PASSWORD'],
     ['PROT', 'PORT'],
     ['port', 'PORT'],
+    ['REQUEST_TIMEOUT', 'REQUEST_TIMEOUT_MS'],
+    ['STOP_TIMEOUT_SECONDS', 'STOP_TIMEOUT_MS'],
+    ['POLL_INTERVAL', 'POLL_INTERVAL_MS'],
+    ['JWKS_URL', 'JWT_JWKS_URL'],
+    ['JWKS_URI', 'JWT_JWKS_URL'],
+    ['JWT_KEY_PATH', 'JWT_KEY_FILE'],
+    ['MAX_REQUEST_SIZE', 'MAX_REQUEST_BYTES'],
+    ['MAX_BODY_SIZE', 'MAX_REQUEST_BYTES'],
+    ['MAX_QUERY_DEPTH', 'MAX_DEPTH'],
+    ['MAX_CONNECTIONS', 'MAX_CONNECTIONS_PER_SUBJECT'],
+    ['SLOW_QUERY_MS', 'SLOW_OPERATION_MS'],
+    ['CORS_ALLOWED_ORIGINS', 'CORS_ORIGINS'],
+    ['GRAPHQL_INTROSPECTION', 'INTROSPECTION'],
+    ['CLUSTER_CONFIG_PATH', 'CLUSTER_CONFIG'],
+    ['TARANTOOL_USERNAME', 'TARANTOOL_USER'],
+    ['DATA_DIRECTORY', 'DATA_DIR'],
   ])('have a warning about the misspelt name %s', (name, setting) => {
     const warning = `${name} is not a setting: did you mean ${setting}?`;
     expect(checkNames({ [name]: '' })).toEqual([warning]);
     expect(problemsOf({ [name]: 'x', RATE_LIMIT: 'x' })).toContain(warning);
   });
 
+  test.each(['::1', '[::1]', '0:0:0:0:0:0:0:1'])('take %s for the same IPv6 address', (host) => {
+    const METRICS_ADDRESS = `[${host.replace(/^\[|\]$/g, '')}]:9464`;
+    expect(parseSettings({ HOST: host, METRICS_ADDRESS }, directories)).toMatchObject({
+      host: '::1',
+      metricsAddress: { host: '::1', port: 9464 },
+    });
+  });
+
   test('have no warning about variables of other programs', () => {
     const names =
       'HOME HOSTNAME HOSTTYPE SORT PORTS SHELL PATH PWD OLDPWD LANG TERM USER LOGNAME TARANTOOL3 TARANTOOL_HOST TARANTOOL_PORT ' +
+      'GATEWAY_PORT EMPLOYEE_GATEWAY_PORT EMPLOYEE_GATEWAY_SERVICE_HOST HTTP_TIMEOUT TIMEOUT MAX_REQUESTS TARANTOOL_URI LOG_FILE ' +
       'TT_CONFIG NODE_ENV NODE_OPTIONS LOGLEVEL_ROOT DATABASE_URL REDIS_HOST JWT_SECRET SSH_AUTH_SOCK XDG_DATA_DIRS MAIL ' +
       'OTEL_SERVICE_NAME OTEL_EXPORTER_OTLP_HEADERS OTEL_EXPORTER_OTLP_METRICS_ENDPOINT npm_config_port EDITOR PAGER';
     expect(checkNames(Object.fromEntries(names.split(' ').map((name) => [name, 'x'])))).toEqual([]);
