@@ -11,6 +11,7 @@ import { comparatorOf } from './order.js';
 import { scanRange } from './range-scan.js';
 import { narrownessOf, type Range } from './ranges.js';
 import { addRole, Refusal } from './session.js';
+import { withSpellings } from './spellings.js';
 import type { TableReader } from './table-reader.js';
 import { createIndex, orderOf, type Table } from './table.js';
 import { canUseIndex, thenByComparatorOf } from './then-by.js';
@@ -37,7 +38,8 @@ export async function countRows(reader: TableReader, filter: RowFilter): Promise
   if (isEmpty(filter)) return countAll(reader);
   const matches = tupleMatcherOf(table.space, filter);
   let count = 0;
-  for await (const tuple of scanAll(reader, narrowestOf(table, filter))) count += Number(matches(tuple));
+  const ranges = narrowestOf(table, await withSpellings(reader, filter));
+  for await (const tuple of scanAll(reader, ranges)) count += Number(matches(tuple));
   return count;
 }
 
@@ -83,13 +85,16 @@ async function* scanAll(reader: TableReader, ranges: Ranges): AsyncGenerator<Tup
 }
 
 /** The rows between the cursors that can match, in the order of the scan. */
-async function* candidatesOf(reader: TableReader, scan: Scan): AsyncGenerator<Tuple> {
+async function* candidatesOf(reader: TableReader, given: Scan): AsyncGenerator<Tuple> {
   const { table } = reader;
+  const scan = { ...given, filter: await withSpellings(reader, given.filter) };
   const narrowest = narrowestOf(table, scan.filter);
   if (narrowest.length === 0) return;
   const fields = orderFieldsOf(table.space, scan);
   const ordered = orderedRangesOf(table, scan);
-  if (scan.then_by && !(ordered && canUseIndex(table, scan))) {
+  // An index has the order only within each spelling.
+  const isSplit = ordered === undefined && orderedRangesOf(table, given) !== undefined;
+  if (isSplit || (scan.then_by && !(ordered && canUseIndex(table, scan)))) {
     yield* await readSorted(reader, narrowest, scan);
     return;
   }

@@ -22,7 +22,7 @@ export const compareCollated = (a: string, b: string): number =>
 /** Greater than the texts that start with the prefix: ICU sorts U+FFFF last for this purpose. */
 export const endOfPrefix = (prefix: string): string => `${prefix}\uffff`;
 
-const startsWith = (text: string, prefix: string): boolean =>
+export const startsWith = (text: string, prefix: string): boolean =>
   compareCollated(text, prefix) >= 0 && compareCollated(text, endOfPrefix(prefix)) < 0;
 
 const startAlike = (a: string, b: string): boolean => startsWith(a, b) || startsWith(b, a);
@@ -54,9 +54,53 @@ export const exactSearch: TextSearch = {
   contains: (part) => (text) => text.includes(part),
 };
 
+/**
+ * Filters also ignore differences that ICU keeps. The upper case of ı is I, and that of ᾳ is ΑΙ. Keyboards choose the
+ * apostrophe, and only newer versions of ICU take them as equal.
+ */
+const fold = (text: string): string =>
+  text.replace(/[ı\u1f80-\u1ffc]|\u0345/g, (char) => char.toUpperCase()).replace(/[‘’]/g, "'");
+
+const withFolded = (text: string): readonly string[] => [...new Set([text, fold(text)])];
+
+export const isEqualCollated = (a: string, b: string): boolean =>
+  withFolded(a).some((one) => withFolded(b).some((other) => compareCollated(one, other) === 0));
+
+/** The inverse of `fold` for letters: splits a text, and lists what a stored one can have in place of each piece. */
+export const piecesOf = (text: string): readonly (readonly string[])[] =>
+  text
+    .toUpperCase()
+    .normalize('NFD')
+    .split(/(I|(?<=[ΑΗΩ]\p{M}*)Ι)/u)
+    .map((piece, at) => (at % 2 === 0 ? [piece] : [piece, piece === 'I' ? 'ı' : '']));
+
+/**
+ * The characters that ICU joins with the end of a prefix, and sorts elsewhere: Thai เ goes behind the next consonant, and и
+ * with a breve is й. Except for the breve, they are in the same block of 256 code points.
+ */
+export function continuationsOf(prefix: string): readonly string[] {
+  const tail = /.?\P{ASCII}$/u.exec(prefix)?.[0] ?? '';
+  const last = Array.from(tail).at(-1)?.codePointAt(0);
+  if (last === undefined) return [];
+  const block = Array.from({ length: 256 }, (_, at) => String.fromCodePoint(last - (last % 256) + at));
+  const found = [...block, '\u0306'].filter((char) => char !== '\uffff' && !startsWith(tail + char, tail));
+  // A vowel sign of Kannada or Sinhala can have three parts. The dozens of consonants are final.
+  if (found.length > 3) return found;
+  return found.flatMap((char) => [char, ...continuationsOf(tail + char).map((more) => char + more)]);
+}
+
+/** Extends a search to folded texts, and to those that continue the part with a character that ICU joins with it. */
+const tolerant = (search: TextSearch['contains']) => (given: string) => {
+  const tests = withFolded(given).flatMap((part) =>
+    ['', ...continuationsOf(part)].map((char) => ({ char, holds: search(part + char) })),
+  );
+  return (text: string) =>
+    withFolded(text).some((form) => tests.some(({ char, holds }) => form.includes(char) && holds(form)));
+};
+
 export const collatedSearch: TextSearch = {
-  startsWith: (prefix) => (text) => startsWith(text, prefix),
-  contains,
+  startsWith: tolerant((prefix) => (text) => startsWith(text, prefix)),
+  contains: tolerant(contains),
 };
 
 /** Makes a function that returns, for each text, the first equal one that it was given. JavaScript has no sort keys. */

@@ -1,5 +1,5 @@
 import { GraphQLString } from 'graphql';
-import { collatedSearch, compareBytes, compareCollated } from './collation.js';
+import { collatedSearch, compareBytes, compareCollated, isEqualCollated } from './collation.js';
 import { checkNatural, type FieldType } from './field-type.js';
 import {
   formsOfText,
@@ -27,7 +27,7 @@ export const textType: FieldType = {
       `${min} to ${max} characters${min === 0 ? '' : ', not blank'}, no control characters${isMultiline ? ' except line breaks and tabs' : ''}.`,
   },
   check: (value, limits) => problemWithText(String(value), limits),
-  checkOperand: (value, limits) => problemWithSearchText(String(value), limits),
+  checkOperand: (value) => problemWithSearchText(String(value)),
   normalize: (value) => normalText(String(value)),
 };
 
@@ -45,6 +45,7 @@ export const verbatimText: FieldType = {
 const collated = (type: FieldType): FieldType => ({
   ...type,
   compare: (a, b) => compareCollated(String(a), String(b)),
+  isEqual: (a, b) => isEqualCollated(String(a), String(b)),
   search: collatedSearch,
 });
 const [collatedText, collatedVerbatimText] = [collated(textType), collated(verbatimText)];

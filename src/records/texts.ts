@@ -49,11 +49,8 @@ const lengthOf = (text: string): number =>
   text.length - (text.match(/[\uD800-\uDBFF][\uDC00-\uDFFF]/g)?.length ?? 0);
 
 /** Returns why a filter cannot have this text, or null. */
-export function problemWithSearchText(text: string, { max }: Limits): string | null {
-  const isTooLong = max !== null && text.length > max && lengthOf(normalText(text)) > max;
-  if (isTooLong) return `must be ${max} characters long at most`;
-  return loneSurrogate.test(text) ? surrogateRule : null;
-}
+export const problemWithSearchText = (text: string): string | null =>
+  loneSurrogate.test(text) ? surrogateRule : null;
 
 /** Returns why a text cannot be stored, or null. */
 export function problemWithText(given: string, { min, max, isMultiline = false }: Limits): string | null {

@@ -1,5 +1,6 @@
 -- The collation unicode_ci, which ignores case and accents. Lua gets no sort keys from ICU, so everything here is built on
 -- the comparison that the indexes use. The gateway has the same rules (src/records/collation.ts).
+local bit = require('bit')
 local texts = require('records.texts')
 local utf8 = require('utf8')
 
@@ -31,8 +32,58 @@ local function start_alike(a, b)
     return starts_with(a, b) or starts_with(b, a)
 end
 
--- starts_with() and contains() return the test of a text.
-function collation.starts_with(prefix)
+collation.has_prefix = starts_with
+
+-- Filters also ignore differences that ICU keeps. The upper case of ı is I, and that of ᾳ is ΑΙ. Keyboards choose the
+-- apostrophe, and only newer versions of ICU take them as equal.
+local FOLDED = {['ı'] = 'i', ['’'] = "'", ['‘'] = "'", [utf8.char(0x345)] = 'ι'}
+for code = 0x1F80, 0x1FFC do
+    local char = utf8.char(code)
+    FOLDED[char] = compare(char, utf8.upper(char)) ~= 0 and utf8.upper(char) or nil
+end
+
+-- A text matches a filter as it is, or folded.
+local function fold(text)
+    return (text:gsub('[\196\205\225\226][\128-\191]+', FOLDED))
+end
+
+-- The inverse of fold(): what a stored text can have in place of a character that follows a letter. Nil if only itself.
+function collation.variants(char, letter)
+    if compare(char, 'i') == 0 then
+        return {char, 'ı'}
+    elseif compare(char, "'") == 0 then
+        return {"'", '’', '‘'}
+    end
+    local is_subscript = compare(char, 'ι') == 0 and (compare(letter, 'α') == 0 or compare(letter, 'η') == 0 or compare(letter, 'ω') == 0)
+    return is_subscript and {char, ''} or nil
+end
+
+local known_continuations = setmetatable({}, {__mode = 'v'})
+
+-- The characters that ICU joins with the end of a prefix, and sorts elsewhere: Thai เ goes behind the next consonant, and и
+-- with a breve is й. Except for the breve, they are in the same block of 256 code points.
+function collation.continuations(prefix)
+    local tail = utf8.sub(prefix, -2)
+    local found = known_continuations[tail]
+    if found == nil and tail:find('[\128-\255]$') then
+        found = {}
+        local first = bit.band(select(2, utf8.next(utf8.sub(tail, -1))), -256)
+        for code = first, first + 256 do
+            local char = utf8.char(code == first + 256 and 0x306 or code)
+            found[#found + 1] = char ~= LAST and not starts_with(tail .. char, tail) and char or nil
+        end
+        -- A vowel sign of Kannada or Sinhala can have three parts. The dozens of consonants are final.
+        for _, char in ipairs(#found <= 3 and table.copy(found) or {}) do
+            for _, more in ipairs(collation.continuations(tail .. char)) do
+                table.insert(found, char .. more)
+            end
+        end
+        known_continuations[tail] = found
+    end
+    return found or {}
+end
+
+local function starting_with(prefix)
     local high = prefix .. LAST
     return function(text) return is_between(text, prefix, high) end
 end
@@ -64,7 +115,7 @@ local function is_at(text, at, part)
 end
 
 -- A text contains a part if it starts with it from one of its characters on.
-function collation.contains(part)
+local function containing(part)
     if compare(part, '') == 0 then
         return function() return true end
     end
@@ -84,6 +135,31 @@ function collation.contains(part)
         return false
     end
 end
+
+-- Extends a search to folded texts, and to those that continue the part with a character that ICU joins with it.
+local function tolerant(search)
+    return function(part)
+        local test, chars, continued = search(part), collation.continuations(part), {}
+        local function holds(text)
+            for _, char in ipairs(chars) do
+                if text:find(char, 1, true) then
+                    continued[char] = continued[char] or search(part .. char)
+                    if continued[char](text) then
+                        return true
+                    end
+                end
+            end
+            return test(text)
+        end
+        return function(text)
+            local folded = fold(text)
+            return holds(text) or (folded ~= text and holds(folded))
+        end
+    end
+end
+
+-- Both return the test of a text.
+collation.starts_with, collation.contains = tolerant(starting_with), tolerant(containing)
 
 -- Returns the equal text of a sorted list, or nil and the position for this one.
 function collation.find(sorted, text)
@@ -106,6 +182,17 @@ function collation.add(sorted, text)
         table.insert(sorted, position, text)
     end
     return found or text
+end
+
+-- Adds a text of a filter to a sorted list.
+function collation.add_operand(sorted, text)
+    collation.add(sorted, text)
+    collation.add(sorted, fold(text))
+end
+
+function collation.is_among(operands, text)
+    local folded = fold(text)
+    return collation.find(operands, text) ~= nil or (folded ~= text and collation.find(operands, folded) ~= nil)
 end
 
 return collation

@@ -18,13 +18,13 @@ local filter = {}
 local CONDITIONS_PER_ROW = 8
 
 -- conditions.ranges() for the column at a position of an index.
-function filter.ranges(compiled, index, position)
+function filter.ranges(compiled, index, position, prefixes)
     local column = position <= index.width and index.columns[position]
     local one = column and compiled.by_number[column.number]
     if not one then
         return nil
     end
-    compiled.ranges[column] = compiled.ranges[column] or conditions.ranges(one, index, column)
+    compiled.ranges[column] = compiled.ranges[column] or conditions.ranges(one, index, column, position == 1 and {{}} or prefixes)
     return compiled.ranges[column]
 end
 

@@ -97,7 +97,7 @@ function plans.narrowest(compiled, index, max_length)
     local prefixes, length, ranges = NO_PREFIX, 0, filter.ranges(compiled, index, 1)
     while length < max_length and ranges ~= nil and ranges.are_values and #prefixes * #ranges <= MAX_PREFIXES do
         prefixes, length = extend(prefixes, ranges), length + 1
-        ranges = filter.ranges(compiled, index, length + 1)
+        ranges = filter.ranges(compiled, index, length + 1, prefixes)
     end
     return {index = index, prefixes = prefixes, length = length, ranges = ranges or WHOLE_RANGE}
 end
@@ -113,7 +113,7 @@ local function improve(best, scan, index)
     -- The most values that the prefixes have for a field of the order. With several, a key is not a position in each prefix.
     local in_order = 0
     for length = 0, index.width do
-        local ranges, is_lookup = filter.ranges(scan.filter, index, length + 1), is_unique and length == index.width
+        local ranges, is_lookup = filter.ranges(scan.filter, index, length + 1, prefixes), is_unique and length == index.width
         if (is_lookup or (index.is_tree and in_order <= 1)) and is_sorted(scan.order, index, length, is_fixed) then
             best = better(best, {
                 index = index, prefixes = prefixes, ranges = ranges or WHOLE_RANGE, is_lookup = is_lookup, is_final = in_order > 0,
