@@ -24,14 +24,21 @@ export function formatId(id: unknown): string {
 }
 
 /** Limits are not checked: a stored key can be older than they are. @throws BadInputError */
-export function parseId({ key }: Space, text: string, path: string): Id {
+export function parseId(space: Space, text: string, path: string): Id {
+  const { key } = space;
   if (key.length === 1) return parsePart(key[0], text, path);
+  const parts = splitId(space, text, path);
+  return key.map((field, index) => parsePart(field, parts[index] ?? '', path));
+}
+
+/** The texts of the parts of a composite id. @throws BadInputError */
+export function splitId({ key }: Space, text: string, path: string): readonly string[] {
   const parts = text.split(':').map(unescape);
   if (parts.length !== key.length || formatId(parts) !== text) {
     const form = key.map(({ graphqlName }) => graphqlName).join(':');
     throw new BadInputError(path, `must have the form ${form}, with %3A for ":" and %25 for "%" in a part`);
   }
-  return key.map((field, index) => parsePart(field, parts[index] ?? '', path));
+  return parts;
 }
 
 function parsePart(field: SpaceField, text: string, path: string): StoredValue {

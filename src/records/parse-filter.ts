@@ -1,13 +1,19 @@
+import { GraphQLInt } from 'graphql';
 import { BadInputError } from '../errors.js';
+import { fieldTypeOf } from './field-types.js';
 import { filterKeysOf, idFieldOf, type FilterKey, type RelationKey } from './filter-keys.js';
 import { allOf, combined, hasRanges, namedOperators, type Conditions, type RowFilter } from './filter.js';
-import { formatId, parseId } from './ids.js';
+import { formatId, splitId } from './ids.js';
 import { maxListLength } from './operators.js';
 import { findSpace, type Space, type SpaceField } from './space.js';
+import type { StoredValue } from './stored-value.js';
 import { parseOperand } from './values.js';
 
 /** Of the filters inside `and`, `or`, `not` and relations, together. They bound the work of a node for each row. */
 export const filterLimits = { filters: 100, values: 1_000, depth: 10, relations: 3 } as const;
+
+/** Characters beyond the `max` of their fields, in the whole filter. A node normalizes each text. */
+const maxExcessLength = 100_000;
 
 type Given = Readonly<Record<string, unknown>>;
 
@@ -19,7 +25,7 @@ interface Place {
   readonly depth: number;
   readonly relations: number;
   /** Shared by all places of an argument. */
-  readonly counts: { filters: number; values: number };
+  readonly counts: { filters: number; values: number; excessLength: number };
 }
 
 const everyRow: RowFilter = {};
@@ -34,7 +40,7 @@ export function parseFilter(
   spaces: readonly Space[] | null = [space],
 ): RowFilter {
   if (given == null) return everyRow;
-  const counts = { filters: 0, values: 0 };
+  const counts = { filters: 0, values: 0, excessLength: 0 };
   return (
     parseKeys(Object(given), { space, spaces, path: 'filter', depth: 0, relations: 0, counts }) ?? everyRow
   );
@@ -87,7 +93,7 @@ function parseNested(given: unknown, place: Place): RowFilter | null {
   return parseKeys(Object(given), { ...place, depth: place.depth + 1 });
 }
 
-function count(name: keyof Place['counts'], amount: number, { counts }: Place): void {
+function count(name: 'filters' | 'values', amount: number, { counts }: Place): void {
   counts[name] += amount;
   if (counts[name] <= filterLimits[name]) return;
   throw new BadInputError(
@@ -120,8 +126,10 @@ function parseIds(given: Given, place: Place): RowFilter {
   const { space } = place;
   if (space.key.length === 1) return { [space.key[0].name]: parseConditions(given, idFieldOf(space), place) };
   const rowWith = (id: unknown, path: string): RowFilter => {
-    const parts = [parseId(space, formatId(id), path)].flat();
-    return Object.fromEntries(space.key.map(({ name }, at) => [name, { eq: parts[at] ?? null }]));
+    const parts = splitId(space, formatId(id), path);
+    const parse = (field: SpaceField, at: number) =>
+      parseValue(parts[at], { ...field, graphqlName: 'id' }, { ...place, path });
+    return Object.fromEntries(space.key.map((field, at) => [field.name, { eq: parse(field, at) }]));
   };
   const filters = namedOperators.map(({ graphqlName: name }) => {
     const [value, path] = [given[name], `${place.path}.${name}`];
@@ -140,7 +148,7 @@ function parseIds(given: Given, place: Place): RowFilter {
 
 function parseConditions(given: Given, field: SpaceField, place: Place): Conditions {
   const conditions: Record<string, Conditions[string]> = {};
-  const parse = (value: unknown, path: string) => parseOperand(value, field, path);
+  const parse = (value: unknown, path: string) => parseValue(value, field, { ...place, path });
   for (const { name, graphqlName, group, operand } of namedOperators) {
     const value = given[graphqlName];
     if (value == null) continue;
@@ -149,9 +157,29 @@ function parseConditions(given: Given, field: SpaceField, place: Place): Conditi
       throw new BadInputError(path, `cannot compare values of type ${field.type}: use eq, ne or in`);
     countValues(value, place);
     if (operand === 'list') conditions[name] = parseList(value, path, parse);
+    else if (group === 'range' && isBelowType(value, field))
+      conditions[name.startsWith('g') ? 'gte' : 'lt'] = 0;
     else conditions[name] = operand === 'flag' ? Boolean(value) : parse(value, path);
   }
   return conditions;
+}
+
+/** True for a negative number where the type of the field has none. Nodes would compare it as unsigned with their large integers. */
+const isBelowType = (value: unknown, field: SpaceField): boolean =>
+  field.type === 'unsigned' && fieldTypeOf(field).scalar !== GraphQLInt && /^-[1-9]\d*$/.test(String(value));
+
+/** The limits of the field do not apply. An id that no row can have becomes the nearest one of that kind. */
+function parseValue(value: unknown, field: SpaceField, { path, counts }: Place): StoredValue {
+  if (isBelowType(value, field)) return -1;
+  if (field.isSerial && /^(0|[1-9]\d*)$/.test(String(value))) return Math.min(Number(value), 2 ** 53);
+  if (field.type === 'string' && field.max !== null)
+    counts.excessLength += Math.max(0, String(value).length - 2 * field.max);
+  if (counts.excessLength > maxExcessLength)
+    throw new BadInputError(
+      path,
+      `must be shorter: the texts of a filter can exceed the limits of their fields by ${maxExcessLength} characters`,
+    );
+  return parseOperand(value, field, path);
 }
 
 /** At the top, the number of fields limits the values. */

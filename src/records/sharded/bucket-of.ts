@@ -6,7 +6,8 @@ import { isStoredValue, type StoredValue } from '../stored-value.js';
 
 /** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in sharding/buckets.lua. */
 export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
-  if (isShardedById(key)) return (Number(values[0]) % bucketCount) + 1;
+  // A filter can have a negative id, which no bucket has.
+  if (isShardedById(key)) return (Math.abs(Number(values[0])) % bucketCount) + 1;
   const parts = key.map((field, index) => luaTextOf(values[index] ?? null, field));
   return bucketOfText(parts.join(''), bucketCount);
 }

@@ -50,9 +50,9 @@ test.each<[object, field: string, reason: string]>([
     'must hold 100 values at most, not 101',
   ],
   [
-    { fullName: { contains: '💼'.repeat(201) } },
-    'filter.fullName.contains',
-    'must be 200 characters long at most',
+    { fullName: { in: ['a'.repeat(60_000), 'b'.repeat(60_000)] } },
+    'filter.fullName.in[1]',
+    'must be shorter: the texts of a filter can exceed the limits of their fields by 100000 characters',
   ],
   [
     { fullName: { in: ['a', '\ud800'] } },

@@ -92,7 +92,7 @@ const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
   id: {
     control: 'text',
     operator: 'eq',
-    parse: (text) => /^(\d+)(?: · |$)/.exec(text.trim())?.[1] ?? null,
+    parse: (text) => /^(-?\d+)(?: · |$)/.exec(text.trim())?.[1] ?? null,
     problem: () => 'Choose one from the list, or enter its id.',
   },
 };
