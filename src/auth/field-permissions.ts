@@ -1,3 +1,4 @@
+import { topologiesQueryOf } from '../records/names.js';
 import {
   permissionsOfSpaces,
   requiredPermissionsOf,
@@ -13,7 +14,7 @@ import type { Space } from '../records/space.js';
 export const fieldPermissionsOf = (spaces: readonly Space[]): RequiredPermissions => ({
   ...requiredPermissionsOf(spaces),
   'Query.topology': ['cluster:read'],
-  'Query.topologies': ['cluster:read'],
+  [`Query.${topologiesQueryOf(spaces)}`]: ['cluster:read'],
   'Query.leadershipHistory': ['cluster:read'],
   'Mutation.transferLeadership': ['cluster:manage'],
   'Subscription.leadershipChanged': ['cluster:read'],

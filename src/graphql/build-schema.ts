@@ -23,7 +23,7 @@ import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
 import { addBatchMutations } from '../records/batch-mutations.js';
 import { addChanges } from '../records/changes/schema.js';
-import { avoiding } from '../records/names.js';
+import { avoiding, topologiesQueryOf } from '../records/names.js';
 import { addSpaces, rowTypesOf } from '../records/schema.js';
 import type { Space } from '../records/space.js';
 import type { FieldAuthContext } from './field-authorization.js';
@@ -61,6 +61,7 @@ export function buildGatewaySchema(
     ...spaces.map(({ names }) => names.type),
     ...operations.flatMap(shapesOf).flatMap((shape) => ('name' in shape ? shape.name : [])),
   ]);
+  nameTopologies(topologiesQueryOf(spaces));
   const schema = buildSchemaSync({
     ...options,
     resolvers: [LeadershipResolver, ...others],
@@ -75,6 +76,11 @@ function nameNewerTypes(taken: readonly string[]): void {
     const metadata = getMetadataStorage().objectTypes.find(({ target }) => target === type);
     if (metadata !== undefined) metadata.name = avoiding(name, taken);
   }
+}
+
+function nameTopologies(name: string): void {
+  for (const query of getMetadataStorage().queries)
+    if (query.target === LeadershipResolver && query.methodName === 'topologies') query.schemaName = name;
 }
 
 /** The enum of a field keeps the order of its values, as in introspection: forms list them as options. */

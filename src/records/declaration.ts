@@ -1,4 +1,4 @@
-import { isEntry, type Report } from './declared-entries.js';
+import { isEntry, type Entry, type Report } from './declared-entries.js';
 import { parseSpace } from './declared-space.js';
 import { nameEnums } from './declared-values.js';
 import { checkFirstRows } from './first-rows.js';
@@ -6,9 +6,11 @@ import {
   avoiding,
   builtInNamesWith,
   camelCase,
+  formerSingularOf,
   graphqlNamesOf,
   hasCertainSingular,
   capitalize,
+  namesOf,
   snakeCase,
 } from './names.js';
 import { relationNameOf, type Referrer, type Space, type SpaceField } from './space.js';
@@ -57,14 +59,29 @@ export function parseDeclaration(given: unknown): Declaration {
     'spaces',
     count > maxFieldsInAll && `must have up to ${maxFieldsInAll} fields together, not ${count}`,
   );
-  const spaces = addReferrers(nameEnums(parsed.map(({ space }) => space)), names, report);
+  const declared = parsed.map(({ space }) => space);
+  const named = declared.map((space) => withFreeSingular(space, Object(given[space.name]), declared));
+  const spaces = addReferrers(nameEnums(named), names, report);
   for (const { space, rows } of parsed) checkFirstRows(space, rows, report);
-  const warnings = spaces.flatMap(({ name, isExisting, names: { one } }) =>
-    isExisting || hasCertainSingular(snakeCase(name)) || Object(given[name]).singular !== undefined
+  const warnings = spaces.flatMap(({ name, isExisting, names: { one } }, at) =>
+    named[at] === declared[at] &&
+    (isExisting || hasCertainSingular(snakeCase(name)) || Object(given[name]).singular !== undefined)
       ? []
       : `spaces.${name}: GraphQL calls one of its rows ${JSON.stringify(one)}; set singular to a better name, or to this one`,
   );
   return { spaces, problems, warnings };
+}
+
+/** English singulars are newer than declared spaces, so they give way: beside `movie_orders`, one of `movies` is a `Movy`. */
+function withFreeSingular(space: Space, given: Entry, spaces: readonly Space[]): Space {
+  const { name, names } = space;
+  const singular = formerSingularOf(name);
+  const isDerived = [given['singular'], given['plural'], given['existing']].every((key) => key === undefined);
+  if (!isDerived || name !== snakeCase(name) || singular === name || camelCase(singular) === names.one)
+    return space;
+  const taken = new Set(spaces.flatMap((other) => (other === space ? [] : graphqlNamesOf(other.names))));
+  const isTaken = graphqlNamesOf(names).some((each) => taken.has(each));
+  return isTaken ? { ...space, names: namesOf({ plural: name, singular }) } : space;
 }
 
 const pathOf = (space: Space, field: SpaceField): string => `spaces.${space.name}.fields[${field.index}]`;

@@ -54,6 +54,10 @@ export function singularOf(name: string): string {
   return name.replace(rule.plural, rule.singular);
 }
 
+/** As version 0.3.0 derived it: `movies` -> `movy`. */
+export const formerSingularOf = (name: string): string =>
+  /[^aeiou]ies$/.test(name) ? `${name.slice(0, -3)}y` : name.replace(/(?<=ss|x|[cs]h)es$|s$/, '');
+
 /** For a space whose name is a singular: `user` -> `users`, `category` -> `categories`. */
 export function pluralOf(name: string): string {
   if (/[^aeiou]y$/.test(name)) return `${name.slice(0, -1)}ies`;
@@ -143,7 +147,6 @@ export const builtInNames: readonly string[] = [
   'Subscription',
   'Topology',
   'Query.leadershipHistory',
-  'Query.topologies',
   'Query.topology',
   ...[...fieldScalars]
     .filter((scalar) => scalar !== jsonScalar && scalar !== base64Scalar)
@@ -160,6 +163,13 @@ interface NamedSpace {
   readonly names: SpaceNames;
   readonly fields: readonly { readonly type: TypeName }[];
 }
+
+/** The query for all shards, which is newer than declared spaces. */
+export const topologiesQueryOf = (spaces: readonly NamedSpace[]): string =>
+  avoiding(
+    'topologies',
+    spaces.flatMap(({ names }) => [names.one, names.many]),
+  );
 
 /** The names that never give way. Any further type is named `avoiding` these. */
 export const fixedNamesOf = (spaces: readonly NamedSpace[]): readonly string[] => [

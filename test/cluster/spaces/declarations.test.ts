@@ -49,6 +49,17 @@ const declarations: readonly Story[] = [
   ['nothing', '', ['spaces: must be a map with at least one space']],
   ['a list of spaces', '[employees]', ['spaces: must be a map with at least one space']],
   [
+    'names that were free in version 0.3.0',
+    `
+    topologies: {singular: layout, fields: [${id}, ${title}]}
+    movies: {fields: [${id}, ${title}]}
+    movie_orders: {fields: [${id}, ${title}]}
+    statuses: {fields: [${id}, ${title}]}
+    status: {fields: [${id}, ${title}]}
+    `,
+    [],
+  ],
+  [
     'names of spaces',
     `
     Rooms: {fields: [${id}, ${title}]}

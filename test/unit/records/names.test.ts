@@ -1,6 +1,8 @@
 import { isObjectType } from 'graphql';
 import { expect, test } from 'vitest';
+import { fieldPermissionsOf } from '../../../src/auth/field-permissions.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
+import { parseDeclaration } from '../../../src/records/declaration.js';
 import { builtInNames, graphqlNamesOf, namesOf, singularOf } from '../../../src/records/names.js';
 import { typeNames } from '../../../src/records/field-types.js';
 import { likeVersion0_3, singulars } from '../../support/plurals.js';
@@ -32,7 +34,7 @@ test('the names of a space come from its name and its singular', () => {
 });
 
 test('every type and query of a schema belongs to a space or to the gateway', () => {
-  const fields = [
+  const allFields = [
     ...typeNames.map((type) => ({ type })),
     { type: 'unsigned', max: 2 ** 64 },
     { type: 'unsigned', references: 'things' },
@@ -40,7 +42,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     { ...keys, name: `required_${index}_id` },
     { ...keys, name: `nullable_${index}_id`, is_nullable: true },
   ]);
-  const spaces = declare({ things: { fields: [{ name: 'id', type: 'unsigned' }, ...fields] } });
+  const spaces = declare({ things: { fields: [{ name: 'id', type: 'unsigned' }, ...allFields] } });
   const schema = buildGatewaySchema(spaces, []);
   const types = Object.values(schema.getTypeMap()).filter(({ name }) => !name.startsWith('__'));
   const queries =
@@ -49,7 +51,14 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
       .find(({ name }) => name === 'Query')
       ?.getFields() ?? {};
   const names = [...types.map(({ name }) => name), ...Object.keys(queries).map((name) => `Query.${name}`)];
-  const givingWay = ['ChangeKind', 'ThingChange', 'DeclarationProblem', 'ShardBuckets', 'TopologySnapshot'];
+  const givingWay = [
+    'Query.topologies',
+    'ChangeKind',
+    'ThingChange',
+    'DeclarationProblem',
+    'ShardBuckets',
+    'TopologySnapshot',
+  ];
   const takenIfUsed = ['JSON', 'Base64', 'Base64Filter', 'NullableBase64Filter'];
   const expected = [
     ...builtInNames,
@@ -73,4 +82,37 @@ test.each([
 ])('the space %s with %j has the names %s', (name, keys, expected) => {
   const spaces = declare({ [name]: { ...keys, fields: [{ name: 'ID', type: 'string' }] } });
   expect(spaces.map(({ names }) => `${names.one} ${names.many} ${names.code}`)).toEqual([expected]);
+});
+
+const fields = [
+  { name: 'id', type: 'unsigned' },
+  { name: 'title', type: 'string' },
+];
+
+test.each([
+  ['topologies', 'layout', 'LayoutConnection!'],
+  ['layouts', 'topologies', 'Topologies'],
+])('the query topologies gives way to the space %s with the singular %s', (name, singular, type) => {
+  const spaces = declare({ [name]: { singular, fields } });
+  const queries = buildGatewaySchema(spaces, []).getQueryType()?.getFields() ?? {};
+  expect([queries['topologies']?.type, queries['topologies_']?.type].map(String)).toEqual([
+    type,
+    '[Topology!]!',
+  ]);
+  expect(fieldPermissionsOf(spaces)).toMatchObject({
+    'Query.topologies': [`${name}:read`],
+    'Query.topologies_': ['cluster:read'],
+  });
+});
+
+test.each([
+  ['movies', 'movie_orders', 'movy'],
+  ['statuses', 'status', 'statuse'],
+])('the English singular of %s gives way to %s, with a warning', (name, other, one) => {
+  const { spaces, problems, warnings } = parseDeclaration({ [name]: { fields }, [other]: { fields } });
+  expect(problems).toEqual([]);
+  expect(spaces.find((space) => space.name === name)?.names).toMatchObject({ one, many: name });
+  expect(warnings).toContainEqual(
+    expect.stringContaining(`spaces.${name}: GraphQL calls one of its rows "${one}"`),
+  );
 });

@@ -26,6 +26,7 @@ local function parse_spaces(given, report)
     end
     report('spaces', count > MAX_FIELDS_IN_ALL
         and ('must have up to %d fields together, not %d'):format(MAX_FIELDS_IN_ALL, count))
+    names.free_singulars(spaces, given)
     names.check(spaces, given, report)
     first_rows.check(spaces, report)
     return spaces

@@ -1,6 +1,7 @@
 -- The names that declared spaces have in GraphQL, as in src/records/names.ts. Here they are only checked: a node refuses a declaration
 -- that no gateway can serve.
 local types = require('records.types')
+local validation = require('records.validation')
 
 local names = {}
 
@@ -127,6 +128,33 @@ local function names_of(space)
         'Remove' .. one .. 'Input', 'Add' .. many .. 'Input', 'Add' .. one .. 'Payload', 'Update' .. one .. 'Payload',
         'Remove' .. one .. 'Payload', 'Add' .. many .. 'Payload', 'Query.' .. camel(space.singular), 'Query.' .. camel(space.plural),
     }
+end
+
+local function is_taken(space, spaces)
+    local is_own = validation.set(names_of(space))
+    for _, other in ipairs(spaces) do
+        for _, name in ipairs(other ~= space and names_of(other) or {}) do
+            if is_own[name] then
+                return true
+            end
+        end
+    end
+    return false
+end
+
+-- English singulars are newer than declared spaces, so they give way: beside `movie_orders`, one of `movies` is a `movy`.
+function names.free_singulars(spaces, declared)
+    local former = {}
+    for _, space in ipairs(spaces) do
+        local name, given, singular = space.name, declared[space.name], names.old_singular(space.name)
+        local is_derived = given.singular == nil and given.plural == nil and given.existing == nil
+        if is_derived and name == names.snake(name) and singular ~= name and singular ~= space.singular and is_taken(space, spaces) then
+            former[space] = singular
+        end
+    end
+    for space, singular in pairs(former) do
+        space.singular, space.plural = singular, space.name
+    end
 end
 
 -- {name -> 'the gateway'}. `declared` has the names of all spaces.
