@@ -6,6 +6,7 @@ import { relayStylePagination } from '@apollo/client/utilities';
 import { OperationTypeNode } from 'graphql';
 import type { Client } from 'graphql-ws';
 import { map } from 'rxjs';
+import { dataIdFromObject, documentTransform } from './apollo-previous.js';
 
 /** Queries and mutations over HTTP, repeated while that is safe; subscriptions over the WebSocket of socket.ts. */
 export function createApolloClient(url: string, socket: Client): ApolloClient {
@@ -16,7 +17,8 @@ export function createApolloClient(url: string, socket: Client): ApolloClient {
     ApolloLink.from([giveKey, retry, throwRetryable, http]),
   );
   const typePolicies = { Query: { fields: { employees: relayStylePagination(['filter', 'orderBy']) } } };
-  return new ApolloClient({ link, cache: new InMemoryCache({ typePolicies }) });
+  const cache = new InMemoryCache({ typePolicies, dataIdFromObject });
+  return new ApolloClient({ link, cache, documentTransform });
 }
 
 // The gateway responds within 10 s, its REQUEST_TIMEOUT_MS: longer silence is a broken connection.
