@@ -27,6 +27,7 @@ export interface GatewayContext
   readonly tracker: OperationTracker;
   readonly shards: Shards;
   readonly changes: ChangesContext['changes'];
+  readonly resumeAfter?: NonNullable<ChangesContext['resumeAfter']> | null;
 }
 
 /** What a transport knows of an operation before it is parsed. */
@@ -39,6 +40,8 @@ export interface OperationSource extends TransportInfo {
   /** Aborted when the client disconnects. */
   readonly signal: CancelSignal;
   readonly identity: Identity;
+  /** Of a subscription that has begun with an earlier declaration. */
+  readonly tracker?: OperationTracker;
 }
 
 export interface ContextOptions {
@@ -50,7 +53,11 @@ export interface ContextOptions {
   readonly observers?: readonly OperationObserver[];
 }
 
-export function createContextFactory(options: ContextOptions): (source: OperationSource) => GatewayContext {
+/** `isReplaced`: see `LogSource`. */
+export function createContextFactory(
+  options: ContextOptions,
+  isReplaced: () => Promise<boolean>,
+): (source: OperationSource) => GatewayContext {
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
   const { replicaSet } = firstShard(shards);
 
@@ -65,16 +72,26 @@ export function createContextFactory(options: ContextOptions): (source: Operatio
   );
 
   const changes = {
-    home: new ChangeFeed({ replicaSet: buckets?.home ?? replicaSet, clock }),
-    sharded: buckets && new ShardedFeed(buckets, clock),
+    home: new ChangeFeed({ replicaSet: buckets?.home ?? replicaSet, clock, isReplaced }),
+    sharded: buckets && new ShardedFeed(buckets, clock, isReplaced),
   };
   const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
   const leadership = createLeadershipFeed(shards, clock);
 
-  return ({ requestId, idempotencyKey, signal, identity, transport, byGet, traceContext = null }) => {
+  return ({
+    requestId,
+    idempotencyKey,
+    signal,
+    identity,
+    transport,
+    byGet,
+    traceContext = null,
+    tracker: begun,
+  }) => {
     const { subject } = identity;
     // Without a spread, which V8 does not optimize: this runs for every operation.
-    const tracker = new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
+    const tracker =
+      begun ?? new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
     return {
       tracker,
       identity,

@@ -45,7 +45,9 @@ export class OperationTracker implements ObservedOperation {
     for (const observer of observers) observer.received?.(this);
   }
 
+  /** Only the first call counts. */
   admit(): void {
+    if (this.isAdmitted) return;
     this.isAdmitted = true;
     for (const observer of this.#observers) observer.started?.(this);
   }

@@ -21,11 +21,16 @@ import { createErrorHandler, type ErrorHandler, type FailedOperation } from './e
 import { buildGatewaySchema } from './build-schema.js';
 import { formatError } from './format-error.js';
 import { authorizedFieldsOf, validateFieldPermissions } from './permission-table.js';
-import { createPrepare, type Prepare, type PrepareOptions } from './prepare-operation.js';
+import {
+  createPrepare,
+  type Prepare,
+  type PreparedOperation,
+  type PrepareOptions,
+} from './prepare-operation.js';
 import { resolvers as ownResolvers } from './resolvers.js';
 import type { ErrorCode } from './error-codes.js';
 import type { OperationTracker } from './operation-tracker.js';
-import { createSubscribe, type Subscribe } from './subscriptions.js';
+import { createSubscribe, resuming, type Resume, type Subscribe } from './subscriptions.js';
 import { addFieldAuthorization } from './field-authorization.js';
 
 export interface PipelineOptions extends ContextOptions, PrepareOptions {
@@ -35,6 +40,8 @@ export interface PipelineOptions extends ContextOptions, PrepareOptions {
   readonly resolvers?: readonly ClassType[] | undefined;
   /** Those of the project. */
   readonly operations?: readonly OwnOperation[] | undefined;
+  /** Resolves to the pipeline for new operations, after a replacement in progress. Default: this one. */
+  readonly served?: () => Promise<Pipeline>;
 }
 
 type OperationResult = { readonly [Key in keyof ExecutionResult]: ExecutionResult[Key] | undefined };
@@ -50,9 +57,10 @@ export class Pipeline {
   readonly subscribe: Subscribe;
   readonly handleErrors: ErrorHandler;
   readonly #options: PipelineOptions;
+  readonly #subscribe: Subscribe;
 
   constructor(options: PipelineOptions) {
-    const { spaces, resolvers = ownResolvers, operations = [] } = options;
+    const { spaces, resolvers = ownResolvers, operations = [], served = async () => this } = options;
     const schema = buildGatewaySchema(spaces, resolvers, operations);
     const required = {
       ...operationPermissionsOf(operations),
@@ -64,10 +72,31 @@ export class Pipeline {
     this.#options = options;
     this.schema = schema;
     this.authenticator = options.authenticator;
-    this.createContext = createContextFactory(options);
+    this.createContext = createContextFactory(options, async () => (await served()) !== this);
     this.handleErrors = createErrorHandler(schema, { ...options, permissions });
     this.prepare = createPrepare(schema, { ...options, permissions, handleErrors: this.handleErrors });
-    this.subscribe = createSubscribe(permissionsWith(spaces), this.#format.bind(this), options);
+    this.#subscribe = createSubscribe(permissionsWith(spaces), this.#format.bind(this), options);
+    this.subscribe = async (prepared) => {
+      const results = await this.#subscribe(prepared);
+      if (!(Symbol.asyncIterator in results)) return results;
+      return resuming(results, async (after) => (await served()).#resume(prepared, after));
+    };
+  }
+
+  /** Continues a subscription of an earlier pipeline, if it still passes all checks. */
+  async #resume(earlier: PreparedOperation, resumeAfter: Parameters<Resume>[0]): ReturnType<Resume> {
+    const { operationName, variableValues: variables, contextValue: begun } = earlier;
+    const { tracker, identity } = begun;
+    const context = this.createContext({ ...begun, requestId: tracker.requestId, idempotencyKey: null });
+    const prepared = this.prepare(
+      { query: tracker.text, operationName, variables },
+      { ...context, resumeAfter },
+    );
+    const results = 'document' in prepared ? await this.#subscribe(prepared) : { errors: prepared };
+    if (Symbol.asyncIterator in results) return results;
+    return JSON.stringify(
+      this.formatResult(results, { tracker, identity, document: earlier.document, variables }),
+    );
   }
 
   /** Calls back when the identity expires; long-lived connections must then close. Never calls back after the signal. */

@@ -20,15 +20,19 @@ interface Api {
   readonly printSchema: () => string;
 }
 
-/** The API of all transports. Each operation reads `current` once, so a replacement ends no operation and no connection. */
+/**
+ * The API of all transports. Each operation reads `current` once, so a replacement ends no operation and no connection.
+ * Subscriptions to changes pause during it, and continue with the new API.
+ */
 export class ServedApi {
   readonly #options: ApiOptions;
   #current: Api;
   #isStarted = false;
+  #replacing: Promise<unknown> = Promise.resolve();
 
   constructor(options: ApiOptions) {
-    this.#options = options;
-    this.#current = createApi(options);
+    this.#options = { ...options, served: () => this.#replacing.then(() => this.#current.pipeline) };
+    this.#current = createApi(this.#options);
   }
 
   get current(): Api {
@@ -44,12 +48,11 @@ export class ServedApi {
   async replace(source: ApiSource, beforeServing: () => Promise<void>): Promise<void> {
     let unused = createApi({ ...this.#options, ...source });
     await unused.apollo?.start();
-    try {
-      await beforeServing();
+    const replacing = beforeServing().then(() => {
       [this.#current, unused] = [unused, this.#current];
-    } finally {
-      await unused.apollo?.stop();
-    }
+    });
+    this.#replacing = Promise.allSettled([replacing]);
+    await replacing.finally(() => unused.apollo?.stop());
   }
 
   async stop(): Promise<void> {

@@ -8,6 +8,7 @@ import {
   type FormattedExecutionResult,
 } from 'graphql';
 import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
+import { DeclarationReplacedError } from '../records/changes/position.js';
 import { RowChange } from '../records/changes/row-change.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { ContextOptions } from './context.js';
@@ -98,6 +99,34 @@ export function createSubscribe(
     };
     return createGenerator(next, () => events.return?.());
   };
+}
+
+/** Resolves to the further results, or to the last one if the subscription is invalid now. */
+export type Resume = (
+  after: DeclarationReplacedError['after'],
+) => Promise<ClosableGenerator<string> | string>;
+
+/** Continues a subscription to changes whenever the declaration is replaced, without a gap. */
+export function resuming(first: ClosableGenerator<string>, resume: Resume): ClosableGenerator<string> {
+  let [results, isOpen] = [first, true];
+  const next = async (): Promise<IteratorResult<string, undefined>> => {
+    try {
+      return await (isOpen ? results.next() : results.return(undefined));
+    } catch (error) {
+      if (!(error instanceof DeclarationReplacedError)) throw error;
+      const resumed = await resume(error.after);
+      if (typeof resumed === 'string') {
+        isOpen = false;
+        return { done: false, value: resumed };
+      }
+      results = resumed;
+      return next();
+    }
+  };
+  return createGenerator(next, () => {
+    isOpen = false;
+    return results.return(undefined);
+  });
 }
 
 /** Equal for subscriptions of one document that have the same results. */

@@ -14,6 +14,8 @@ const maxReplyBytes = 2 ** 20;
 const waitSeconds = 1;
 /** The pause between two calls is 1 ms per change, up to this. Under load, one call then fetches many commits. */
 const maxPauseMs = 25;
+/** No log gets this long, and a node cannot look it up: from here on, Lua has integers as cdata. */
+const maxNumber = 1e14;
 
 /**
  * This gateway's copy of the change log of one space, shared by all its subscribers. One call at a time follows the end of the
@@ -60,6 +62,7 @@ export class ChangeLog {
   async entriesAfter(position: Position): Promise<readonly Entry[]> {
     if (position === beginning) return this.entriesAfter(await this.#first());
     const { number } = position;
+    if (number >= maxNumber) throw new CursorExpiredError();
     const isRecent = number >= this.#recent.start.number && number <= this.end.number;
     return entriesAfter(isRecent ? this.#recent : await this.#segmentAt(number), position);
   }

@@ -2,9 +2,11 @@ import { setMaxListeners } from 'node:events';
 import { createGenerator, end, type ClosableGenerator } from '../../closable-generator.js';
 import type { Space } from '../space.js';
 import { ChangeLog } from './change-log.js';
-import { CursorExpiredError, type Position } from './position.js';
-import { readSegment, type LogSource, type SegmentRequest } from './read-segment.js';
+import { CursorExpiredError, DeclarationReplacedError, type Position } from './position.js';
+import { parseSegment, readLog, type LogSource, type SegmentRequest } from './read-segment.js';
+import type { PrepareRow } from './row-matcher.js';
 import type { Entry } from './segment.js';
+import { textTesterOf, type TestText } from './text-tests.js';
 import { Turns } from './turns.js';
 
 /** A space while it has subscribers. */
@@ -15,12 +17,14 @@ interface Followed {
   failure: { readonly error: unknown } | null;
   readonly subscribers: Set<Subscriber>;
   readonly stopped: AbortController;
+  readonly testText: TestText;
 }
 
 /** Nothing is queued for a subscriber: it takes the entries after its position when its client is ready for them. */
 interface Subscriber {
   /** Null for the end of the log, until that is known. */
   position: Position | null;
+  readonly prepare: PrepareRow | undefined;
   wake: () => void;
 }
 
@@ -36,15 +40,16 @@ export class ChangeFeed {
 
   /**
    * Yields the events for the entries after a position, or from now on. `eventOf` returns null to skip an entry. Throws
-   * CursorExpiredError rather than miss an entry, and the errors of `readSegment`.
+   * CursorExpiredError rather than miss an entry, and the errors of `readLog`.
    */
   subscribe<T>(
     space: Space,
     after: Position | null,
     eventOf: (entry: Entry) => T | null,
+    prepare?: PrepareRow,
   ): ClosableGenerator<T> {
     const followed = this.#followed.get(space) ?? this.#start(space);
-    const subscriber: Subscriber = { position: after ?? followed.log?.end ?? null, wake: () => {} };
+    const subscriber: Subscriber = { position: after ?? followed.log?.end ?? null, prepare, wake: () => {} };
     followed.subscribers.add(subscriber);
     const close = (): void => {
       followed.subscribers.delete(subscriber);
@@ -55,7 +60,8 @@ export class ChangeFeed {
     const fail = (error: unknown) => {
       if (!followed.subscribers.has(subscriber)) return end;
       close();
-      throw error;
+      if (!(error instanceof DeclarationReplacedError)) throw error;
+      throw new DeclarationReplacedError(subscriber.position ?? followed.log?.end);
     };
     return createGenerator(() => events.next().catch(fail), close);
   }
@@ -72,6 +78,11 @@ export class ChangeFeed {
       const woken = new Promise<void>((resolve) => (subscriber.wake = resolve));
       const entries = log === null ? [] : await log.entriesAfter((subscriber.position ??= log.end));
       await (entries.length === 0 ? woken : this.#turns.take(entries.length));
+      const { prepare } = subscriber;
+      if (prepare !== undefined) {
+        const rows = entries.flatMap(({ previous, row }) => [previous ?? [], row ?? []].flat());
+        await Promise.all(rows.map((row) => prepare(row, followed.testText)));
+      }
       for (const entry of entries) {
         if (!followed.subscribers.has(subscriber)) return;
         const isLink = entry.link !== undefined && this.#source.isShard === true;
@@ -84,11 +95,15 @@ export class ChangeFeed {
   }
 
   #start(space: Space): Followed {
+    const stopped = new AbortController();
     const followed: Followed = {
       log: null,
       failure: null,
       subscribers: new Set(),
-      stopped: new AbortController(),
+      stopped,
+      testText: textTesterOf((tests) =>
+        readLog(space, { tests }, { ...this.#source, signal: stopped.signal }),
+      ),
     };
     this.#followed.set(space, followed);
     void this.#follow(space, followed);
@@ -99,10 +114,16 @@ export class ChangeFeed {
     const { signal } = followed.stopped;
     // Each read that waits for a leader listens to it.
     setMaxListeners(0, signal);
-    const read = (request: SegmentRequest) => readSegment(space, request, { ...this.#source, signal });
+    const source = { ...this.#source, signal };
+    const read = async (request: SegmentRequest) =>
+      parseSegment(space, await readLog(space, request, source));
+    // Checked after each reply: the nodes get a new declaration first, and can have written rows for it.
+    const assertServed = async (): Promise<void> => {
+      if ((await source.isReplaced?.()) === true) throw new DeclarationReplacedError();
+    };
     const wakeAll = () => followed.subscribers.forEach(({ wake }) => wake());
     try {
-      followed.log = new ChangeLog(await read({}), read);
+      followed.log = new ChangeLog(await read({}), (request) => read(request).finally(assertServed));
       wakeAll();
       await followed.log.follow(wakeAll);
     } catch (error) {

@@ -63,6 +63,17 @@ export function onlyPosition(position: Position | Positions): Position {
   return only;
 }
 
+/** Ends a subscription that is to continue with the new declaration. `after` is null if it has no position yet. */
+export class DeclarationReplacedError extends Error {
+  override readonly name = 'DeclarationReplacedError';
+  readonly after: Position | Positions | null;
+
+  constructor(after: Position | Positions | null = null) {
+    super('The gateway serves another declaration');
+    this.after = after;
+  }
+}
+
 export class CursorExpiredError extends GraphQLError {
   constructor() {
     super('The changes after this cursor are not available: load the list again, and use its changesCursor', {

@@ -8,6 +8,7 @@ import { rowClassOf } from '../row.js';
 import type { Space } from '../space.js';
 import { parsePosition, type Position } from './position.js';
 import type { Segment } from './segment.js';
+import type { TextTest } from './text-tests.js';
 
 /** See changes/read.lua. `wait` is in seconds. */
 export interface SegmentRequest {
@@ -20,6 +21,8 @@ export interface LogSource {
   readonly clock: Clock;
   /** True if the subscribers follow links to other shards. For all others, a link is a gap. */
   readonly isShard?: boolean;
+  /** Resolves to true if the gateway serves another declaration now. Waits while that is being decided. */
+  readonly isReplaced?: (() => Promise<boolean>) | undefined;
 }
 
 /** A call is repeated then. If another node leads sooner, the router repeats it at once. */
@@ -29,21 +32,20 @@ const retryDelayMs = 100;
 const overheadBytes = 500;
 
 /** Reads from the leader, and tries again for as long as there is none. Rejects like `ReplicaSet.read` otherwise. */
-export async function readSegment(
+export async function readLog(
   space: Space,
-  changes: SegmentRequest,
+  changes: SegmentRequest | { readonly tests: readonly TextTest[] },
   { replicaSet, clock, isShard, signal }: LogSource & { readonly signal: AbortSignal },
-): Promise<Segment> {
+): Promise<Reply> {
   const request = { space: space.name, changes, ...(isShard && { buckets: true }) };
   for (;;) {
     try {
-      const reply = await replicaSet.read('records.get', [request], {
+      return await replicaSet.read('records.get', [request], {
         target: { kind: 'leader' },
         deadlineAt: clock.now() + callTimeoutMs,
         signal,
         isBackground: true,
       });
-      return parseSegment(space, reply);
     } catch (error) {
       if (!(error instanceof ClusterUnavailableError || error instanceof OverloadedError)) throw error;
       await delay(retryDelayMs, undefined, { signal });

@@ -1,16 +1,18 @@
 import { assertObjectType, extendSchema, parse, type GraphQLSchema } from 'graphql';
-import { matcherOf } from '../filter.js';
 import { avoiding } from '../names.js';
 import { parseFilter } from '../parse-filter.js';
 import type { Space } from '../space.js';
 import type { ChangeFeed } from './feed.js';
-import { decodeChangesCursor, onlyPosition } from './position.js';
+import { decodeChangesCursor, onlyPosition, type Position, type Positions } from './position.js';
 import { changeOf, type RowChange } from './row-change.js';
+import { rowMatcherOf } from './row-matcher.js';
 import type { ShardedFeed } from './sharded-feed.js';
 
 /** The part of an operation's context that subscriptions to changes use. */
 export interface ChangesContext {
   readonly changes: { readonly home: ChangeFeed; readonly sharded: ShardedFeed | null };
+  /** Replaces `after` for a subscription that has begun with an earlier declaration. */
+  readonly resumeAfter?: Position | Positions | null;
   readonly identity: { readonly permissions: ReadonlySet<string> };
 }
 
@@ -50,18 +52,25 @@ export function addChanges(schema: GraphQLSchema, declared: readonly Space[]): G
 
 const fieldsOf = (schema: GraphQLSchema, type: string) => assertObjectType(schema.getType(type)).getFields();
 
-function subscribe(space: Space, { after, filter }: ChangesArgs, { changes, identity }: ChangesContext) {
+function subscribe(space: Space, { after, filter }: ChangesArgs, context: ChangesContext) {
+  const { changes, identity, resumeAfter } = context;
+  const { matches, prepare } = rowMatcherOf(space, parseFilter(space, filter, null));
   const visible = {
     space,
     fields: space.fields.filter(
       ({ permission }) => permission === null || identity.permissions.has(permission),
     ),
-    matches: matcherOf(space, parseFilter(space, filter, null)),
+    matches,
   };
-  const position = after == null ? null : decodeChangesCursor(space, after);
+  const position = resumeAfter ?? (after == null ? null : decodeChangesCursor(space, after));
   return changes.sharded !== null && space.shardingKey !== null
-    ? changes.sharded.subscribe(space, position, (entry, all) => changeOf(entry, visible, all))
-    : changes.home.subscribe(space, position && onlyPosition(position), (entry) => changeOf(entry, visible));
+    ? changes.sharded.subscribe(space, position, (entry, all) => changeOf(entry, visible, all), prepare)
+    : changes.home.subscribe(
+        space,
+        position && onlyPosition(position),
+        (entry) => changeOf(entry, visible),
+        prepare,
+      );
 }
 
 const defineKind = (name: string): string => `
@@ -88,7 +97,10 @@ type ${name} {
   id: ID!
   "The ${names.one} after the change. Null for REMOVED."
   ${names.changedRow}: ${names.type}
-  "The ${names.one} before the change. Null for ADDED."
+  """
+  The ${names.one} before the change. Null for ADDED. Do not select its \`id\` with a normalized cache, such as that of
+  Apollo Client: the cache would overwrite the current values with these. The change has the same \`id\`.
+  """
   previous: ${names.type}
 }
 

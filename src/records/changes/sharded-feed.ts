@@ -7,8 +7,15 @@ import { positionsOf } from '../sharded/list-positions.js';
 import type { Space } from '../space.js';
 import { ChangeFeed } from './feed.js';
 import { MergedLogs } from './merge.js';
-import { beginning, CursorExpiredError, type Position, type Positions } from './position.js';
-import { parseSegment } from './read-segment.js';
+import {
+  beginning,
+  CursorExpiredError,
+  DeclarationReplacedError,
+  type Position,
+  type Positions,
+} from './position.js';
+import { parseSegment, type LogSource } from './read-segment.js';
+import type { PrepareRow } from './row-matcher.js';
 import type { Entry } from './segment.js';
 
 /** Longer than an election, and than a gateway needs to notice a saved config.yaml. */
@@ -18,13 +25,15 @@ const waitLimitMs = 10_000;
 export class ShardedFeed {
   readonly #buckets: BucketRouter;
   readonly #clock: Clock;
+  readonly #isReplaced: LogSource['isReplaced'];
   readonly #feeds = new WeakMap<Shard, ChangeFeed>();
   /** Reads in flight, which subscribers without a cursor share. */
   readonly #ends = new Map<Space, Promise<Positions>>();
 
-  constructor(buckets: BucketRouter, clock: Clock) {
+  constructor(buckets: BucketRouter, clock: Clock, isReplaced?: LogSource['isReplaced']) {
     this.#buckets = buckets;
     this.#clock = clock;
+    this.#isReplaced = isReplaced;
   }
 
   /** Like `ChangeFeed.subscribe`. Without `Positions`, it first needs all buckets, and can reject like a list. */
@@ -32,8 +41,11 @@ export class ShardedFeed {
     space: Space,
     after: Position | Positions | null,
     eventOf: (entry: Entry, positions: Positions) => T | null,
+    prepare?: PrepareRow,
   ): ClosableGenerator<T> {
-    const merged = new MergedLogs((shard, position) => this.#open(space, shard, position));
+    const merged = new MergedLogs((shard, position) =>
+      this.#open(shard, (feed) => feed.subscribe(space, position, (entry) => entry, prepare)),
+    );
     merged.start(this.#startOf(space, after));
     async function* follow(): ClosableGenerator<T> {
       try {
@@ -41,6 +53,10 @@ export class ShardedFeed {
           const event = eventOf(entry, merged.positions);
           if (event !== null) yield event;
         }
+      } catch (error) {
+        throw error instanceof DeclarationReplacedError
+          ? new DeclarationReplacedError(merged.positions)
+          : error;
       } finally {
         merged.close();
       }
@@ -52,11 +68,9 @@ export class ShardedFeed {
     );
   }
 
-  #open(space: Space, name: string, after: Position): ClosableGenerator<Entry> {
+  #open(name: string, subscribe: (feed: ChangeFeed) => ClosableGenerator<Entry>): ClosableGenerator<Entry> {
     const { shards } = this.#buckets;
-    const opened = waitForShard(shards, name).then(
-      (shard) => shard && this.#feedOf(shard).subscribe(space, after, (entry) => entry),
-    );
+    const opened = waitForShard(shards, name).then((shard) => shard && subscribe(this.#feedOf(shard)));
     const fail = (error: unknown): never => {
       throw findShard(shards, name) === undefined ? new CursorExpiredError() : error;
     };
@@ -69,7 +83,12 @@ export class ShardedFeed {
   #feedOf(shard: Shard): ChangeFeed {
     const feed =
       this.#feeds.get(shard) ??
-      new ChangeFeed({ replicaSet: shard.replicaSet, clock: this.#clock, isShard: true });
+      new ChangeFeed({
+        replicaSet: shard.replicaSet,
+        clock: this.#clock,
+        isShard: true,
+        isReplaced: this.#isReplaced,
+      });
     this.#feeds.set(shard, feed);
     return feed;
   }

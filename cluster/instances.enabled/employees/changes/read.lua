@@ -2,9 +2,12 @@
 -- from the number `from` on, or else the newest; and the `entries` after it. The gateway compares `start` with its cursor.
 -- If `from` is the newest number, the call first waits for a commit, for up to `wait` seconds.
 -- A gateway that follows links adds `buckets = true`; without `from`, it gets the readable buckets.
+-- With `changes = {tests}`, a list of {field, conditions, text}, the reply has only `matches`: true for each text that does.
 local buckets = require('sharding.buckets')
+local conditions = require('records.conditions')
 local consistency = require('records.consistency')
 local coverage = require('sharding.coverage')
+local fiber = require('fiber')
 local garbage = require('records.garbage')
 local leadership = require('replicaset.leadership')
 local log = require('changes.log')
@@ -22,7 +25,7 @@ local LIMITS = {entries = 500, bytes = 2 ^ 20}
 local MAX_WAIT = 5
 
 local REQUEST = validation.set({'space', 'changes', 'buckets'})
-local CHANGES = validation.set({'from', 'wait'})
+local CHANGES = validation.set({'from', 'wait', 'tests'})
 
 local function parse(request)
     validation.check_keys(request, REQUEST, 'a read')
@@ -66,7 +69,22 @@ local function read_entries(request)
     return {status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), bytes = bytes, buckets = readable}
 end
 
+-- The ICU of a gateway can differ from that of the nodes, so only they know what a list would have.
+local function match_texts(request)
+    local space, matches = parse(request), {}
+    for i, test in ipairs(request.changes.tests) do
+        local field = (space.by_name or {})[test[1]] or validation.refuse('%s in a filter', test[1])
+        matches[i] = conditions.matches(conditions.compile(space, field, test[2]), test[3])
+        fiber.yield()
+    end
+    return {status = 'ok', matches = matches}
+end
+
 local function read(request)
+    if request.changes.tests ~= nil then
+        local reply, refusal = validation.parse(match_texts, request)
+        return reply or refusal
+    end
     local newest, changes = recorder.position(request.space), request.changes
     if newest ~= nil and newest[1] == changes.from and changes.wait ~= nil and leadership.may_write() then
         recorder.wait(request.space, math.min(changes.wait, MAX_WAIT))
