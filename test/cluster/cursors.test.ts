@@ -138,9 +138,9 @@ async function expectNoFault(query: string, variables: object): Promise<void> {
     .catch((error: unknown) => error);
   if (failure === null) return;
   const codes = failure instanceof GraphQLFailure ? failure.codes : [failure];
-  expect(new Set(codes), JSON.stringify(Object.values(variables).map((text) => decodeList(text)))).toEqual(
-    new Set(['BAD_USER_INPUT']),
-  );
+  // Tarantool 2.6 lacks some UUIDs.
+  const faults = codes.filter((code) => code !== 'BAD_USER_INPUT' && code !== 'NOT_AVAILABLE');
+  expect(faults, JSON.stringify(Object.values(variables).map((text) => decodeList(text)))).toEqual([]);
 }
 
 test.each(['items', 'twins', 'pairs'])('no cursor of a page of %s causes an internal error', async (list) => {
