@@ -43,6 +43,8 @@ export interface Gateway {
    */
   readonly reload: (cluster: ClusterDefinition, reloadNodes: () => Promise<void>) => Promise<void>;
   readonly importedFiles: ImportedFiles;
+  /** About the operations that were loaded last. */
+  readonly operationWarnings: ReadonlySet<string>;
   /** Resolves when requests are accepted, which can be before there is a leader. Rejects with OperatorError and cleans up. */
   start(): Promise<{ readonly url: string }>;
   /** Finishes the requests in flight, then closes the connections to the nodes. Returns the same promise on every call. */
@@ -69,7 +71,12 @@ export async function createGateway(
   const isLocal = accessModeOf(settings) === 'loopback-only';
   const clock = systemClock;
   const importedFiles = new ImportedFiles();
-  const operations = await loadOperations(cluster, importedFiles);
+  const operationWarnings = new Set<string>();
+  const load = (project: ClusterDefinition) => {
+    operationWarnings.clear();
+    return loadOperations(project, { imported: importedFiles, warn: (text) => operationWarnings.add(text) });
+  };
+  const operations = await load(cluster);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
   const shards = new OpenShards({
     ...settings,
@@ -135,15 +142,13 @@ export async function createGateway(
     shards,
     readConfigAgain: () => configWatcher.checkNow(),
     importedFiles,
+    operationWarnings,
     reload: async (next, reloadNodes) => {
-      await server.api.replace(
-        { spaces: next.spaces, operations: await loadOperations(next, importedFiles) },
-        reloadNodes,
-      );
+      await server.api.replace({ spaces: next.spaces, operations: await load(next) }, reloadNodes);
       metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
     },
     start: async () => {
-      for (const warning of accessWarnings) logger.warn(warning);
+      for (const warning of [...accessWarnings, ...operationWarnings]) logger.warn(warning);
       if (tracing !== null) releases.push(() => tracing.stop());
       releases.push(() => shards.stop());
       shards.start();

@@ -12,9 +12,10 @@ const line = parseCommandLine(process.argv.slice(2));
 switch (line.kind) {
   case 'run':
     await runCommand((shutdown) => commands[line.command].run(shutdown, line));
-    // A pending DNS lookup would keep the process alive.
-    if (line.command === 'serve') process.exit();
-    break;
+    // `serve` has flushed its log, for a limited time: its reader can be stalled.
+    if (line.command !== 'serve') await Promise.all([process.stdout, process.stderr].map(flush));
+    // A pending DNS lookup, or a timer or socket of the project's operations, would keep the process alive.
+    process.exit();
   case 'help':
     process.stdout.write(`${renderHelp(await readVersion())}\n`);
     break;
@@ -27,6 +28,11 @@ switch (line.kind) {
     break;
   default:
     line satisfies never;
+}
+
+/** `process.exit` drops what a pipe has not taken yet. */
+function flush(stream: NodeJS.WriteStream): Promise<unknown> {
+  return new Promise((resolve) => stream.write('', resolve));
 }
 
 async function readVersion(): Promise<string> {

@@ -1,4 +1,4 @@
-import { readdir, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../config/cluster-config.js';
@@ -6,6 +6,7 @@ import { type Configuration, validateConfiguration } from '../config/configurati
 import { messageOf } from '../errors.js';
 import type { Gateway } from '../gateway.js';
 import { operationsFolderOf } from '../operations/load.js';
+import { findSources } from '../operations/sources.js';
 import { writeSpaceTypes } from '../operations/space-types.js';
 import { type ObservedShards, viewsOf } from '../shards/observed-shards.js';
 import type { Terminal } from '../terminal.js';
@@ -14,7 +15,7 @@ import { NodeReloader } from './node-reloader.js';
 /** A save is noticed within two intervals. */
 const intervalMs = 150;
 
-export type ReloadableGateway = Pick<Gateway, 'reload' | 'importedFiles'>;
+export type ReloadableGateway = Pick<Gateway, 'reload' | 'importedFiles' | 'operationWarnings'>;
 
 interface ProjectWatcherOptions {
   readonly configuration: Configuration;
@@ -44,7 +45,8 @@ export class ProjectWatcher {
 
   /** Resolves after the signal. */
   async run(): Promise<void> {
-    const { signal } = this.#options;
+    const { signal, configuration } = this.#options;
+    this.#warn(configuration.cluster);
     let last = await readVersion(this.#options);
     let handled = last.changedAt < performance.timeOrigin ? last.id : null;
     while (await delay(intervalMs, true, { signal }).catch(() => false)) {
@@ -74,7 +76,8 @@ export class ProjectWatcher {
       await writeSpaceTypes(cluster).catch((error: unknown) => this.#say('yellow', messageOf(error)));
       await gateway.reload(cluster, () => this.#nodes.apply(cluster, text));
       this.#refusal = null;
-      this.#report(cluster);
+      this.#warn(cluster);
+      this.#say('green', `Reloaded ${dirname(path)}`);
     } catch (error) {
       const message = `${messageOf(error)}\nNot reloaded: the last good version is still served`;
       if (message !== this.#refusal?.message) this.#say('yellow', message);
@@ -82,10 +85,11 @@ export class ProjectWatcher {
     }
   }
 
-  #report({ path, warnings }: ClusterDefinition): void {
+  /** Prints the new warnings. */
+  #warn(cluster: ClusterDefinition): void {
+    const warnings = [...cluster.warnings, ...this.#options.gateway.operationWarnings];
     for (const warning of warnings) if (!this.#warnings.includes(warning)) this.#say('yellow', warning);
     this.#warnings = warnings;
-    this.#say('green', `Reloaded ${dirname(path)}`);
   }
 
   #clusterState(): string {
@@ -100,10 +104,6 @@ export class ProjectWatcher {
   }
 }
 
-/** Neither the swap files and backups of editors, nor what `writeSpaceTypes` generates. */
-const isSource = (path: string): boolean =>
-  /(?<!\.d)\.(?:[cm]?[jt]s|json)$/.test(path) && !/(?:^|\/)(?:\.|node_modules\/|tsconfig\.json$)/.test(path);
-
 /** Written at the end of an installation of packages. */
 const packageLists = ['package.json', 'node_modules/.package-lock.json'];
 
@@ -112,13 +112,12 @@ async function readVersion({
   configuration: { cluster },
   gateway,
 }: ProjectWatcherOptions): Promise<{ readonly id: string; readonly changedAt: number }> {
-  const folder = operationsFolderOf(cluster);
-  const names = await readdir(folder, { recursive: true }).catch(() => []);
+  const sources = await findSources(operationsFolderOf(cluster)).catch(() => new Map<string, string>());
   const paths = [
     cluster.path,
     ...packageLists.map((name) => join(dirname(cluster.path), name)),
     ...gateway.importedFiles.findChanged(),
-    ...names.filter(isSource).map((name) => join(folder, name)),
+    ...sources.values(),
   ].toSorted();
   const files = await Promise.all(paths.map((path) => stat(path).catch(() => null)));
   return {

@@ -1,11 +1,12 @@
-import { readdir } from 'node:fs/promises';
+import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { messageOf, OperatorError } from '../errors.js';
+import { asError, OperatorError } from '../errors.js';
 import type { Space } from '../records/space.js';
 import type { Operation } from './api.js';
 import { parseOperation, type OwnOperation } from './declaration.js';
 import type { ImportedFiles } from './imported-files.js';
-import type { ProjectModules } from './modules.js';
+import { ProjectImporter } from './importer.js';
+import { findSources } from './sources.js';
 import { findNameConflicts } from './type-defs.js';
 
 /** The absolute path of a config.yaml, and its spaces. */
@@ -17,68 +18,103 @@ export interface Project {
 export const operationsFolderOf = ({ path }: Pick<Project, 'path'>): string =>
   join(dirname(path), 'operations');
 
+interface LoadOptions {
+  readonly imported?: ImportedFiles;
+  /** Called for each thing that is not served, and does not prevent the others. */
+  readonly warn?: (warning: string) => void;
+}
+
+type Declared = Operation & { readonly origin: Error };
+
+/** An operation in the exports of a file. `name` has dots if it is inside of an exported object. */
+type Found = Declared & { readonly name: string; readonly place: string };
+
+/** For top-level `await`: enough to connect to another service. */
+const loadTimeoutMs = 30_000;
+
 /**
  * Runs the files in operations/ beside config.yaml, again with each call, and resolves to the operations that they export. Writes
  * nothing. Rejects with OperatorError, which has every mistake with its file and line.
  */
 export async function loadOperations(
   project: Project,
-  imported?: ImportedFiles,
+  { imported, warn = () => {} }: LoadOptions = {},
 ): Promise<readonly OwnOperation[]> {
-  const files = await findSources(operationsFolderOf(project));
-  if (files.length === 0) return [];
-  // Only a project with operations loads the compiler.
-  const modules = new (await import('./modules.js')).ProjectModules(dirname(project.path), imported);
-  const results = files.flatMap((file) => loadFile(file, modules, project.spaces));
-  const valid = results.filter((each) => typeof each !== 'string');
-  // A file can export an operation of another file again.
-  const operations = valid.filter(
-    (one) => one === valid.find(({ name, origin }) => name === one.name && origin === one.origin),
+  const sources = await findSources(operationsFolderOf(project));
+  if (sources.size === 0) return [];
+  const importer = new ProjectImporter(await realpath(dirname(project.path)), sources, imported);
+  const found: Found[] = [];
+  const problems: string[] = [];
+  for (const file of sources.keys()) {
+    const result = await loadFile(file, importer);
+    if (typeof result !== 'string') found.push(...result);
+    // It can be a component for a browser, which only a bundler can load.
+    else if (file.endsWith('x')) warn(`${result}; the file is skipped`);
+    else problems.push(result);
+  }
+  const served = found.filter(({ name }) => !name.includes('.'));
+  for (const { name, place, origin } of distinct(found))
+    if (!served.some((each) => each.origin === origin))
+      warn(`${place}: ${name} is not served: export the operation itself, not an object that has it`);
+
+  const results = distinct(served).flatMap<OwnOperation | string>((each) =>
+    each.name === 'default'
+      ? `${each.place}: an operation needs a name: export const name = …`
+      : parseOperation(each, project.spaces),
   );
-  const problems = new Set([
+  const operations = results.filter((each) => typeof each !== 'string');
+  problems.push(
     ...results.filter((each) => typeof each === 'string'),
     ...findNameConflicts(operations, project.spaces),
-  ]);
-  if (problems.size > 0) throw new OperatorError('Invalid operations', [...problems]);
+  );
+  if (problems.length > 0) throw new OperatorError('Invalid operations', [...new Set(problems)]);
   return operations;
 }
 
-/** Hidden files, which editors create beside an open one, packages, declarations and tests. */
-const ignored = /^[.#]|^node_modules$|\.(d|test|spec)\.[cm]?[jt]s$/;
+/** A file can export an operation of another file again. */
+const distinct = (all: readonly Found[]): Found[] =>
+  all.filter((one) => one === all.find(({ name, origin }) => name === one.name && origin === one.origin));
 
-async function findSources(folder: string): Promise<string[]> {
-  const entries = await readdir(folder, { withFileTypes: true }).catch((cause: unknown) => {
-    if (Object(cause).code === 'ENOENT') return [];
-    throw new OperatorError('Cannot read the operations', [messageOf(cause)], { cause });
+/** Resolves to the operations of a file, or to its mistake. Other exports are left to the files that import them. */
+async function loadFile(file: string, importer: ProjectImporter): Promise<Found[] | string> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise((_, reject) => {
+    timer = setTimeout(reject, loadTimeoutMs, `an await has not ended within ${loadTimeoutMs / 1000} s`);
   });
-  const files: string[] = [];
-  for (const entry of entries.filter(({ name }) => !ignored.test(name))) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) files.push(...(await findSources(path)));
-    else if (/\.[cm]?[jt]s$/.test(path)) files.push(path);
+  try {
+    const exported = await Promise.race([importer.import(file), timeout]);
+    return [...operationsIn(exported)].map(([path, operation]) => ({
+      ...operation,
+      name: path.join('.') || 'default',
+      place: importer.placeOf(operation.origin, file),
+    }));
+  } catch (thrown) {
+    const error = asError(thrown);
+    return `${importer.placeOf(error, file)}: ${error.message.split('\n', 1)[0]}`;
+  } finally {
+    clearTimeout(timer);
   }
-  return files.toSorted();
 }
 
-const isOperation = (value: unknown): value is Operation & { readonly origin: Error } =>
-  Object(value).origin instanceof Error;
+const isOperation = (value: object): value is Declared =>
+  Object.getOwnPropertyDescriptor(value, 'origin')?.value instanceof Error;
 
-/** The operations of a file, and its problems. Other exports are left to the files that import them. */
-function loadFile(
-  file: string,
-  modules: ProjectModules,
-  spaces: readonly Space[],
-): (OwnOperation | string)[] {
-  try {
-    const exported = modules.load(file);
-    const entries = Object.entries(isOperation(exported) ? { default: exported } : Object(exported));
-    return entries.flatMap<OwnOperation | string>(([name, value]) => {
-      if (!isOperation(value)) return [];
-      const place = modules.placeOf(value.origin, file);
-      if (name === 'default') return `${place}: an operation needs a name: export const name = …`;
-      return parseOperation({ ...value, name, place }, spaces);
-    });
-  } catch (error) {
-    return [messageOf(error)];
-  }
+/** An export can be a client of another service, with a large graph of objects behind it. */
+const maxDepth = 4;
+
+function* operationsIn(
+  value: unknown,
+  path: readonly string[] = [],
+): Iterable<[readonly string[], Declared]> {
+  if (typeof value !== 'function' && (typeof value !== 'object' || value === null)) return;
+  if (isOperation(value)) yield [path, value];
+  else if (path.length < maxDepth && !ArrayBuffer.isView(value))
+    for (const [key, inner] of entriesOf(value, path)) yield* operationsIn(inner, [...path, String(key)]);
+}
+
+/** Calls only the getters of modules: those of other objects can throw, or have effects. */
+function entriesOf(value: object, path: readonly string[]): Iterable<readonly [unknown, unknown]> {
+  if (value instanceof Map || value instanceof Set) return [...value.values()].entries();
+  if (path.length === 0 || '__esModule' in value) return Object.entries(value);
+  return Object.keys(value).map((key) => [key, Object.getOwnPropertyDescriptor(value, key)?.value]);
 }

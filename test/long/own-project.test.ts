@@ -82,13 +82,13 @@ describe.each([
   });
   afterAll(() => rm(root, { recursive: true }));
 
-  test('installs the package and the 12 that it includes, without warnings', async () => {
+  test('installs the package and the 13 that it includes, without warnings', async () => {
     const warnings = (await run(install)).match(/^npm warn .*/gim) ?? [];
     // What npm says about every git URL, and its `prepare`.
     const isAboutGit = (line: string) => install === fromGit && /integrity|install-scripts/.test(line);
     expect(warnings.filter((line) => !isAboutGit(line))).toEqual([]);
     const lock = await read('package-lock.json');
-    expect(lock.match(/"node_modules\//g)).toHaveLength(13);
+    expect(lock.match(/"node_modules\//g)).toHaveLength(14);
     expect(lock).not.toContain('hasInstallScript');
   });
 

@@ -29,7 +29,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^(tarantool-driver|msgpackr)$/, ['src/tarantool']],
   [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http']],
   [/^@apollo\//, ['src/graphql', 'src/http']],
-  [/^sucrase$/, ['src/operations']],
+  [/^jiti$/, ['src/operations']],
   [/^jose$/, ['src/auth']],
   [/^type-graphql$/, ['src/records', 'src/leadership', 'src/graphql']],
   [/^(pino|prom-client|@opentelemetry\/.*)$/, ['src/observability', 'src/gateway.ts']],

@@ -1,28 +1,43 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { buildGatewaySchema, printGatewaySchema } from '../../../src/graphql/build-schema.js';
+import { ImportedFiles } from '../../../src/operations/imported-files.js';
 import { loadOperations } from '../../../src/operations/load.js';
 import { writeSpaceTypes } from '../../../src/operations/space-types.js';
 import { declare, spaces } from '../../support/spaces.js';
 
 let folder: string;
+let imported: ImportedFiles;
+let warnings: string[];
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'project (1) '));
+  [imported, warnings] = [new ImportedFiles(), []];
+  folder = mkdtempSync(join(tmpdir(), 'project (1) ?#%41 '));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const project = () => ({ path: join(folder, 'config.yaml'), spaces });
 
-/** Saves files in operations/, and resolves to the result of each query. */
-async function load(files: Readonly<Record<string, string>>): Promise<object> {
+const pathOf = (name: string): string => join(folder, 'operations', name);
+
+function save(files: Readonly<Record<string, string | Buffer>>): void {
   for (const [name, text] of Object.entries(files)) {
-    const path = join(folder, 'operations', name);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text);
+    mkdirSync(dirname(pathOf(name)), { recursive: true });
+    writeFileSync(pathOf(name), text);
   }
-  return Object.fromEntries((await loadOperations(project())).map(({ name, run }) => [name, run()]));
+}
+
+function link(name: string, target: string): void {
+  mkdirSync(dirname(pathOf(name)), { recursive: true });
+  symlinkSync(pathOf(target), pathOf(name));
+}
+
+/** Saves files in operations/, and resolves to the result of each query. */
+async function load(files: Readonly<Record<string, string | Buffer>>): Promise<object> {
+  save(files);
+  const operations = await loadOperations(project(), { imported, warn: (text) => warnings.push(text) });
+  return Object.fromEntries(await Promise.all(operations.map(async ({ name, run }) => [name, await run()])));
 }
 
 const head = "import { mutation, query, t, type Row } from 'employee-gateway';\r\n";
@@ -47,10 +62,135 @@ test('files are found and import each other, in every module format', async () =
   expect(results).toEqual({ a: ['string', 'string', 'string', 7], b: 2, c: [3, 4] });
 });
 
-test('a saved file is loaded again, also if it is only imported', async () => {
-  expect(await load({})).toEqual({});
-  await load({ 'a.ts': `${queryOf('a', 'x')} import x from '../x';`, '../x.js': 'export default 1;' });
-  expect(await load({ '../x.js': 'export default 2;' })).toEqual({ a: 2 });
+test.each([
+  ['x.ts', 'export default '],
+  ['x.js', 'export default '],
+  ['x.mjs', 'export default '],
+  ['x.js', 'module.exports = '],
+  ['x.cjs', 'module.exports = '],
+  ['x.cts', 'export = '],
+  ['x.json', ''],
+])('%s with "%s" is watched and loaded again, also in a linked package', async (name, start) => {
+  const version = (n: number) => ({ [`../${name}`]: start + n, [`../packages/shop/${name}`]: start + n });
+  const type = start.startsWith('export default') ? 'module' : 'commonjs';
+  link('../node_modules/shop', '../packages/shop');
+  const first = await load({
+    ...version(1),
+    '../package.json': JSON.stringify({ type }),
+    '../packages/shop/package.json': JSON.stringify({ type, main: name }),
+    'a.ts': `${queryOf('a', '[x, y]')} import x from '../${name}'; import y from 'shop';`,
+  });
+  expect(first).toEqual({ a: [1, 1] });
+  for (const file of Object.keys(version(1))) rmSync(pathOf(file));
+  expect(imported.findChanged()).toEqual(expect.arrayContaining(Object.keys(version(1)).map(pathOf)));
+  expect(await load(version(2))).toEqual({ a: [2, 2] });
+});
+
+test.each([
+  [
+    'its own require',
+    "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url); export default require('node:path').sep.length;",
+  ],
+  [
+    'other names of CommonJS',
+    'const module = 1, exports = 0, __filename = 0; export default module + exports + __filename;',
+  ],
+  [
+    'import.meta as a value',
+    "const { url, resolve } = import.meta; export default Number(resolve('./x.ts') === url);",
+  ],
+  ['a text that looks like code', "export default Number('import.meta.url'.length === 15);"],
+  ['top-level await', 'export default await Promise.resolve(1);'],
+  ['import attributes', "import one from './one.json' with { type: 'json' }; export default one;"],
+  [
+    'a decorator',
+    'const one = (it) => { it.value = 1; }; @one class A { static value: number; } export default A.value;',
+  ],
+  ['a namespace and an enum', 'namespace A { export enum B { zero, one } } export default A.B.one;'],
+  ['a cast in angle brackets', 'export default <number>1;'],
+  [
+    'import and require',
+    "import { sep } from 'path'; import one = require('./one.json'); module.exports = one * sep.length;",
+  ],
+  ['sloppy CommonJS', 'with ({ one: 1 }) module.exports = one; return;'],
+  ['UTF-16', Buffer.from('\uFEFFexport default 1;', 'utf16le')],
+])('a file with %s loads', async (_, text) => {
+  const files = { '../x.ts': text, '../one.json': '1', 'a.ts': `${queryOf('a', 'x')} import x from '../x';` };
+  expect(await load(files)).toEqual({ a: 1 });
+});
+
+test('exports are live, also in a cycle, and complete for concurrent imports', async () => {
+  const results = await load({
+    'a.ts': `${queryOf('a', '[count, increment(), count]')} import { count, increment } from '../counter';
+      export const step = 2;`,
+    '../counter.ts': `import { step } from './operations/a'; export let count = 0;
+      export const increment = () => (count += step);`,
+    'b.ts': queryOf('b', "Promise.all([1, 2].map(async () => (await import('../lazy')).value))"),
+    '../lazy.ts': "import { sep } from 'node:path'; export const value = sep;",
+  });
+  expect(results).toEqual({ a: [0, 2, 2], b: ['/', '/'] });
+});
+
+test('a package with top-level await loads, also by import()', async () => {
+  const results = await load({
+    'a.ts': `${queryOf('a', '[slow, named]')} import slow, { named } from 'slow';`,
+    'b.cjs':
+      "const { query, t } = require('employee-gateway'); exports.b = query({ returns: t.int }, async () => (await import('later')).default);",
+    '../node_modules/slow/package.json': '{ "type": "module", "exports": "./index.js" }',
+    '../node_modules/slow/index.js': 'export default await 1; export const named = 2;',
+    '../node_modules/later/package.json': '{ "exports": "./index.mjs" }',
+    '../node_modules/later/index.mjs': "import slow from 'slow'; export default slow + 2;",
+  });
+  expect(results).toEqual({ a: [1, 2], b: 3 });
+});
+
+test('an installed package runs once, although it looks like an ES module', async () => {
+  const files = {
+    'a.ts': `${queryOf('a', 'next()')} import { next } from 'counter';`,
+    '../node_modules/counter/index.js':
+      "/* import { next } from 'counter' */ let n = 0; Object.assign(exports, { next: () => ++n });",
+  };
+  expect([await load(files), await load(files)]).toEqual([{ a: 1 }, { a: 2 }]);
+});
+
+test('linked folders and files with JSX are served', async () => {
+  link('linked', '../shared');
+  link('circle', '.');
+  link('c.ts', '../shared/deep/.c.ts');
+  const results = await load({
+    '../shared/a.ts': queryOf('a'),
+    '../shared/deep/.c.ts': `${queryOf('c', 'x')} import x from '../beside';`,
+    '../beside.ts': 'export default 3;',
+    'b.tsx': queryOf('b', '<b />'),
+    '../node_modules/react/jsx-runtime.js': 'exports.jsx = (tag) => tag;',
+  });
+  expect([results, warnings]).toEqual([{ a: 1, b: 'b', c: 3 }, []]);
+});
+
+test('what is not served is named in a warning', async () => {
+  const results = await load({
+    'a.ts': `${queryOf('a')}
+      const b = query({ returns: t.int }, () => 2);
+      export const all = { a, deep: [{ b }], get broken() { throw new Error('Not called'); } };`,
+    'c.ts': "export * as others from '../others';",
+    '../others.ts': queryOf('d'),
+    'page.tsx': "import './page.css';",
+  });
+  expect(results).toEqual({ a: 1 });
+  expect(warnings).toEqual([
+    "operations/page.tsx:1: Cannot find module './page.css'; the file is skipped",
+    'operations/a.ts:3: all.deep.0.b is not served: export the operation itself, not an object that has it',
+    'others.ts:2: others.d is not served: export the operation itself, not an object that has it',
+  ]);
+});
+
+test('a file that waits forever is a mistake', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  vi.stubGlobal('expire', () => vi.runAllTimers());
+  await expect(load({ 'a.ts': 'await new Promise(expire);' })).rejects.toThrow(
+    'operations/a.ts: an await has not ended within 30 s',
+  );
 });
 
 const printWith = async (values: readonly string[]) => {
@@ -81,8 +221,10 @@ test('all mistakes are reported at once, each with its file and line', async () 
     'b.ts': "import './a';",
     'c.js': "\nimport './missing';",
     'd.js': "\nimport 'missing';",
-    'e.ts': 'interface A {\n}\nnothing();',
-    'f.js': '\nawait 1;',
+    'e.ts': "interface A {\n}\nnothing();\nexport const e = { f: 1 };\nexport * from 'node:os';",
+    'f.js': "import { e } from './e';\ne.f;",
+    'f.mjs': "\nimport 'broken';",
+    '../node_modules/broken/index.js': "throw new Error('Broken');",
     'g.ts': queryOf('g', '1', "returns: t.row('staff'), permissions: [], permission: 'all'"),
     'h.ts': queryOf('h', '1', "args: { one: t.row('employees') }, returns: t.number"),
     'i.ts': `${head}export const i = mutation({ returns: t.int }, () => {});`,
@@ -97,7 +239,7 @@ test('all mistakes are reported at once, each with its file and line', async () 
       - operations/c.js:2: Cannot find module './missing'
       - operations/d.js:2: Cannot find module 'missing'
       - operations/e.ts:3: nothing is not defined
-      - operations/f.js:2: await must be inside an async function
+      - operations/f.mjs:2: Broken
       - operations/g.ts:2: g.returns.space: must be one of employees, not staff
       - operations/g.ts:2: g.permission.0: must be one of employees:read, employees:write, salaries:read, cluster:read, cluster:manage, not all
       - operations/g.ts:2: g: Unrecognized key: "permissions"
