@@ -13,7 +13,7 @@ interface _Spaces {
   employees: {
     row: Employee;
     newRow: {
-      id?: number;
+      id?: number | undefined;
       name: string;
       position: string;
       salary: number;

@@ -6,7 +6,13 @@ import { cutTuples } from '../observability/log.js';
 import { MutationOutcomeUnknownError } from '../records/errors.js';
 import { OutcomeUnknownError, TransferUnconfirmedError } from '../replicaset/errors.js';
 import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js';
-import { internalCauseOf, isRetryable, idempotencyKeyExtension, requestIdKey } from './format-error.js';
+import {
+  appliedKey,
+  internalCauseOf,
+  isRetryable,
+  idempotencyKeyExtension,
+  requestIdKey,
+} from './format-error.js';
 import { addInputErrors } from './input-errors.js';
 import type { FieldPermissions } from './permission-table.js';
 import { describeOperation } from '../observability/operation-log.js';
@@ -47,6 +53,9 @@ export function createErrorHandler(
     }
     const repetitionKey = tracker.idempotencyKeys?.repetitionKey ?? null;
     for (const error of errors) {
+      // A copy: the extensions can be those of a cause that other operations share.
+      if (tracker.idempotencyKeys?.applied.has(error.path?.[0] ?? ''))
+        Object.assign(error, { extensions: { ...error.extensions, [appliedKey]: true } });
       if (repetitionKey !== null && isRetryable(error))
         error.extensions[idempotencyKeyExtension] = repetitionKey;
       const unknown = explainUnknownOutcome(error);

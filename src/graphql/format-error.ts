@@ -39,6 +39,9 @@ export const requestIdKey = 'requestId';
 /** The extension of a retryable error: with this key it is safe to repeat the whole operation. */
 export const idempotencyKeyExtension = 'idempotencyKey';
 
+/** The extension of an error that has occurred after the commit of its mutation, whatever its code means elsewhere. */
+export const appliedKey = 'applied';
+
 function maskedErrorOf(error: unknown): PublicError {
   const requestId = error instanceof GraphQLError ? error.extensions[requestIdKey] : undefined;
   return requestId === undefined ? masked : { ...masked, details: { [requestIdKey]: requestId } };
@@ -51,8 +54,11 @@ function maskedErrorOf(error: unknown): PublicError {
 export function formatError(formatted: GraphQLFormattedError, error: unknown): GraphQLFormattedError {
   const { message, code, details } = publicErrorOf(error) ?? maskedErrorOf(error);
   const { locations, path } = formatted;
+  const isApplied = error instanceof GraphQLError && error.extensions[appliedKey] === true;
   return {
-    message,
+    message: isApplied
+      ? `${message.replace('; nothing was applied', '')} (the writes were applied)`
+      : message,
     ...(locations && { locations }),
     ...(path && { path }),
     extensions: {
@@ -60,6 +66,7 @@ export function formatError(formatted: GraphQLFormattedError, error: unknown): G
       ...(isRetryableCode(code) && { retryable: true }),
       ...details,
       ...retryKeyOf(error),
+      ...(isApplied && { [appliedKey]: true }),
     },
   };
 }

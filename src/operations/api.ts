@@ -53,23 +53,30 @@ export const t = {
   input: <Of extends Types>(name: string, fields: Of): Type<Values<Of>> => type('input', { name, fields }),
 } as const;
 
+/** Each key can be omitted, or undefined. */
+type Optional<T> = { readonly [Key in keyof T]?: T[Key] | undefined };
+
 interface Reads<Name extends SpaceName> {
   /** Null if no row has this id. */
   get(id: Id<Name>): Promise<Row<Name> | null>;
   /** The matching rows. Without `first`, rejects if more than 200 match. `after` is the last row of the previous page. */
-  find(options?: {
-    readonly filter?: Part<Name, 'filter'>;
-    readonly orderBy?: Part<Name, 'order'>;
-    readonly descending?: boolean;
-    /** Orders the rows that have equal values, by up to three more fields. */
-    readonly thenBy?: readonly { readonly field: Part<Name, 'order'>; readonly descending?: boolean }[];
-    readonly first?: number;
-    readonly after?: Row<Name> | undefined;
-  }): Promise<Row<Name>[]>;
+  find(
+    options?: Optional<{
+      /** Null or undefined in it throws. Leave out an optional condition: `{ ...(name !== null && { name: { eq: name } }) }`. */
+      filter: Part<Name, 'filter'>;
+      orderBy: Part<Name, 'order'>;
+      descending: boolean;
+      /** Orders the rows that have equal values, by up to three more fields. */
+      thenBy: readonly { readonly field: Part<Name, 'order'>; readonly descending?: boolean | undefined }[];
+      first: number;
+      after: Row<Name>;
+    }>,
+  ): Promise<Row<Name>[]>;
+  /** The filter is that of `find`. */
   count(filter?: Part<Name, 'filter'>): Promise<number>;
 }
 
-type Changes<Name extends SpaceName> = Partial<Omit<Row<Name>, 'id' | Extract<Part<Name, 'key'>, string>>>;
+type Changes<Name extends SpaceName> = Optional<Omit<Row<Name>, 'id' | Extract<Part<Name, 'key'>, string>>>;
 
 /** Writes are applied in their order, in one transaction, after the function has returned. Its reads do not see them. */
 interface Writes<Name extends SpaceName> {
@@ -77,13 +84,15 @@ interface Writes<Name extends SpaceName> {
   /** The mutation changes nothing unless the row still has the `expected` values. */
   update(id: Id<Name>, changes: Changes<Name>, options?: { readonly expected: Changes<Name> }): void;
   remove(id: Id<Name>): void;
+  /** `expected` is compared as in `update`. */
+  remove(id: Id<Name>, options?: { readonly expected: Changes<Name> }): void;
   /** A random id, for a new row that other rows of the same transaction refer to. Only for generated ids and UUIDs. */
   newId(): Id<Name>;
 }
 
 /** All spaces, on the leader and with all fields. Those in `Written` can be changed. */
-export type Database<Written extends SpaceName = never> = {
-  readonly [Name in SpaceName]: Name extends Written ? Reads<Name> & Writes<Name> : Reads<Name>;
+export type Database<Written extends SpaceName = never> = { readonly [Name in SpaceName]: Reads<Name> } & {
+  readonly [Name in Written]: Writes<Name>;
 };
 
 type Permission = Extract<Part<SpaceName, 'permission'>, string> | 'cluster:read' | 'cluster:manage';

@@ -3,17 +3,19 @@ import { GraphQLError } from 'graphql';
 import { BadInputError } from '../errors.js';
 import type { RecordContext } from '../records/context.js';
 import { filterCostOf } from '../records/filter-cost.js';
-import { formatId, parseId, type Id } from '../records/ids.js';
+import type { Id } from '../records/ids.js';
 import { parseExpected, parseNewRow, valuesIn, type Input } from '../records/inputs.js';
 import { keyOf, ordersBy, type OrderBy } from '../records/order.js';
 import { parsePageRequest, readPage } from '../records/page.js';
 import { parseFilter } from '../records/parse-filter.js';
 import { parseReadMode } from '../records/read-mode.js';
+import type { InputAt } from '../records/rejection.js';
 import { hasSerialIds, orderNameOf, type Space } from '../records/space.js';
 import { parseValue } from '../records/values.js';
 import { maxUpdates, type RowWrite } from '../records/writer.js';
 import { maxRows, type OwnOperation } from './declaration.js';
-import { assertKeys, checkFilter, checkRow } from './inputs.js';
+import { InputPaths, type GivenRow } from './input-paths.js';
+import { assertKeys, checkFilter, checkNewRow, checkValues, idOf, withAllArguments } from './inputs.js';
 import { fromPlainRow, toPlainRow } from './values.js';
 
 interface OrderStep {
@@ -30,6 +32,10 @@ interface FindOptions {
   readonly after?: Input;
 }
 
+interface WriteOptions {
+  readonly expected?: Input;
+}
+
 const leader = parseReadMode(null);
 
 /** The reads and writes of one call of a function. */
@@ -37,20 +43,35 @@ export class UnitOfWork {
   /** The `Database` of api.ts. */
   readonly db: object;
   readonly #operation: OwnOperation;
+  readonly #paths: InputPaths;
   readonly #writes: RowWrite[] = [];
+  /** For each of the writes. */
+  readonly #given: GivenRow[] = [];
   #spent = 0;
   #readsInFlight = 0;
 
-  constructor(operation: OwnOperation, context: RecordContext) {
+  constructor(operation: OwnOperation, args: Input, context: RecordContext) {
     const drawId = context.writer.createIdDrawer({ spaces: operation.writes, writes: this.#writes });
-    const methodsOf = (space: Space) => ({
-      ...readsOf(space, context, this.#read.bind(this)),
-      ...writesOf(space, this.#queue.bind(this)),
-      newId: () => drawId(space, () => newIdOf(space)),
-    });
+    const methodsOf = (space: Space) =>
+      withAllArguments(space, {
+        ...readsOf(space, context, { read: this.#read.bind(this), paths: this.#paths }),
+        ...writesOf(space, (values, parse) => this.#queue({ space, values }, parse)),
+        newId: () => drawId(space, () => newIdOf(space)),
+      });
     this.#operation = operation;
+    this.#paths = new InputPaths(operation.args, args);
     this.db = Object.fromEntries(context.spaces.map((space) => [space.name, methodsOf(space)]));
   }
+
+  /** Names an input in a rejection. A retry gets that of the first attempt, which can have had more writes. */
+  readonly inputAt: InputAt = (place, field) => {
+    const {
+      name,
+      writes: [space],
+    } = this.#operation;
+    const row = this.#given[place] ?? (space && { space, values: {} });
+    return field === null || row === undefined ? name : this.#paths.of(row, field);
+  };
 
   /** The writes. @throws TypeError if more can follow, as after `forEach(async …)`: only a part would be applied */
   finish(): readonly RowWrite[] {
@@ -71,26 +92,29 @@ export class UnitOfWork {
     return result;
   }
 
-  #queue(write: RowWrite): void {
+  #queue(row: GivenRow, parse: () => RowWrite): void {
+    const write = this.#paths.parse(row, parse);
     const { name, writes: spaces } = this.#operation;
     if (!spaces.some((space) => space.name === write.space.name))
       throw new TypeError(`${name} must be a mutation that has ${write.space.name} in writes`);
     if (this.#writes.length === maxUpdates)
       throw new BadInputError(name, `would change more than ${maxUpdates} rows`);
     this.#writes.push(write);
+    this.#given.push(row);
   }
 }
 
 function readsOf(
   space: Space,
   context: RecordContext,
-  read: <T>(cost: number, start: () => Promise<T>) => Promise<T>,
+  { read, paths }: { read: <T>(cost: number, start: () => Promise<T>) => Promise<T>; paths: InputPaths },
 ) {
   const { spaces } = context;
   return {
     get: (id: unknown) =>
       read(1, async () => {
-        const row = await context.reader.find(space, idOf(space, id), leader, context);
+        const key = paths.parse({ space, values: { id } }, () => idOf(space, id));
+        const row = await context.reader.find(space, key, leader, context);
         return row && toPlainRow(space, row);
       }),
     find: (options: FindOptions = {}) =>
@@ -138,20 +162,32 @@ function findOrderName(space: Space, name: string): string {
   throw new TypeError(`${space.name} has no index on ${name}`);
 }
 
-function writesOf(space: Space, queue: (write: RowWrite) => void) {
+function writesOf(space: Space, queue: (values: Input, parse: () => RowWrite) => void) {
   const { one } = space.names;
+  const expectedIn = (options: WriteOptions, id: Id) => {
+    assertKeys(options, ['expected'], 'option of a write');
+    return parseExpected(space, checkValues(space, options.expected ?? {}, id), one);
+  };
   return {
     add: (row: Input) =>
-      queue({ space, operation: 'add', row: parseNewRow(space, checkRow(space, row), one) }),
-    update: (id: unknown, given: Input, options: { expected?: Input } = {}) => {
-      assertKeys(options, ['expected'], 'option of update');
-      const changes = valuesIn(space, checkRow(space, given), (value, field) =>
-        parseValue(value, field, `${one}.${field.graphqlName}`),
-      );
-      const expected = parseExpected(space, checkRow(space, options.expected ?? {}));
-      queue({ space, operation: 'update', update: { id: idOf(space, id), changes, expected } });
-    },
-    remove: (id: unknown) => queue({ space, operation: 'remove', id: idOf(space, id) }),
+      queue({ ...row }, () => ({
+        space,
+        operation: 'add',
+        row: parseNewRow(space, checkNewRow(space, row), one),
+      })),
+    update: (given: unknown, values: Input, options: WriteOptions = {}) =>
+      queue({ ...values, id: given }, () => {
+        const id = idOf(space, given);
+        const changes = valuesIn(space, checkValues(space, values, id), (value, field) =>
+          parseValue(value, field, `${one}.${field.graphqlName}`),
+        );
+        return { space, operation: 'update', update: { id, changes, expected: expectedIn(options, id) } };
+      }),
+    remove: (given: unknown, options: WriteOptions = {}) =>
+      queue({ id: given }, () => {
+        const id = idOf(space, given);
+        return { space, operation: 'remove', id, expected: expectedIn(options, id) };
+      }),
   };
 }
 
@@ -161,13 +197,6 @@ function newIdOf(space: Space): number | string {
   if (space.key.length === 1 && space.key[0].type === 'uuid') return randomUUID();
   // A large number would move the sequence of an existing space.
   throw new TypeError(`${space.name} has no random ids`);
-}
-
-function idOf(space: Space, id: unknown): Id {
-  const path = `${space.names.one}.id`;
-  // A text key would accept "undefined".
-  if (id == null && !hasSerialIds(space)) throw new BadInputError(path, 'must not be null');
-  return parseId(space, formatId(id), path);
 }
 
 const limitExceeded = (message: string, limit: string, max: number): Error =>

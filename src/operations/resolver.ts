@@ -14,10 +14,10 @@ import {
   OverloadedError,
   StoppingError,
 } from '../replicaset/errors.js';
-import type { Caller } from './api.js';
+import { OperationError, type Caller } from './api.js';
 import { UnitOfWork } from './database.js';
 import type { OwnOperation } from './declaration.js';
-import { parseArguments, parseResult, toPlainRow } from './values.js';
+import { copyAsJson, parseArguments, parseResult, toPlainRow } from './values.js';
 
 export interface OwnOperationContext extends RecordContext {
   readonly identity: Identity;
@@ -55,23 +55,29 @@ export function resolverOf(
       () => (root === 'Mutation' ? writeCallOf(given, context, info) : null),
       () => parseArguments(operation.args, given),
     );
-    if (call === null) return parseResult(returns, (await run(operation, args, context)).value, path);
+    const work = new UnitOfWork(operation, args, context);
+    if (call === null)
+      return parseResult(returns, (await run(operation, { args, work }, context)).value, path);
     return parseResult(
       { kind: 'nullable', of: returns },
-      await mutate(operation, { ...call, args }, context),
+      await mutate(operation, { ...call, args, work }, context),
       path,
     );
   };
 }
 
+interface Attempt {
+  readonly args: Input;
+  readonly work: UnitOfWork;
+}
+
 async function run(
   operation: OwnOperation,
-  args: Input,
+  { args, work }: Attempt,
   context: OwnOperationContext,
 ): Promise<{ value: unknown; writes: readonly RowWrite[] }> {
   const { subject, permissions } = context.identity;
   const caller: Caller = { subject, has: (permission) => permissions.has(permission) };
-  const work = new UnitOfWork(operation, context);
   // A copy, because the arguments identify a retry.
   const value = await beforeDeadline(
     () => operation.run(structuredClone(args), work.db, caller),
@@ -87,17 +93,18 @@ async function run(
  */
 async function mutate(
   operation: OwnOperation,
-  call: WriteCall & { readonly args: Input },
+  { work, ...call }: WriteCall & Attempt,
   context: OwnOperationContext,
 ): Promise<unknown> {
   const { name: mutation, writes: spaces } = operation;
-  const attempt = await run(operation, call.args, context).catch((error: unknown) => {
+  const attempt = await run(operation, { args: call.args, work }, context).catch((error: unknown) => {
     if (interruptions.some((kind) => error instanceof kind)) throw error;
     return { writes: null, error };
   });
   const { result: rows, bookmark } = await context.writer.transact(spaces, attempt.writes, {
     ...call,
     mutation,
+    inputAt: work.inputAt,
   });
   if (rows === null)
     throw attempt.writes === null ? attempt.error : new IdempotencyKeyReusedError(call.idempotencyKey);
@@ -123,6 +130,7 @@ async function beforeDeadline(
   try {
     return await Promise.race([call(), deadline]);
   } catch (error) {
+    if (error instanceof OperationError) copyAsJson(error, `${place}: the error of ${name}`);
     // Only an Error has a stack with the file and the line.
     throw error instanceof Error ? error : new Error(`${place}: ${name} threw ${String(error)}`);
   } finally {

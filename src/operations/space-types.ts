@@ -16,6 +16,8 @@ const compilerOptions = {
   target: 'ES2023',
   module: 'preserve',
   strict: true,
+  // Refuses undefined as the value of a condition.
+  exactOptionalPropertyTypes: true,
   allowJs: true,
   allowImportingTsExtensions: true,
   skipLibCheck: true,
@@ -110,7 +112,9 @@ function partsOf(space: Space): string[] {
 const namesOf = (fields: readonly SpaceField[]): string[] => fields.map(({ graphqlName }) => graphqlName);
 
 const newValueOf = (space: Space, field: SpaceField): string =>
-  `${field.graphqlName}${isRequired(space, field) ? '' : '?'}: ${typeOf(field)};`;
+  isRequired(space, field)
+    ? `${field.graphqlName}: ${typeOf(field)};`
+    : `${field.graphqlName}?: ${typeOf(field)} | undefined;`;
 
 function filterKeyOf(space: Space, key: FilterKey): string | [] {
   if (key.kind === 'field') return operatorsOf(key.field).length > 0 ? conditionsOf(key.field) : [];

@@ -93,9 +93,19 @@ export function parseResult(shape: Shape, value: unknown, path: string): unknown
       return fromPlainRow(shape.space, object);
     throw new TypeError(`${path} must be a row of ${shape.space.name}`);
   }
+  if (shape.kind === 'scalar' && shape.name === jsonScalar.name) return copyAsJson(value, path);
   if (shape.kind === 'enum' ? shape.names.some((name) => name === value) : isScalar(value, shape.name))
     return value;
   throw new TypeError(`${path} must be of type ${shape.name}`);
+}
+
+/** A value that JSON cannot hold must fail its field now, and not the whole response later. @throws TypeError */
+export function copyAsJson(value: unknown, path: string): unknown {
+  try {
+    return JSON.parse(JSON.stringify(value));
+  } catch (cause) {
+    throw new TypeError(`${path} must be JSON, which has no bigint and no cycle`, { cause });
+  }
 }
 
 const scalars = new Map([...fieldScalars].map((scalar) => [scalar.name, scalar]));

@@ -7,6 +7,7 @@ import type { RecordWriter } from './writer.js';
 
 /** The part of an operation's context that the resolvers of declared spaces use. */
 export interface RecordContext {
+  readonly identity: { readonly permissions: Pick<ReadonlySet<string>, 'has'> };
   readonly deadlineAt: number;
   /** Aborted when the client has disconnected. */
   readonly signal: CancelSignal;

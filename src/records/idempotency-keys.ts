@@ -19,6 +19,8 @@ export function parseIdempotencyKey(value: unknown, field: string): string {
  * mutations, and returns the stored results of the others. All versions of the gateway must derive the same keys.
  */
 export class IdempotencyKeys {
+  /** The response keys of the mutations that the leader has applied. */
+  readonly applied = new Set<string | number>();
   /** From the client, or generated on first use. */
   #operationKey: string | null;
   #isOperationKeyUsed = false;
@@ -59,8 +61,12 @@ export class IdempotencyKeys {
    * Call it first in each mutation, so that a retried operation gets the same keys.
    * @throws BadInputError
    */
-  next(given: string | null | undefined, responseKey: string | number): string {
-    if (given != null) return parseIdempotencyKey(given, 'input.idempotencyKey');
+  next(
+    given: string | null | undefined,
+    responseKey: string | number,
+    field = 'input.idempotencyKey',
+  ): string {
+    if (given != null) return parseIdempotencyKey(given, field);
     const key = (this.#operationKey ??= randomUUID());
     if (this.#isOperationKeyUsed) return `${key}:${responseKey}`;
     this.#isOperationKeyUsed = true;

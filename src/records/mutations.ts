@@ -74,9 +74,17 @@ function checkKey({ idempotencyKey }: Input): void {
 /** The options of a write for a mutation of the client. Call it before anything else in a resolver. */
 export function writeCallOf(
   { idempotencyKey }: { readonly idempotencyKey?: unknown },
-  { idempotencyKeys, repeatableBy, deadlineAt, signal }: RecordContext,
-  { path }: GraphQLResolveInfo,
+  { idempotencyKeys, repeatableBy, deadlineAt, signal, identity }: RecordContext,
+  { path, parentType, fieldName }: GraphQLResolveInfo,
 ): WriteCall {
   const given = typeof idempotencyKey === 'string' ? idempotencyKey : null;
-  return { idempotencyKey: idempotencyKeys.next(given, path.key), repeatableBy, deadlineAt, signal };
+  const isArgument = parentType.getFields()[fieldName]?.args.some(({ name }) => name === 'idempotencyKey');
+  return {
+    idempotencyKey: idempotencyKeys.next(given, path.key, isArgument ? 'idempotencyKey' : undefined),
+    repeatableBy,
+    deadlineAt,
+    signal,
+    permissions: identity.permissions,
+    onApplied: () => idempotencyKeys.applied.add(path.key),
+  };
 }

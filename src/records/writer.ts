@@ -5,7 +5,7 @@ import type { Reply } from '../tarantool/reply.js';
 import { encodeBookmark } from './bookmark.js';
 import { MutationOutcomeUnknownError } from './errors.js';
 import type { Id } from './ids.js';
-import { errorOf } from './rejection.js';
+import { errorOf, type InputAt } from './rejection.js';
 import { parseRows, type Row } from './row.js';
 import type { Space } from './space.js';
 import type { StoredValue } from './stored-value.js';
@@ -17,6 +17,10 @@ export interface WriteCall extends WriteOptions {
   readonly idempotencyKey: string;
   /** The only subject that may retry the write; others get IDEMPOTENCY_KEY_REUSED. Null allows all subjects. */
   readonly repeatableBy: string | null;
+  /** Of the client: an error names only what it may read. The default is all. */
+  readonly permissions?: Pick<ReadonlySet<string>, 'has'>;
+  /** Called when the leader has confirmed the commit, of this attempt or an earlier one. */
+  readonly onApplied?: () => void;
 }
 
 /** By the names in the declaration. */
@@ -44,13 +48,15 @@ export interface RowUpdate extends RowRemoval {
 export type RowWrite = { readonly space: Space } & (
   | { readonly operation: 'add'; readonly row: NewRow }
   | { readonly operation: 'update'; readonly update: RowUpdate }
-  | { readonly operation: 'remove'; readonly id: Id }
+  | ({ readonly operation: 'remove' } & RowRemoval)
 );
 
 /** The call of a mutation that computes its writes. Its name and its arguments identify a retry. */
 export interface ComputedCall extends WriteCall {
   readonly mutation: string;
   readonly args: object;
+  /** The default is the name of the mutation, followed by the field. */
+  readonly inputAt?: InputAt;
 }
 
 /** The result of a write, and its bookmark. */
@@ -82,7 +88,7 @@ export interface WriteSharding {
 export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
 
 interface WriteRequest {
-  /** Only called with sharding. */
+  /** Only called with sharding, or after a rejection. */
   readonly scope: () => WriteScope;
   /** Null for a batch that can have several. */
   readonly space: Space | null;
@@ -119,7 +125,7 @@ export class RecordWriter {
       { space, operation: 'add', arguments: given, scope: () => scopeOf(space, rows) },
       call,
       (reply) => parseRows(space, reply),
-      (index) => rows[index]?.path ?? 'input',
+      inputsAt((index) => rows[index]?.path ?? 'input'),
     );
   }
 
@@ -130,11 +136,9 @@ export class RecordWriter {
   }
 
   /** Resolves to the removed row. */
-  remove(space: Space, { id, expected }: RowRemoval, call: WriteCall): Promise<Written<Row>> {
-    // Older nodes refuse `expected`, even an empty one.
-    const given = Object.keys(expected).length > 0 ? { id, expected } : { id };
-    const scope = () => scopeOf(space, [{ id, expected }]);
-    return this.#write({ space, operation: 'remove', arguments: given, scope }, call, (rows) =>
+  remove(space: Space, removal: RowRemoval, call: WriteCall): Promise<Written<Row>> {
+    const scope = () => scopeOf(space, [removal]);
+    return this.#write({ space, operation: 'remove', arguments: argumentsOf(removal), scope }, call, (rows) =>
       parseOnlyRow(space, rows),
     );
   }
@@ -152,7 +156,7 @@ export class RecordWriter {
       { space, operation: `${verb}_many`, arguments: { items }, scope: () => scopeOf(space, items) },
       call,
       (rows) => parseRows(space, rows),
-      (index) => `input.${space.names.many}[${index}]`,
+      inputsAt((index) => `input.${space.names.many}[${index}]`),
     );
   }
 
@@ -197,7 +201,7 @@ export class RecordWriter {
 
   #writeComputed<T>(
     { space, writes, scope }: { space: Space | null; writes: readonly object[]; scope: WriteScope },
-    { mutation, args, ...call }: ComputedCall,
+    { mutation, args, inputAt = inputsAt(() => mutation), ...call }: ComputedCall,
     parse: (replies: readonly unknown[][]) => T,
   ): Promise<Written<T>> {
     const fingerprintSource = JSON.stringify([mutation, args]);
@@ -206,14 +210,14 @@ export class RecordWriter {
       if (Array.isArray(replies) && replies.every(Array.isArray)) return parse(replies);
       throw new TypeError('A reply to a batch without a list for each write');
     };
-    return this.#write(request, call, parseAll, () => mutation);
+    return this.#write(request, call, parseAll, inputAt);
   }
 
   async #write<T>(
     request: WriteRequest,
-    { idempotencyKey, repeatableBy, deadlineAt, signal = null }: WriteCall,
+    { idempotencyKey, repeatableBy, deadlineAt, signal = null, permissions, onApplied }: WriteCall,
     parse: (rows: unknown) => T,
-    pathAt: (index: number) => string = () => 'input',
+    inputAt = inputsAt(() => 'input'),
   ): Promise<Written<T>> {
     const message = {
       space: request.space?.name ?? null,
@@ -235,12 +239,20 @@ export class RecordWriter {
       throw new MutationOutcomeUnknownError(idempotencyKey, { cause: error });
     }
     if (reply.status === 'rejected') {
-      const idField = (request.operation === 'add' ? request.space?.key[0].graphqlName : null) ?? 'id';
-      throw errorOf(reply, { idempotencyKey, pathAt, idField, maxUpdates });
+      const { operation, scope } = request;
+      throw errorOf(reply, { ...scope(), operation, idempotencyKey, inputAt, maxUpdates, permissions });
     }
-    return { bookmark: bookmarkOf(idempotencyKey, reply), result: parse(reply['rows']) };
+    const result = parse(reply['rows']);
+    // `transact` also stores that a mutation has failed.
+    if (result !== null) onApplied?.();
+    return { bookmark: bookmarkOf(idempotencyKey, reply), result };
   }
 }
+
+const inputsAt =
+  (pathAt: (place: number) => string): InputAt =>
+  (place, field) =>
+    field === null ? pathAt(place) : `${pathAt(place)}.${field}`;
 
 function bookmarkOf(requestId: string, { applied_at: appliedAt, shard }: Reply): string {
   if (typeof appliedAt !== 'number') throw new TypeError('A written reply without its place in the order');
@@ -254,7 +266,7 @@ function scopeOf(space: Space, items: readonly (NewRow | RowUpdate | RowRemoval)
     if ('values' in item) return { space, operation: 'add', row: item };
     return 'changes' in item
       ? { space, operation: 'update', update: item }
-      : { space, operation: 'remove', id: item.id };
+      : { space, operation: 'remove', ...item };
   });
   return { spaces: [space], writes };
 }
@@ -265,8 +277,12 @@ function messageOf(write: RowWrite): object {
   const head = { space: write.space.name, operation: write.operation };
   if (write.operation === 'add')
     return { ...head, arguments: { rows: [withoutTrailingNulls(write.row.values)] } };
-  return { ...head, arguments: write.operation === 'update' ? write.update : { id: write.id } };
+  return { ...head, arguments: write.operation === 'update' ? write.update : argumentsOf(write) };
 }
+
+/** Older nodes refuse `expected`, even an empty one. */
+const argumentsOf = ({ id, expected }: RowRemoval): object =>
+  Object.keys(expected).length > 0 ? { id, expected } : { id };
 
 /** A node that does not have the newest fields yet accepts a row without them. */
 function withoutTrailingNulls(values: readonly StoredValue[]): readonly StoredValue[] {

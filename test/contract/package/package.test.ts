@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -116,6 +116,19 @@ test('the program runs at its path of version 0.1.0 as well', async () => {
 
 test('employee-gateway schema prints the schema that is committed', async () => {
   expect(await packed.run('schema')).toBe(await packed.read('schema.graphql'));
+});
+
+test('it loads operations, and each command exits although they have left a timer', async () => {
+  const project = join(packed.directory, '../project');
+  const config = join(project, 'config.yaml');
+  await mkdir(join(project, 'operations'), { recursive: true });
+  await copyFile(join(packed.directory, 'cluster/instances.enabled/employees/config.yaml'), config);
+  await copyFile(join(packed.directory, 'examples/operations/salaries.ts'), join(project, 'operations/a.ts'));
+  await writeFile(join(project, 'operations/timer.js'), 'setInterval(() => {}, 1000);');
+  const run = (...args: string[]) =>
+    promisify(execFile)(process.execPath, [packed.program, ...args], { cwd: project });
+  expect((await run('schema')).stdout).toContain('raiseSalaries');
+  await run('check', '--settings').catch((error: unknown) => expect(error).toMatchObject({ code: 1 }));
 });
 
 test('employee-gateway serve responds and sends traces without its development dependencies, and ends with code 0', async () => {

@@ -23,6 +23,15 @@ const cluster = useCluster({
         { name: 'value', type: 'any' },
       ],
     };
+    spaces.users = {
+      fields: [
+        { ...id },
+        { name: 'name', type: 'string', unique: true },
+        { name: 'email', type: 'string', unique: true, permission: 'emails:read' },
+        { name: 'team_id', type: 'unsigned', is_nullable: true, references: 'teams' },
+      ],
+      rows: [[24, 'ann', 'ann@example.com']],
+    };
     spaces.numbers = {
       fields: [{ ...id }, { name: 'value', type: 'unsigned' }],
       rows: Array.from({ length: 201 }, (_, index) => [index + 1, 0]),
@@ -69,14 +78,18 @@ beforeAll(async () => {
 });
 afterAll(() => releases.releaseAll());
 
-/** Resolves to the value of the first field, or to the extensions of the first error. */
-async function ask(query: string, { lacks = '', at = url } = {}): Promise<unknown> {
+async function send(query: string, { lacks = '', at = url } = {}) {
   const response = await fetch(`${at}/graphql`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', authorization: lacks },
     body: JSON.stringify({ query }),
   });
-  const { data, errors } = Object(await response.json());
+  return Object(await response.json());
+}
+
+/** Resolves to the value of the first field, or to the extensions of the first error. */
+async function ask(query: string, options: Parameters<typeof send>[1] = {}): Promise<unknown> {
+  const { data, errors } = await send(query, options);
   return errors?.[0].extensions ?? Object.values(data)[0];
 }
 
@@ -159,9 +172,22 @@ test('the cost of a list counts its largest size', async () => {
 });
 
 test.each([
-  ...['throws', 'typo', 'noOperand', 'undeclared', 'unawaited'].map(
-    (how) => `mutation { fail(how: "${how}") }`,
-  ),
+  ...[
+    'throws',
+    'typo',
+    'noOperand',
+    'undeclared',
+    'unawaited',
+    'promisedFilter',
+    'optionOfGet',
+    'optionOfCount',
+    'optionOfAdd',
+    'optionOfRemove',
+    'secondId',
+    'fourthArgument',
+    'otherId',
+    'otherExpectedId',
+  ].map((how) => `mutation { fail(how: "${how}") }`),
   '{ wrongResult }',
 ])('%s is masked, and logged with its line', async (query) => {
   expect(await ask(query)).toMatchObject({ code: 'INTERNAL_SERVER_ERROR' });
@@ -207,4 +233,78 @@ test('a generated mutation gives way to an operation, and each keeps its permiss
   expect(await ask('mutation { removeTeams { isOwn } }', { lacks: 'teams:write' })).toEqual({ isOwn: true });
   expect(await ask(generated, { lacks: 'teams:write' })).toMatchObject({ code: 'FORBIDDEN' });
   expect(await ask(generated)).toMatchObject({ code: 'TEAM_NOT_FOUND' });
+});
+
+test.each([
+  ['refusal', 'TOO_LATE'],
+  ...['details', 'throws', 'bigint', 'cycle', 'missing', 'row'].map((how) => [how, 'INTERNAL_SERVER_ERROR']),
+])('an error after the commit (%s) says so, and fails only its field', async (how, code) => {
+  const { data, errors } = await send(`mutation {
+    failLate(how: "${how}") { json team { title } } removeTeams { isOwn } fail(how: "invalid") }`);
+  expect(data.removeTeams).toEqual({ isOwn: true });
+  expect(errors).toMatchObject([
+    { message: expect.stringContaining('the writes were applied'), extensions: { code, applied: true } },
+    { path: ['fail'] },
+  ]);
+  expect(JSON.stringify(errors[1])).not.toContain('applied');
+  expect(await teams(how)).toEqual({ totalCount: 1 });
+});
+
+test('so do a deadline after the commit, and an error in the payload of a generated mutation', async () => {
+  expect(await ask('mutation { failLate(how: "hangs") { json } }', { at: await serve(2_000) })).toEqual({
+    code: 'DEADLINE_EXCEEDED',
+    applied: true,
+  });
+  const add =
+    'mutation { addTeam(input: { title: "Late" }) { team { employees(first: -1) { totalCount } } } }';
+  expect(await ask(add)).toMatchObject({ code: 'BAD_USER_INPUT', applied: true });
+});
+
+const signUp = (args: string) => `mutation { signUp(${args}) }`;
+const takenEmail = signUp('name: "bob", email: "ann@example.com"');
+const takenName = signUp('name: "ann", email: "bob@example.com"');
+const leave = (email: string, name: string) => `mutation { leave(email: "${email}", name: "${name}") }`;
+
+test.each([
+  [takenEmail, 'emails:read', '24'],
+  [takenEmail, 'users:read', '24'],
+  [takenName, 'users:read', '24'],
+  [leave('ann@example.com', 'bob'), 'emails:read', '24'],
+  [signUp('name: "bob", email: "bob@example.com", teamId: 777'), 'users:read', '777'],
+  ['mutation { addUser(input: { name: "ann", email: "bob@example.com" }) { bookmark } }', 'users:read', '24'],
+])('%s names no row without %s', async (query, lacks, id) => {
+  expect(await ask(query)).toMatchObject({ id });
+  const [{ message, extensions }] = (await send(query, { lacks })).errors;
+  expect(extensions).toMatchObject({ id: null });
+  expect(JSON.stringify([message, extensions])).not.toContain(id);
+});
+
+test('a conflict of a public field names the row, without the permissions of other fields', async () => {
+  expect(await ask(takenName, { lacks: 'emails:read' })).toMatchObject({ code: 'USER_EXISTS', id: '24' });
+});
+
+const invite = (guest: string) => `mutation { invite(guests: [{ name: "eve", email: "e" }, { ${guest} }]) }`;
+
+test.each([
+  [signUp('name: "", email: "b"'), ['name']],
+  [takenName, ['name']],
+  [signUp('name: "ann", email: "ann@example.com", teamId: 777'), ['name', 'email', 'teamId']],
+  [signUp('name: "bob", email: "b", idempotencyKey: ""'), ['idempotencyKey']],
+  [invite('name: "", email: ""'), ['guests[1].name', 'guests[1].email']],
+  [invite('name: "ann", email: "ann@example.com"'), ['guests[1].name', 'guests[1].email']],
+  [leave('ann@example.com', 'bob'), ['user.expected']],
+])('the errors of %s name the inputs %s', async (query, fields) => {
+  expect(await ask(query)).toMatchObject({ field: fields[0], errors: fields.map((field) => ({ field })) });
+});
+
+test('remove compares expected', async () => {
+  const id = await ask(signUp('name: "cy", email: "cy@example.com"'));
+  expect(await ask(leave('cy@example.com', 'other'))).toMatchObject({ code: 'USER_CHANGED', id });
+  expect(await ask(leave('cy@example.com', 'cy'))).toBe(id);
+});
+
+test.each(['noOperand', 'noConditions'])('the log says how to make a condition optional: %s', async (how) => {
+  await ask(`mutation { fail(how: "${how}") }`);
+  expect(log.pop()).toContain('Leave out an optional condition');
+  expect([await ask('{ named }'), await ask('{ named(name: "Nobody") }')]).toEqual([2, 0]);
 });

@@ -1,10 +1,13 @@
-import { readFileSync } from 'node:fs';
-import { expect, expectTypeOf, test } from 'vitest';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, expectTypeOf, onTestFinished, test } from 'vitest';
 import { query, t, type Database, type Row } from '../../../src/operations/api.js';
-import { printSpaceTypes } from '../../../src/operations/space-types.js';
+import { printSpaceTypes, writeSpaceTypes } from '../../../src/operations/space-types.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { exportedNames } from '../../support/exported-names.js';
-import { spaces } from '../../support/spaces.js';
+import { declare, spaces } from '../../support/spaces.js';
 
 const read = (path: string): string => readFileSync(packageRoot + path, 'utf8');
 const page = read('docs/own-operations.md');
@@ -28,4 +31,38 @@ test('the generated types give the compiler the fields of the spaces', async () 
   await expect(printSpaceTypes(spaces)).toMatchFileSnapshot(`${packageRoot}examples/operations/spaces.d.ts`);
   expectTypeOf<Row<'employees'>['salary']>().toEqualTypeOf<number>();
   expectTypeOf<keyof Database['employees']>().toEqualTypeOf<'get' | 'find' | 'count'>();
+});
+
+const checkedFile = `import type { Database } from 'employee-gateway';
+declare const both: Database<'users' | 'teams'>;
+declare const name: string | undefined;
+export const one: Database<'users'> = both;
+export const none: Database = one;
+// @ts-expect-error
+export const more: Database<'users' | 'teams'> = one;
+// @ts-expect-error
+one.teams.remove(1);
+// @ts-expect-error
+none.users.find({ filter: { name: { eq: name } } });
+none.users.find({ filter: { ...(name != null && { name: { eq: name } }) }, first: name?.length });
+one.users.add({ id: name?.length, name: '' });
+one.users.update(1, { name }, { expected: { name } });
+one.users.remove(1, { expected: { name } });
+[1].forEach(one.users.remove);
+`;
+
+test('in a project, a db can be passed on with fewer spaces, and a condition needs a value', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'types-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const name of ['operations', 'node_modules']) mkdirSync(join(folder, name));
+  writeFileSync(join(folder, 'node_modules/employee-gateway.ts'), read('src/operations/api.ts'));
+  writeFileSync(join(folder, 'operations/a.ts'), checkedFile);
+  const fields = [
+    { name: 'id', type: 'unsigned' },
+    { name: 'name', type: 'string' },
+  ];
+  const declared = declare({ users: { fields }, teams: { fields } });
+  await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared });
+  const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, ['-p', 'operations'], { cwd: folder });
+  expect([String(tsc.stdout), tsc.status]).toEqual(['', 0]);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { printSpaceTypes } from '../../../src/operations/space-types.js';
+import { checkNewRow, checkValues, idOf } from '../../../src/operations/inputs.js';
 import { fromPlainRow, toPlainRow } from '../../../src/operations/values.js';
 import { rowClassOf } from '../../../src/records/row.js';
 import { findSpace } from '../../../src/records/space.js';
@@ -18,4 +19,14 @@ test('the generated types have a text as the id of a composite key, and require 
   const types = printSpaceTypes(spaces).replaceAll(/\s+/g, ' ');
   expect(types).toContain('Copy { readonly id: string; readonly bookId: string; readonly id_: number;');
   expect(types).toContain("key: 'bookId' | 'id_'; newRow: { bookId: string; id_: number;");
+});
+
+test('a write can repeat the key of its row, but no other', () => {
+  const copies = findSpace('copies', spaces);
+  const id = idOf(copies, 'a%3Ab:1');
+  const row = { id: 'a%3Ab:1', bookId: 'a:b', id_: 1 };
+  expect([checkValues(copies, row, id), checkNewRow(copies, row)]).toEqual([row, row]);
+  for (const other of [{ id: 'a%3Ab:2' }, { bookId: 'c' }, { id_: 2 }])
+    expect(() => checkValues(copies, other, id)).toThrow('cannot be changed or compared');
+  expect(() => checkNewRow(copies, { id: 'a:1' })).toThrow('gets its id from bookId');
 });

@@ -53,6 +53,16 @@ const mistakes = {
   throws: (db) => db.nothing.get(1),
   typo: (db) => db.employees.find({ filter: { nmae: { eq: 'Ada' } } }),
   noOperand: (db) => db.employees.find({ filter: { name: { eq: undefined } } }),
+  noConditions: (db) => db.employees.count({ name: null }),
+  promisedFilter: (db) => db.employees.count(Promise.resolve({})),
+  optionOfGet: (db) => db.teams.get(1, { fields: ['title'] }),
+  optionOfCount: (db) => db.teams.count({}, { first: 1 }),
+  optionOfAdd: (db) => db.teams.add({ title: 'A' }, { replace: true }),
+  optionOfRemove: (db) => db.teams.remove(1, { cascade: true }),
+  secondId: (db) => db.teams.remove(1, 2),
+  fourthArgument: (db) => db.teams.update(1, {}, {}, { upsert: true }),
+  otherId: (db) => db.teams.update(1, { id: 2 }),
+  otherExpectedId: (db) => db.teams.remove(1, { expected: { id: 2 } }),
   undeclared: (db) => db.employees.remove(1),
   unawaited: (db) => void db.employees.get(1),
   invalid: (db) => db.teams.add({ title: 7 }),
@@ -85,4 +95,55 @@ export const removeTeams = mutation(
   { returns: t.object('RemoveTeamsPayload', { isOwn: t.boolean }), writes: ['employees'] },
   () => {},
   () => ({ isOwn: true }),
+);
+
+const cycle = {};
+cycle.self = cycle;
+
+const lateMistakes = {
+  refusal: () => Promise.reject(new OperationError('TOO_LATE', 'Too late')),
+  details: () => Promise.reject(new OperationError('TOO_LATE', 'Too late', { n: 1n })),
+  throws: () => Promise.reject(new Error('Too late')),
+  bigint: () => ({ json: { n: 1n } }),
+  cycle: () => ({ json: cycle }),
+  missing: () => ({}),
+  row: ([team]) => ({ json: 1, team: { ...team, title: [] } }),
+  hangs: () => new Promise(() => {}),
+};
+
+export const failLate = mutation(
+  {
+    args: { how: t.string },
+    returns: t.object('Late', { json: t.json, team: t.nullable(t.row('teams')) }),
+    writes: ['teams'],
+  },
+  ({ how }, db) => db.teams.add({ title: how }),
+  ({ teams }, { args }) => lateMistakes[args.how](teams),
+);
+
+const account = { name: t.string, email: t.string, teamId: t.nullable(t.id) };
+
+export const signUp = mutation(
+  { args: account, returns: t.id, writes: ['teams', 'users'], permission: [] },
+  (user, db) => db.users.add(user),
+  ({ users }) => users[0].id,
+);
+
+export const invite = mutation(
+  { args: { guests: t.list(t.input('Guest', account)) }, returns: t.int, writes: ['users'], permission: [] },
+  ({ guests }, db) => guests.forEach(db.users.add),
+  ({ users }) => users.length,
+);
+
+export const leave = mutation(
+  { args: { email: t.string, name: t.string }, returns: t.id, writes: ['users'], permission: [] },
+  async ({ email, name }, db) => {
+    const [user] = await db.users.find({ filter: { email: { eq: email } } });
+    db.users.remove(user.id, { expected: { ...user, name } });
+  },
+  ({ users }) => users[0].id,
+);
+
+export const named = query({ args: { name: t.nullable(t.string) }, returns: t.int }, ({ name }, db) =>
+  db.employees.count({ id: { lte: 2 }, ...(name !== null && { name: { eq: name } }) }),
 );
