@@ -19,7 +19,14 @@ interface Hooks {
 }
 
 const ownRequire = createRequire(import.meta.url);
-const requireOfJiti = (file: string) => ownRequire(join(ownRequire.resolve('jiti'), '../../dist', file));
+const fileOfJiti = (name: string): string => join(ownRequire.resolve('jiti'), '../../dist', name);
+
+/** A new copy: jiti remembers each package.json, also one that is missing until its package is installed. */
+function loadJiti(): (id: string, options: JitiOptions, hooks: Hooks) => Jiti {
+  const path = fileOfJiti('jiti.cjs');
+  delete ownRequire.cache[path];
+  return createRequire(path)(path);
+}
 
 const isJavaScript = (path: string): boolean => /\.[cm]?js$/.test(path);
 
@@ -53,7 +60,7 @@ export class ProjectImporter {
     this.#sources = sources;
     this.#project = project;
     this.#imported = imported;
-    const createJiti: (id: string, options: JitiOptions, hooks: Hooks) => Jiti = requireOfJiti('jiti.cjs');
+    const createJiti = loadJiti();
     this.#jiti = createJiti(
       project,
       { ...options, transform: (file) => this.#compile(file) },
@@ -96,7 +103,10 @@ export class ProjectImporter {
   #compile(file: TransformOptions) {
     const { filename = '' } = file;
     if (this.#isOwn(filename)) this.#compiled.add(filename);
-    return compile(requireOfJiti('babel.cjs'), { ...file, source: decodeText(readFileSync(filename)) });
+    return compile(ownRequire(fileOfJiti('babel.cjs')), {
+      ...file,
+      source: decodeText(readFileSync(filename)),
+    });
   }
 
   /** jiti asks for each resolved import. It would compile a package whose text, or a comment in it, looks like an ES module. */

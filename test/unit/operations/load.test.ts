@@ -8,6 +8,9 @@ import { loadOperations } from '../../../src/operations/load.js';
 import { writeSpaceTypes } from '../../../src/operations/space-types.js';
 import { declare, spaces } from '../../support/spaces.js';
 
+// The first test loads the compiler.
+vi.setConfig({ testTimeout: 30_000 });
+
 let folder: string;
 let imported: ImportedFiles;
 let warnings: string[];
@@ -151,6 +154,15 @@ test('an installed package runs once, although it looks like an ES module', asyn
       "/* import { next } from 'counter' */ let n = 0; Object.assign(exports, { next: () => ++n });",
   };
   expect([await load(files), await load(files)]).toEqual([{ a: 1 }, { a: 2 }]);
+});
+
+test('a package is found once its installation is complete', async () => {
+  const files = {
+    'a.ts': `${queryOf('a', 'x')} import x from 'late';`,
+    '../node_modules/late/x.js': 'module.exports = 1;',
+  };
+  await expect(load(files)).rejects.toThrow("Cannot find module 'late'");
+  expect(await load({ '../node_modules/late/package.json': '{ "main": "x.js" }' })).toEqual({ a: 1 });
 });
 
 test('linked folders and files with JSX are served', async () => {
