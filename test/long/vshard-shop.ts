@@ -1,5 +1,3 @@
-import { writeFile } from 'node:fs/promises';
-import { stringify } from 'yaml';
 import { type ConfigMap, mergeScopes } from '../../src/config/scopes.js';
 import { nodeNames } from '../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
@@ -68,6 +66,6 @@ export class VshardShop extends Shop {
         storages: mergeScopes(storages, options),
       },
     };
-    await writeFile(this.configPath, stringify(config), { mode: 0o600 });
+    await this.writeConfig(config);
   }
 }

@@ -93,6 +93,8 @@ export class Place {
     const environment = {
       PATH: process.env['PATH'] ?? '',
       HOME: process.env['HOME'] ?? '',
+      // It can lead to vshard. `;;` stands for the default path.
+      LUA_PATH: process.env['LUA_PATH'] ?? ';;',
       PORT: String(port),
       CLUSTER_CONFIG: config,
       DATA_DIR: join(directory, 'data'),

@@ -58,7 +58,7 @@ export class RealTarantool {
 /** Nothing is kept: no log on disk, and little memory. Printing the port is the last thing it does. */
 function wrap(script: string, port: number): string {
   return `
-    box.cfg{wal_mode = 'none', memtx_memory = 32 * 1024 * 1024, log_level = 'error'}
+    box.cfg{wal_mode = 'none', memtx_memory = 32 * 1024 * 1024, log_level = 'error', feedback_enabled = false}
     ${script}
     box.cfg{listen = '127.0.0.1:${port}'}
     print('listening on ' .. box.info.listen)

@@ -31,7 +31,7 @@ async function waitForSales(): Promise<void> {
 
 async function restart(name: string): Promise<void> {
   await shop.stop(name, 'SIGTERM');
-  await shop.start(name, { LUA_PATH: `${printedLines(/\/.*\?\.lua;/g)};` });
+  await shop.start(name, printedLines(/\/.*\?\.lua;/g));
   const follows = `require('fun').all(function(peer) return peer.id == box.info.id or peer.downstream.status == 'follow' end, box.info.replication)`;
   await waitFor(`the peers follow ${name}`, () => shop.console(name, follows));
   await waitForSales();

@@ -43,22 +43,25 @@ export class Shop {
       replication: { failover: 'manual' },
       instances: Object.fromEntries(instances),
     };
-    const config = { groups: { all: { replicasets: { shop: mergeScopes(own, options) } } } };
-    await writeFile(this.configPath, stringify(config), { mode: 0o600 });
+    await this.writeConfig({ groups: { all: { replicasets: { shop: mergeScopes(own, options) } } } });
   }
 
-  async start(name: string, environment: NodeJS.ProcessEnv = {}): Promise<void> {
-    this.#launch(name, ['--name', name, '--config', this.configPath], environment);
+  protected async writeConfig(config: object): Promise<void> {
+    await writeFile(this.configPath, stringify({ feedback: { enabled: false }, ...config }), { mode: 0o600 });
+  }
+
+  /** `modules` is put at the start of LUA_PATH. */
+  async start(name: string, modules = ''): Promise<void> {
+    this.#launch(name, ['--name', name, '--config', this.configPath], modules);
     const isReady = "box.info.status == 'running' and not require('config'):info().status:find('progress')";
     await waitFor(`${name} runs`, () => this.console(name, isReady), { timeoutMs: 40_000 });
   }
 
   startApplication(): Launched {
-    return this.#launch(
-      'application',
-      [`${import.meta.dirname}/shop-application.lua`, ...this.ports.map(String)],
-      {},
-    );
+    return this.#launch('application', [
+      `${import.meta.dirname}/shop-application.lua`,
+      ...this.ports.map(String),
+    ]);
   }
 
   async stop(name: string, signal: NodeJS.Signals): Promise<void> {
@@ -80,10 +83,10 @@ export class Shop {
     await rm(this.folder, { recursive: true });
   }
 
-  #launch(name: string, args: readonly string[], environment: NodeJS.ProcessEnv): Launched {
+  #launch(name: string, args: readonly string[], modules = ''): Launched {
     const launched = new Launched(
       [this.#binary, ...args],
-      { PATH: process.env['PATH'], ...environment },
+      { PATH: process.env['PATH'], LUA_PATH: modules + (process.env['LUA_PATH'] ?? ';;') },
       this.folder,
     );
     this.#processes.set(name, launched);
