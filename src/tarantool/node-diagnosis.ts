@@ -20,6 +20,8 @@ export interface NodeDiagnosis {
     /** Where declared and existing spaces differ; only the leader knows. */
     readonly problems: readonly string[];
   };
+  /** Why vshard would lose rows if a bucket moved. */
+  readonly shardingConflict?: string | undefined;
   /** Tarantool's `election_fencing_mode`. */
   readonly fencing: string | null;
   /** The number of nodes that confirm a write; null if the engine does not report it. */
@@ -60,6 +62,7 @@ const nodeDiagnosis = z
       stored: orNull(count),
       problems: z.array(text).max(1_000).default([]),
     }),
+    sharding_conflict: text.optional(),
     fencing: orNull(text),
     quorum: orNull(count),
     replication_timeout: count,
@@ -71,6 +74,7 @@ const nodeDiagnosis = z
     ({
       time,
       public_rights,
+      sharding_conflict,
       replication_timeout,
       election_timeout,
       net_msg_max,
@@ -78,6 +82,7 @@ const nodeDiagnosis = z
     }): NodeDiagnosis => ({
       ...same,
       publicRights: public_rights,
+      shardingConflict: sharding_conflict,
       wallTimeMs: time * 1000,
       replicationTimeoutSeconds: replication_timeout,
       electionTimeoutSeconds: election_timeout,

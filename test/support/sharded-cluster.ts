@@ -104,6 +104,13 @@ export class ShardedCluster {
     if (from !== to) await this.#sendUntil('none,active', { bucket, from, to });
   }
 
+  /** Has the owner of a bucket send it once. Resolves to the text of the error. */
+  async trySending(bucket: number, to: string): Promise<unknown> {
+    const chunk =
+      'local _, first, second = pcall(vshard.storage.bucket_send, ...) return tostring(second or first)';
+    return this.evaluate(await this.ownerOf(bucket), chunk, bucket, to);
+  }
+
   /** Moves a bucket up to a stage. Resolves to a function that completes the move. */
   async pauseMove(bucket: number, to: string, stage: keyof typeof stages): Promise<() => Promise<void>> {
     const from = await this.ownerOf(bucket);

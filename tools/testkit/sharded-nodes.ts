@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
 import { packageRoot } from '../../src/package-root.js';
@@ -40,10 +41,21 @@ export const usesVshard = ({ engine, path }: TarantoolBinary): boolean =>
 
 const standIn = join(packageRoot, 'tools/testkit/stand-in');
 
+const withModulesOf = (folder: string) => ({
+  LUA_PATH: `${folder}/?.lua;${folder}/?/init.lua;${process.env['LUA_PATH'] ?? ';'}`,
+});
+
 export const vshardEnvironment = (tarantool: TarantoolBinary): Record<string, string> =>
-  usesVshard(tarantool)
-    ? {}
-    : { LUA_PATH: `${standIn}/?.lua;${standIn}/?/init.lua;${process.env['LUA_PATH'] ?? ';'}` };
+  usesVshard(tarantool) ? {} : withModulesOf(standIn);
+
+/** For one release: its sources in `$VSHARD_RELEASES/vshard-<version>`, or the stand-in with its number. */
+export function releaseEnvironment({ engine }: TarantoolBinary, version: string): Record<string, string> {
+  const releases = process.env['VSHARD_RELEASES'];
+  if (releases === undefined || engine === 'tarantool2')
+    return { ...withModulesOf(standIn), STAND_IN_VERSION: version };
+  // Without its sources, Tarantool would take the installed release.
+  return withModulesOf(realpathSync(join(releases, `vshard-${version}`)));
+}
 
 /** Starts nodes for the first time, with vshard or its stand-in. */
 export async function startShardNodes(cluster: PrivateCluster, names: readonly string[]): Promise<void> {

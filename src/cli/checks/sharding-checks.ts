@@ -44,7 +44,8 @@ export const shardingChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
         const { leader, views } = leadershipOf(own);
         return { name, view: { leader, nodes: views } };
       });
-      return checkBuckets(reportBuckets(bucketCount, shards));
+      const conflicts = diagnosedNodes(facts).flatMap(({ diagnosis }) => diagnosis.shardingConflict ?? []);
+      return checkBuckets(reportBuckets(bucketCount, shards), conflicts);
     },
   },
   'vshard-rights': {
@@ -70,8 +71,8 @@ const isOfVshard = ({ name, privileges }: Right): boolean =>
 
 const ifStuck = 'wait; without progress, see BucketMoveStuck in docs/runbook.md';
 
-/** At least one finding. `topology` prints them, too. */
-export function checkBuckets(report: BucketReport): readonly Finding[] {
+/** At least one finding. `topology` prints them, too. `conflicts` are reasons for preparing that only an operator can end. */
+export function checkBuckets(report: BucketReport, conflicts: readonly string[] = []): readonly Finding[] {
   const { count, shards, missing, duplicated, toMove, isMoving } = report;
   if (shards.every(({ lacksSharding }) => lacksSharding))
     return [
@@ -94,7 +95,7 @@ export function checkBuckets(report: BucketReport): readonly Finding[] {
     ...misplaced(missing, 'no reachable shard', 'BucketsMissing'),
     ...misplaced(duplicated, 'several shards', 'BucketsDuplicated'),
     ...shards.flatMap(({ name, buckets }) =>
-      buckets?.preparing == null ? [] : warning(`${name} is preparing: ${buckets.preparing}`, ifStuck),
+      buckets?.preparing == null ? [] : describePreparing(name, buckets.preparing, conflicts),
     ),
   ];
   // vshard starts no move while buckets are missing.
@@ -102,6 +103,14 @@ export function checkBuckets(report: BucketReport): readonly Finding[] {
   else if (isMoving) found.push(warning('the last moves of buckets are not finished', ifStuck));
   return found.length > 0 ? found : [ok(`${count} buckets, each on one shard`)];
 }
+
+const describePreparing = (shard: string, reason: string, conflicts: readonly string[]): Finding =>
+  conflicts.includes(reason)
+    ? error(
+        `${shard} moves no buckets: ${reason}`,
+        'set sharding.shard_index to a name that no index has, and restart the nodes; docs/sharding.md has other ways',
+      )
+    : warning(`${shard} is preparing: ${reason}`, 'if this lasts, see BucketMoveStuck in docs/runbook.md');
 
 function describeMove({ count, shards, toMove }: BucketReport): Finding {
   const left = `${toMove} of ${count} buckets left to move`;

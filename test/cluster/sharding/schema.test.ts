@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { groupByShard, startShardNodes, withSharding } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
 import { bucketCount, ShardedCluster } from '../../support/sharded-cluster.js';
@@ -37,11 +38,11 @@ async function reload(adjust: Adjust, names = cluster.nodes.names): Promise<void
   for (const name of names) await cluster.nodes.evaluate(name, "require('config'):reload()");
 }
 
-async function restart(adjust: Adjust): Promise<void> {
+async function restart(adjust: Adjust, names = ['b1']): Promise<void> {
   await cluster.nodes.reconfigure(adjust);
-  await cluster.nodes.kill('b1');
-  await cluster.nodes.restart('b1');
-  await waitForSchema('b1');
+  for (const name of names) await cluster.nodes.kill(name);
+  await cluster.nodes.restart(...names);
+  await Promise.all(names.map(waitForSchema));
 }
 
 async function ask(query: string): Promise<unknown> {
@@ -160,9 +161,7 @@ test.each([
   await reload(configuration(spaces), ['b1']);
   await waitForSchema('b1');
   expect(await problemsOn('b1')).toEqual([expect.stringContaining(problem)]);
-  const send =
-    "local _, first, second = pcall(vshard.storage.bucket_send, 2, 'shard-a') return tostring(second or first)";
-  expect(await cluster.nodes.evaluate('b1', send)).toContain('Bucket 2 cannot move now');
+  expect(await cluster.trySending(2, 'shard-a')).toContain('Bucket 2 cannot move now');
 });
 
 test('the first rows of a later space are inserted on their shards', async () => {
@@ -178,15 +177,69 @@ test('the first rows of a later space are inserted on their shards', async () =>
   ]);
 });
 
+const sharded = { orders: extended, items: { fields: [id], sharding_key: ['id'] } };
+const files = {
+  fields: [id, { name: 'bucket_id', type: 'unsigned', references: 'notes' }],
+  rows: [[7, 1]],
+};
+const preparingOn = async (node: string) => (await bucketsOn(node))?.preparing;
+const onHome = (chunk: string) => cluster.nodes.evaluate('b1', chunk);
+const createSpace = (name: string, type: string) => `
+  local space = box.schema.space.create('${name}', {is_sync = box.space.orders.is_sync})
+  space:create_index('pk')
+  space:create_index('bucket_id', {unique = false, parts = {2, '${type}'}})`;
+
+test('no bucket leaves while a space of another program has the index of vshard, unless that is of texts', async () => {
+  const blobs = { existing: true, fields: [id, { name: 'bucket_id', type: 'string', index: true }] };
+  await onHome(createSpace('blobs', 'string') + createSpace('tiles', 'unsigned'));
+  const conflict = 'the rows of tiles by the index bucket_id, but the space has no sharding_key';
+  expect(await cluster.trySending(2, 'shard-a')).toContain(conflict);
+  const tiles = { existing: true, fields: [id, { name: 'bucket_id', type: 'unsigned' }] };
+  await reload(configuration({ ...sharded, blobs, tiles }), ['b1']);
+  expect(await cluster.trySending(2, 'shard-a')).toContain(conflict);
+  await onHome("box.space.tiles.index.bucket_id:rename('by_bucket')");
+  await eventually(() => preparingOn('b1')).toBeNull();
+  expect(await problemsOn('b1')).toEqual([]);
+  await onHome('box.space.blobs:drop() box.space.tiles:drop()');
+});
+
+test('the rows of a space with a field bucket_id stay, also those of a bucket that has just left', async () => {
+  const finish = await cluster.pauseMove(5, 'shard-a', 'arrived');
+  await reload(configuration({ ...sharded, files }));
+  await Promise.all(cluster.nodes.names.map(waitForSchema));
+  await onHome('box.space.files:insert({8, 5}) box.space.files:insert({9, 2})');
+  await onHome('vshard.storage.internal.errinj.ERRINJ_BUCKET_GC_PAUSE = false');
+  await eventually(() => cluster.nodes.readLogs()).toMatch(/(garbage|not moved).*the rows of files/);
+  expect(await cluster.trySending(2, 'shard-a')).toContain(
+    'cannot move now: vshard would move the rows of files',
+  );
+  const { output } = await run(['check'], { CLUSTER_CONFIG: cluster.nodes.definition.path });
+  expect(output).toMatch(/^error +buckets +shard-b moves no buckets: .* files .*\n.*shard_index/m);
+
+  await restart(configuration({ ...sharded, files }, { shard_index: 'shard' }), ['a1', 'b1']);
+  await finish();
+  await cluster.moveBucket(2, 'shard-a');
+  expect(await ask('{ files { totalCount } orders { totalCount } }')).toEqual({
+    files: { totalCount: 3 },
+    orders: { totalCount: 4 },
+  });
+});
+
 test('the weight 0 drains a shard', async () => {
   await reload((config) => {
-    configuration(
-      { orders: extended, items: { fields: [id], sharding_key: ['id'] } },
-      { rebalancer_mode: 'auto' },
-    )(config);
+    configuration(sharded, { rebalancer_mode: 'auto', shard_index: 'shard' })(config);
     Object(config['groups']).group001.replicasets['shard-a'].sharding = { weight: 0 };
   });
   await eventually(() => bucketsOn('b1')).toMatchObject({ readable: '1-30', target: 30 });
   await eventually(() => stored('a1')).toEqual([]);
   expect(await stored('b1')).toHaveLength(4);
+});
+
+test.each([
+  ['bucket_id', 'files by the index bucket_id, but the space has no sharding_key'],
+  ['state', 'orders by the index state, but it is not on the field bucket_id'],
+  ['applied_at', 'records.bucket_requests by the index applied_at, but it is not on the field bucket_id'],
+])('no bucket leaves with shard_index: %s, although files is no longer declared', async (name, conflict) => {
+  await restart(configuration(sharded, { shard_index: name }));
+  expect(await cluster.trySending(4, 'shard-a')).toContain(conflict);
 });

@@ -5,6 +5,7 @@ local ownership = require('records.ownership')
 local problems = require('records.problems')
 local public_role = require('records.public_role')
 local schema = require('records.schema')
+local shard = require('sharding.shard')
 local spaces = require('records.spaces')
 
 -- The privileges of a user, including those of its roles: a list of {privileges, object, name}.
@@ -60,6 +61,7 @@ local function diagnosis()
         public_rights = public_role.excess_privileges(),
         spaces = durable_spaces(),
         schema = {version = schema.version, stored = schema.stored_version(), problems = problems.texts(schema.problems())},
+        sharding_conflict = shard.conflict(),
         fencing = leadership.fencing(),
         quorum = box.info.synchro and box.info.synchro.quorum,
         replication_timeout = box.cfg.replication_timeout,

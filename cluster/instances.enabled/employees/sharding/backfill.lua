@@ -67,7 +67,7 @@ function backfill.ensure(declared)
         table.insert(format, bucket_field.entry_for(declared))
         write_pause.alter(declared.name, function() existing:format(format) end)
     end
-    if bucket_field.index_of(declared.name) == nil then
+    if existing.index[vshard.index_name()] == nil then
         local space = bucket_field.placed(declared)
         fill(space, existing)
         local parts = {{field = space.bucket_number, type = 'unsigned', is_nullable = false}}

@@ -31,9 +31,14 @@ function bucket_field.find(name)
     return bucket_field.find_in(box.space[name] and box.space[name]:format() or {})
 end
 
--- Nil until all rows have their bucket.
+-- The index that finds the rows of a bucket. Nil until all rows have their bucket.
 function bucket_field.index_of(name)
-    return box.space[name] and box.space[name].index[vshard.index_name()]
+    local existing, number = box.space[name], bucket_field.find(name)
+    if number == nil then
+        return existing and vshard.index_of(existing)
+    end
+    -- By its field, so that the space is served while `sharding.shard_index` changes.
+    return indexes.beginning_with(existing, {{number = number, type_name = 'unsigned'}})
 end
 
 local function with_field_at(declared, number)

@@ -5,12 +5,13 @@ local bucket_states = require('sharding.bucket_states')
 local buckets = require('sharding.buckets')
 local entries = require('records.entries')
 local fiber = require('fiber')
+local followers = require('sharding.followers')
 local founding = require('sharding.founding')
 local leadership = require('replicaset.leadership')
 local log = require('log')
-local members = require('replicaset.members')
 local readiness = require('replicaset.readiness')
 local samples = require('sharding.samples')
+local shard_index = require('sharding.shard_index')
 local spaces = require('records.spaces')
 local vshard = require('sharding.vshard')
 
@@ -29,7 +30,7 @@ local arrived = {}
 
 local function find_unprepared_space()
     for _, name in ipairs(entries.sorted_keys(spaces.declared)) do
-        if spaces.declared[name].sharding_key ~= nil and bucket_field.index_of(name) == nil then
+        if spaces.declared[name].sharding_key ~= nil and not (box.space[name] and vshard.index_of(box.space[name])) then
             return ('%s has no index of its buckets yet'):format(name)
         end
     end
@@ -55,11 +56,15 @@ local function describe_keys()
     return list
 end
 
--- Returns {unprepared, keys}.
+-- Returns {conflicts, first_conflict, unprepared, keys}.
 local function inspect_spaces()
     -- That list is replaced whenever a space or its declaration changes.
     if cached.problems ~= spaces.problems() then
-        cached = {problems = spaces.problems(), unprepared = find_unprepared_space(), keys = describe_keys()}
+        local conflicts = shard_index.conflicts()
+        cached = {
+            problems = spaces.problems(), unprepared = find_unprepared_space(), keys = describe_keys(),
+            conflicts = conflicts, first_conflict = conflicts[entries.sorted_keys(conflicts)[1]],
+        }
     end
     return cached
 end
@@ -75,18 +80,9 @@ local function preparing()
     elseif count ~= buckets.count() then
         return ('sharding.bucket_count must stay %d'):format(count)
     end
-    return inspect_spaces().unprepared or (leadership.may_write() and not schema.is_ensured() and 'updating the schema' or nil)
-end
-
--- vshard makes a bucket read-only, and then waits for every member.
-local function absent_member()
-    for _, peer in ipairs(members.peers()) do
-        local downstream = (members.replica_of(peer.name) or {}).downstream
-        if downstream == nil or downstream.status ~= 'follow' then
-            return ('%s does not follow its leader'):format(peer.name)
-        end
-    end
-    return nil
+    local is_updating = leadership.may_write() and not (schema.is_ensured() and vshard.has_current_schema())
+    return inspect_spaces().first_conflict or vshard.version_problem() or followers.version_problem()
+        or inspect_spaces().unprepared or (is_updating and 'updating the schema' or nil)
 end
 
 -- Pausing the rebalancer stops neither a plan that is in progress, nor a move by hand.
@@ -96,12 +92,22 @@ local function guard(old, new)
     end
     local is_leaving = old ~= nil and old[2] == 'active' and (new[2] == 'readonly' or new[2] == 'sending')
     local is_arriving = old == nil and new[3] ~= nil
-    local obstacle = (is_leaving or is_arriving) and preparing() or is_leaving and absent_member()
+    local obstacle = (is_leaving or is_arriving) and preparing()
+        or is_leaving and followers.departure_obstacle() or is_arriving and followers.arrival_obstacle()
     if obstacle then
         error(('Bucket %d cannot move now: %s'):format(new[1], obstacle), 0)
     elseif old ~= nil and old[2] == 'receiving' and old[3] ~= nil and new[2] == 'active' then
         arrived[new[1]] = true
     end
+end
+
+-- The index can be younger than the move: vshard removes the rows of a bucket some time after it has left.
+local function guard_rows(kind, space_name)
+    local conflict = worker ~= nil and inspect_spaces().conflicts[space_name]
+    if conflict then
+        error(conflict, 0)
+    end
+    buckets.mark_transaction(kind)
 end
 
 -- A move that is cut off ends only when both leaders can ask each other.
@@ -124,7 +130,7 @@ local function tend()
     -- On every node, so that the trigger on `_bucket` is set before a move.
     local is_empty = bucket_states.is_empty()
     if not leadership.info().writable or box.space._bucket == nil then
-        return
+        return followers.forget_versions()
     elseif box.space._bucket.is_sync then
         vshard.skip_wait_for_members()
         founding.pin_home()
@@ -134,6 +140,7 @@ local function tend()
         backfill.fill_defaults(bucket)
         arrived[bucket] = nil
     end
+    followers.ask_versions()
     if preparing() == nil then
         return vshard.resume_rebalancer()
     end
@@ -159,7 +166,7 @@ end
 -- Called with each configuration, before the spaces are compared with it.
 function shard.configure(given)
     schema = given
-    vshard.attach(buckets.mark_transaction)
+    vshard.attach(guard_rows)
     if buckets.is_on() and worker == nil and not readiness.problem() then
         vshard.shorten_waits()
         bucket_states.guard_with(guard)
@@ -192,6 +199,11 @@ end
 
 function shard.is_prepared()
     return not buckets.is_on() or preparing() == nil
+end
+
+-- Why vshard would lose rows, or nil.
+function shard.conflict()
+    return worker and inspect_spaces().first_conflict
 end
 
 -- The share of this shard by weight. vshard stops within `rebalancer_disbalance_threshold` of it.

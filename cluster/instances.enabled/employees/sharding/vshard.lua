@@ -1,6 +1,7 @@
 -- The only module that calls vshard. Tarantool loads and configures vshard before the roles, if config.yaml has `sharding`.
 local fiber = require('fiber')
 local members = require('replicaset.members')
+local net_box = require('net.box')
 local validation = require('records.validation')
 
 local vshard = {}
@@ -22,7 +23,11 @@ local TIMES = {
 }
 
 -- Seconds.
-local CONFIRMATION_TIMEOUT = 0.25
+local CONFIRMATION_TIMEOUT, FOLLOWER_TIMEOUT = 0.25, 1
+
+-- Earlier releases do not wait for followers before a move, and cannot tell after a failover which copy of a bucket is newer.
+local MIN_VERSION = '0.1.41'
+local IS_BUCKET_TYPE = validation.set({'unsigned', 'integer', 'number'})
 
 local storage
 local is_paused = false
@@ -41,7 +46,7 @@ local function waiting_for_confirmation(call)
     end
 end
 
--- `on_event(kind)` is called in each transaction that receives or collects rows. Does nothing on a node that is no storage.
+-- `on_event(kind, space_name)` is called in each transaction that receives or collects rows. Does nothing on a node that is no storage.
 function vshard.attach(on_event)
     local loaded = rawget(_G, 'vshard')
     local internal = loaded and loaded.storage and loaded.storage.internal
@@ -50,7 +55,38 @@ function vshard.attach(on_event)
     end
     storage = loaded.storage
     storage._call = waiting_for_confirmation(storage._call)
-    storage.on_bucket_event(function(event) on_event(event == 'bucket_data_recv_txn' and 'receive' or 'collect') end)
+    storage.on_bucket_event(function(event, _, data)
+        on_event(event == 'bucket_data_recv_txn' and 'receive' or 'collect', data.spaces[1])
+    end)
+end
+
+local function number_of(version)
+    local major, minor, patch = version:match('(%d+)%.(%d+)%.(%d+)')
+    return (major * 1000 + minor) * 1000 + patch
+end
+
+function vshard.is_older_than(version)
+    return storage ~= nil and number_of(_G.vshard.consts.VERSION) < number_of(version)
+end
+
+function vshard.too_old(subject)
+    return ('%s is too old: upgrade to %s or later, or no buckets are created or moved'):format(subject, MIN_VERSION)
+end
+
+function vshard.version_problem()
+    return vshard.is_older_than(MIN_VERSION) and vshard.too_old('vshard ' .. _G.vshard.consts.VERSION) or nil
+end
+
+-- Whether another member has MIN_VERSION; nil if it cannot tell now. No call returns the version, but that one added this service.
+function vshard.is_supported_on(name)
+    local connection = net_box.connect(vshard.shards()[vshard.shard_name()].replicas[name].uri, {wait_connected = false})
+    local options = {timeout = FOLLOWER_TIMEOUT}
+    local done, err = pcall(connection.call, connection, 'vshard.storage._call', {'bucket_test_send', {}, options}, options)
+    connection:close()
+    if done or tostring(err):find('attempt to call') then
+        return done
+    end
+    return nil
 end
 
 function vshard.shorten_waits()
@@ -67,9 +103,14 @@ function vshard.bucket_count()
     return storage.internal.current_cfg.bucket_count
 end
 
--- vshard moves the rows of every space that has an index of this name.
 function vshard.index_name()
     return storage and storage.internal.current_cfg.shard_index or 'bucket_id'
+end
+
+-- The index by which vshard moves the rows of a space, or nil.
+function vshard.index_of(space)
+    local index = space.index[vshard.index_name()]
+    return index and IS_BUCKET_TYPE[index.parts[1].type] and index
 end
 
 function vshard.shard_name()
@@ -100,8 +141,14 @@ function vshard.release(bucket)
     storage.bucket_unrefrw(bucket)
 end
 
--- vshard creates `_bucket` only on a node that is writable while it is configured. With elections, none may ever be.
-function vshard.create_schema()
+-- Without the fields that its release adds to `_bucket`, vshard can remove a bucket from both sides of a move.
+function vshard.has_current_schema()
+    local schema = package.loaded['vshard-ee.storage.schema'] or package.loaded['vshard.storage.schema']
+    return box.space._bucket ~= nil and schema.current_version() >= schema.latest_version
+end
+
+-- vshard creates and upgrades its schema only on a node that is writable while it is configured. With elections, none may ever be.
+function vshard.update_schema()
     storage.cfg(storage.internal.current_cfg, members.self())
 end
 

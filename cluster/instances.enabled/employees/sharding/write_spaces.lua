@@ -44,6 +44,12 @@ function write_spaces.ensure()
     write_spaces.create(write_spaces.OUTCOMES)
 end
 
+-- The number of the field `bucket_id` in such a space, or in that of changes/moves.lua. Nil for any other.
+function write_spaces.bucket_number_of(space)
+    local format = space.name:startswith('records.') and space:format() or {}
+    return (format[#format] or {}).name == 'bucket_id' and #format or nil
+end
+
 -- Nil until a leader has completed the space.
 function write_spaces.find(name)
     local space = box.space[name]

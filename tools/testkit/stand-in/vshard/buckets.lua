@@ -7,7 +7,7 @@ local leadership = require('replicaset.leadership')
 -- Seconds.
 local TIMEOUT = 5
 
-local buckets = {}
+local buckets = {index_name = 'bucket_id'}
 
 -- {id -> number of writes in progress}
 local holders = {}
@@ -27,13 +27,18 @@ local function transaction(write)
     return true
 end
 
-function buckets.create_schema()
+function buckets.create_schema(field_count)
     local space = box.schema.space.create('_bucket', {
         format = {{'id', 'unsigned'}, {'status', 'string'}, {'destination', 'string', is_nullable = true}},
         if_not_exists = true,
     })
     space:create_index('pk', {if_not_exists = true})
     space:create_index('status', {parts = {'status'}, unique = false, if_not_exists = true})
+    local format = space:format()
+    if #format < field_count then
+        table.insert(format, {name = 'opts', type = 'map', is_nullable = true})
+        space:format(format)
+    end
 end
 
 function buckets.has_schema()
@@ -98,12 +103,13 @@ function buckets.on_event(new, old)
     return new
 end
 
--- Returns {name of a space -> tuples}, for each space with the index `bucket_id`.
+-- Returns {name of a space -> tuples}, for each space with a numeric index named `index_name`.
 function buckets.rows(id)
     local rows = {}
     for name, space in pairs(box.space) do
-        if type(name) == 'string' and space.index.bucket_id ~= nil then
-            rows[name] = space.index.bucket_id:select(id)
+        local index = type(name) == 'string' and space.index[buckets.index_name]
+        if index and index.parts[1].type ~= 'string' then
+            rows[name] = index:select(id)
         end
     end
     return rows

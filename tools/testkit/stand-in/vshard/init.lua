@@ -6,9 +6,12 @@ local consts = require('vshard.consts')
 local exports = require('vshard.storage.exports')
 local leadership = require('replicaset.leadership')
 local moves = require('vshard.moves')
+local schema = require('vshard.storage.schema')
 
 -- Seconds.
 local INTERVAL = 0.1
+
+local services = {bucket_test_send = consts.VERSION >= '0.1.41' and function() end or nil}
 
 local settings
 local internal = {errinj = moves.pauses}
@@ -62,11 +65,14 @@ local function cfg(options, instance)
         end
     end
     settings, internal.current_cfg = options, options
+    buckets.index_name = options.shard_index or 'bucket_id'
     if not box.info.ro then
         -- For Tarantool 2.6.
         exports.deploy_funcs(exports.log[1])
-        box.schema.role.grant('sharding', 'execute', 'function', 'vshard.storage.serve', {if_not_exists = true})
-        buckets.create_schema()
+        for name in pairs(exports.log[1].funcs) do
+            box.schema.role.grant('sharding', 'execute', 'function', name, {if_not_exists = true})
+        end
+        buckets.create_schema(schema.latest_version)
     end
 end
 
@@ -78,6 +84,7 @@ return {
     consts = consts,
     storage = {
         cfg = cfg,
+        _call = function(name) return services[name]() end,
         bucket_force_create = buckets.create,
         bucket_pin = function(id) return buckets.set(id, 'pinned') end,
         bucket_refrw = buckets.hold,

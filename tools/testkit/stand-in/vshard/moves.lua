@@ -34,7 +34,7 @@ local function with_lock(id, work, ...)
     buckets.locked[id] = true
     local done, err = pcall(work, id, ...)
     buckets.locked[id] = nil
-    return done or nil, err
+    return done or nil, err and tostring(err)
 end
 
 local receiver = {}

@@ -1,5 +1,5 @@
 -- Tarantool creates these functions, and grants them to the role `sharding`.
-local exports = {log = {{funcs = {['vshard.storage.serve'] = true}}}}
+local exports = {log = {{funcs = {['vshard.storage.serve'] = true, ['vshard.storage._call'] = true}}}}
 
 function exports.compile(version)
     return version
