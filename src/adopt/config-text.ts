@@ -1,18 +1,19 @@
 import { formatAddress } from '../address.js';
-import { type Entries, type SpaceEntry, suggestReference } from './proposal.js';
+import type { Proposal, SpaceEntry } from './proposal.js';
+import { proposeRelation } from './relations.js';
 import type { Layout } from './shards.js';
 import type { SurveyedNode } from './survey.js';
 
 /** What `adopt` has found. */
-export interface Findings extends Layout {
+export interface Findings extends Layout, Proposal {
   readonly user: string;
   /** Of all replica sets. */
   readonly nodes: readonly SurveyedNode[];
-  readonly entries: Entries;
 }
 
 /** A config.yaml for the gateway, without a password. */
-export function renderConfig({ user, replicaSets, bucketCount, entries }: Findings): string {
+export function renderConfig(findings: Findings): string {
+  const { user, replicaSets, bucketCount, entries } = findings;
   return [
     '# For the gateway only. Without `roles` it reads the cluster as it is: docs/existing-data.md.',
     '# Clients can read every field below: remove the spaces that they must not see, or give fields a `permission`.',
@@ -38,7 +39,7 @@ export function renderConfig({ user, replicaSets, bucketCount, entries }: Findin
     '  roles.records:',
     '    spaces:',
     ...[...entries]
-      .flatMap(([owner, entry]) => renderSpace(entry, { owner, entries }))
+      .flatMap(([owner, entry]) => renderSpace(entry, owner, findings))
       .map((line) => `      ${line}`),
     '',
   ].join('\n');
@@ -46,20 +47,22 @@ export function renderConfig({ user, replicaSets, bucketCount, entries }: Findin
 
 function renderSpace(
   { fields, ...options }: SpaceEntry,
-  place: { owner: string; entries: Entries },
+  owner: string,
+  proposal: Proposal,
 ): readonly string[] {
   const firstParts = [options.key, ...(options.indexes ?? []), ...(options.unique ?? [])].map(
     ([first]) => first,
   );
   return [
-    `${inline(place.owner)}:`,
+    `${inline(owner)}:`,
     ...Object.entries(options).map(([key, value]) => `  ${key}: ${inline(value)}`),
     '  fields:',
     ...fields.map((field) => {
-      const target = suggestReference(field, place);
-      const need =
-        (field.index ?? field.unique ?? firstParts.includes(field.name)) ? '' : ' (needs an index)';
-      return `    - ${inline(field)}${target === null ? '' : ` # references: ${inline(target)}${need}`}`;
+      const [line, relation] = [`    - ${inline(field)}`, proposeRelation(field, owner, proposal)];
+      if (relation === null) return line;
+      const isIndexed = field.index ?? field.unique ?? firstParts.includes(field.name);
+      const needs = [relation.problem ?? [], isIndexed ? [] : 'needs an index'].flat().join('; ');
+      return `${line} # references: ${inline(relation.target)}${needs && ` (${needs})`}`;
     }),
   ];
 }

@@ -7,11 +7,11 @@ import { grantRead } from '../plain/table.js';
 import { parseDeclaration } from '../records/declaration.js';
 import { bucketFieldName } from '../records/declared-sharding.js';
 import { isTypeName } from '../records/field-types.js';
-import { singularOf, snakeCase } from '../records/names.js';
+import { snakeCase } from '../records/names.js';
 import { placementOf } from './sharding-key.js';
 import type { SurveyedSpace } from './survey.js';
 
-interface FieldEntry {
+export interface FieldEntry {
   readonly name: string;
   readonly type: string;
   readonly is_nullable?: true;
@@ -37,6 +37,7 @@ export interface SpaceEntry {
 export type Entries = ReadonlyMap<string, SpaceEntry>;
 
 export interface Proposal {
+  readonly spaces: readonly SurveyedSpace[];
   readonly entries: Entries;
   /** Why each of the other spaces is not served. */
   readonly obstacles: ReadonlyMap<string, string>;
@@ -45,7 +46,7 @@ export interface Proposal {
 /** As in a declaration. */
 const maxFields = 100;
 
-const problemOf = (spaces: Iterable<readonly [string, object]>): string | undefined =>
+export const problemOf = (spaces: Iterable<readonly [string, object]>): string | undefined =>
   parseDeclaration(Object.fromEntries(spaces)).problems[0];
 
 export function propose(
@@ -60,7 +61,7 @@ export function propose(
     if (typeof result === 'string') obstacles.set(space.name, result);
     else entries.set(space.name, result);
   }
-  return { entries, obstacles };
+  return { spaces, entries, obstacles };
 }
 
 function obstacleOf(
@@ -172,19 +173,4 @@ function sampledType({ sample }: SurveyedSpace, position: number): string {
   if (types.has('number')) types.delete('integer');
   const [only = 'any'] = types.size === 1 ? types : [];
   return only;
-}
-
-/** The space that a field like `user_id` can refer to. */
-export function suggestReference(
-  field: FieldEntry,
-  { owner, entries }: { owner: string; entries: Entries },
-): string | null {
-  const entry = entries.get(owner);
-  const target = [...entries].find(
-    ([name]) => name !== owner && `${singularOf(snakeCase(name))}_id` === snakeCase(field.name),
-  );
-  if (entry === undefined || target === undefined) return null;
-  const [references] = target;
-  const fields = entry.fields.map((each) => (each === field ? { ...field, references } : each));
-  return problemOf([target, [owner, { ...entry, fields }]]) === undefined ? references : null;
 }

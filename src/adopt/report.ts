@@ -2,25 +2,24 @@ import { formatAddress } from '../address.js';
 import { alignColumns } from '../terminal.js';
 import type { Findings } from './config-text.js';
 import { type Proposal, type SpaceEntry, usableIndexesOf } from './proposal.js';
+import { fieldsOf, targetOf } from './relations.js';
 import { grantsForVshard } from './shards.js';
 import { sampleSize, type SurveyedNode, type SurveyedSpace } from './survey.js';
 
 /** The nodes, and each space with what works. */
-export function renderReport(
-  { user, replicaSets, bucketCount, entries, obstacles }: Findings & Proposal,
-  spaces: readonly SurveyedSpace[],
-): string {
+export function renderReport(findings: Findings, spaces: readonly SurveyedSpace[]): string {
+  const { user, replicaSets, bucketCount, entries, obstacles } = findings;
   const rows = spaces.flatMap((space) => {
     const entry = entries.get(space.name);
     if (entry === undefined) return [[space.name, 'not served', obstacles.get(space.name) ?? '']];
     const level = entry.read_only ? 'read only' : 'full';
     return [
       [space.name, level, summaryOf(space, entry)],
-      ...[...notesOn(space, entry), ...notesOnSharding(entry, { user, bucketCount })].map((note) => [
-        '',
-        '',
-        note,
-      ]),
+      ...[
+        ...notesOn(space, entry),
+        ...notesOnForeignKeys(space, findings),
+        ...notesOnSharding(entry, findings),
+      ].map((note) => ['', '', note]),
     ];
   });
   return [
@@ -103,6 +102,15 @@ function notesOn(space: SurveyedSpace, { fields, plural }: SpaceEntry): readonly
     engine !== 'memtx' && `${engine}: no live changes`,
   ].filter((note) => note !== false);
 }
+
+const notesOnForeignKeys = (space: SurveyedSpace, proposal: Proposal): readonly string[] =>
+  space.foreignKeys
+    .filter((key) => targetOf(key, proposal) === null)
+    .map((key) => fieldsOf(space, key).map((at) => proposal.entries.get(space.name)?.fields[at]?.name))
+    .map(
+      (names) =>
+        `${names.join(':')}: its foreign key is no relation, which needs one field and the primary key of a served space`,
+    );
 
 function notesOnSharding(
   { key, sharding_key: shardingKey, unique = [], fields, read_only: isReadOnly }: SpaceEntry,

@@ -32,11 +32,13 @@ export async function surveyStorage(session: Session): Promise<Storage | null> {
   if (stored?.isReadable !== true) return null;
   const schema = await readSettings('_schema', session);
   const textAt = (key: string) => schema.get(key)?.find((value) => typeof value === 'string') ?? null;
+  const version = schema.get('vshard_version')?.map(Number) ?? [];
   return {
     // The key has had this name since Tarantool 3.
     uuid: textAt('replicaset_uuid') ?? textAt('cluster'),
     name: textAt('replicaset_name'),
     buckets: (await new BucketReader().read(stored.id, session)).all,
+    isOutdated: version.join('.').localeCompare('0.1.41', 'en', { numeric: true }) < 0,
   };
 }
 

@@ -18,6 +18,8 @@ export interface Storage {
   /** Null before Tarantool 3. */
   readonly name: string | null;
   readonly buckets: BucketSet;
+  /** True if no vshard 0.1.41 or later has upgraded its schema. */
+  readonly isOutdated: boolean;
 }
 
 export interface SurveyedSpace extends StoredSpace {

@@ -23,6 +23,9 @@ export async function renderWriteSteps(
     !nodes.every((node) => isAtLeast(node, '3.3')) && [
       'Upgrade to Tarantool 3.3 or later, configured by a config.yaml.',
     ],
+    nodes.some(({ storage }) => storage?.isOutdated) && [
+      'Upgrade to vshard 0.1.41 or later. With an earlier one, the roles serve the rows, but no buckets are created or moved.',
+    ],
     !replicaSets.every((each) => each.nodes.some(({ canLead }) => canLead)) && [
       'Have the master elected, on its console. Without this, the restarts below split the cluster and lose writes.',
       `  ${script}.lead()`,

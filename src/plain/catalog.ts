@@ -18,6 +18,13 @@ export interface StoredField {
   readonly isNullable: boolean;
 }
 
+export interface ForeignKey {
+  /** The id of the space that it refers to. */
+  readonly space: number;
+  /** Each own field with the one that it refers to, by name or position. */
+  readonly pairs: readonly (readonly [Value, Value])[];
+}
+
 export interface StoredSpace {
   readonly id: number;
   readonly name: string;
@@ -29,6 +36,7 @@ export interface StoredSpace {
   readonly format: readonly StoredField[];
   /** The first is the primary one. */
   readonly indexes: readonly StoredIndex[];
+  readonly foreignKeys: readonly ForeignKey[];
 }
 
 const [spacesView, indexesView] = [281, 289];
@@ -89,7 +97,26 @@ async function describe(tuple: Tuple, session: Session): Promise<StoredSpace> {
       isNullable: option(field, 'is_nullable') === true,
     })),
     indexes: tuples.map(parseIndex),
+    foreignKeys: [
+      ...listOf(format).flatMap((field, position) => parseForeignKeys(field, { id, position })),
+      ...parseForeignKeys(flags, { id, position: null }),
+    ],
   };
+}
+
+/** A key of a field names the other field; one in the options of a space maps fields. Both omit their own space. */
+function parseForeignKeys(
+  options: Value | undefined,
+  { id, position }: { id: Value | undefined; position: number | null },
+): readonly ForeignKey[] {
+  const keys = option(options, 'foreign_key');
+  return [...(keys instanceof Map ? keys.values() : [])].map((key) => {
+    const field = option(key, 'field');
+    return {
+      space: Number(option(key, 'space') ?? id),
+      pairs: field instanceof Map ? [...field] : [[position, field]],
+    };
+  });
 }
 
 async function canRead(space: number, session: Session): Promise<boolean> {

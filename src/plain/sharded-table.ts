@@ -1,4 +1,4 @@
-import { bucketFieldName } from '../records/declared-sharding.js';
+import { bucketFieldName, bucketTypes } from '../records/declared-sharding.js';
 import { isPlacedBy } from './buckets.js';
 import type { StoredSpace } from './catalog.js';
 import type { Session } from './session.js';
@@ -9,9 +9,10 @@ const sampleSize = 4;
 
 /** The position of the bucket in the rows, or null. vshard goes by the name of the index, which its `shard_index` can change. */
 export function bucketFieldOf({ indexes, format }: StoredSpace): number | null {
+  const numeric = indexes.filter(({ parts: [first] }) => first && bucketTypes.includes(first.type));
   const index =
-    indexes.find(({ name }) => name === bucketFieldName) ??
-    indexes.find(({ parts: [first] }) => first && format[first.field]?.name === bucketFieldName);
+    numeric.find(({ name }) => name === bucketFieldName) ??
+    numeric.find(({ parts: [first] }) => first && format[first.field]?.name === bucketFieldName);
   return index?.parts[0]?.field ?? null;
 }
 

@@ -8,7 +8,8 @@ export const bucketFieldName = 'bucket_id';
 
 /** A bucket is the hash of a text, so equal values must have one text. */
 const hashedTypes = ['unsigned', 'integer', 'number', 'string', 'uuid'];
-const bucketTypes = ['unsigned', 'integer', 'number'];
+/** vshard ignores an index of any other type. */
+export const bucketTypes = ['unsigned', 'integer', 'number'];
 
 type Keys = Pick<Space, 'name' | 'isExisting' | 'fields' | 'unique'>;
 

@@ -53,6 +53,17 @@ test('adopt finds the sharding keys, and serves no space whose key is uncertain'
   expect(printed.stderr).toMatch(/^drafts +not served .* too few rows/m);
 });
 
+test('adopt takes no index of texts for that of vshard', async () => {
+  expect(printed.stderr).toMatch(/^blobs +full .*\n(.*\n)? +not sharded/m);
+  expect(await ask(gateway, '{ blobs { totalCount } }')).toEqual({ data: { blobs: { totalCount: 0 } } });
+});
+
+test('adopt asks for a newer vshard while a storage has the schema of an older one', async () => {
+  expect(printed.stderr).toContain('Upgrade to vshard 0.1.41');
+  await onShard(16, "box.space._schema:replace({'vshard_version', 0, 1, 41, 0})");
+  expect((await adopt(ports(), login)).stderr).not.toContain('Upgrade to vshard');
+});
+
 test('adopt refuses a part of the cluster, and shards whose buckets it cannot see', async () => {
   await Promise.all([
     expect(adopt(ports().slice(0, 1), login)).rejects.toThrow('no node has the buckets 1-15'),

@@ -43,6 +43,8 @@ end
 box.space.bills:create_index('user', {unique = false, parts = {'user_id'}})
 box.space.visits:create_index('name', {parts = {{4, 'string', collation = 'unicode'}}})
 create('regions', {id}):insert({first})
+create('blobs', {id, {'bucket_id', 'string'}}):create_index('bucket_id', {unique = false, parts = {'bucket_id'}})
+box.space._schema:replace({'vshard_version', 0, 1, first == 1 and 41 or 16, 0})
 
 local keys = create('_ddl_sharding_key', {{'space_name', 'string'}})
 keys:insert({'notes', {'title'}})
