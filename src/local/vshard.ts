@@ -1,5 +1,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { findReplicaSets } from '../config/instances.js';
+import { asMap } from '../config/scopes.js';
+import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../errors.js';
 import type { NodeCommand } from './node-command.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
@@ -11,6 +14,13 @@ const isUsable = {
   tarantool3: "package.search('vshard-ee') or package.search('vshard')",
   tarantool2: "select(2, pcall(require, 'vshard')).is_stand_in",
 };
+
+/** True if a config.yaml has `sharding` in any scope, and this Tarantool loads vshard for that, even without `sharding.roles`. */
+export const validatesWithVshard = ({ version }: TarantoolBinary, configText: string): boolean =>
+  version.localeCompare('3.8', 'en', { numeric: true }) >= 0 &&
+  findReplicaSets(asMap(parseTarantoolYaml(configText).value))
+    .flatMap(({ instances }) => instances)
+    .some(({ options }) => options['sharding'] != null);
 
 /** Checks that a node could be a shard. It would notice only after it has written its data directory. Rejects with OperatorError. */
 export async function checkVshard(

@@ -51,6 +51,14 @@ describe('deploy/Dockerfile', () => {
     expect(checkVersion(stage('node').image.replace(/^.*:/, ''))).toMatchObject({ level: 'ok' });
   });
 
+  test('has the vshard that the documentation names, in the working directory of a node', async () => {
+    const [version] =
+      /(?<=tt rocks install vshard )[\d.]+/.exec(await readDeployed('../docs/sharding.md')) ?? [];
+    expect(all(stage('node'), 'ADD')).toEqual([
+      expect.stringContaining(`vshard.git#${version}:vshard ./vshard`),
+    ]);
+  });
+
   test('copies what is there', async () => {
     for (const { lines } of stages.values()) {
       const copies = lines.filter((line) => line.startsWith('COPY ') && !line.includes('--from='));
