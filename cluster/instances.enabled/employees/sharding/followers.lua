@@ -1,4 +1,4 @@
--- Whether the followers of this leader can replicate the move of a bucket. With an older vshard, they would stop or exit.
+-- Whether the followers of this leader can replicate the move of a bucket. With an older vshard, they stop or exit.
 local members = require('replicaset.members')
 local vshard = require('sharding.vshard')
 

@@ -1,4 +1,4 @@
--- vshard knows a sharded space only by the name of an index, `sharding.shard_index`. Finds the spaces that it would misjudge.
+-- vshard knows a sharded space only by the name of an index, `sharding.shard_index`. Finds those that it misjudges.
 local bucket_field = require('sharding.bucket_field')
 local buckets = require('sharding.buckets')
 local ownership = require('records.ownership')
@@ -11,7 +11,8 @@ local shard_index = {}
 -- The number of the field that has the bucket of a row; nil if the roles do not shard the space.
 local function bucket_number_of(space)
     local declared = spaces.declared[space.name] or {}
-    return (declared.bucket_field or {}).number or write_spaces.bucket_number_of(space) or bucket_field.find_in(space:format())
+    return (declared.bucket_field or {}).number or write_spaces.bucket_number_of(space)
+        or bucket_field.find_in(space:format())
 end
 
 -- An application that has created the buckets, or has routers, need not declare the spaces that it shards.
