@@ -151,7 +151,10 @@ export class ArgumentCoercion {
     // The limits of `Int` would mislead: those of the field can be narrower.
     if (type.name === 'Int' && typeof value === 'number' && Math.abs(value) >= 2 ** 31)
       return value > 0 ? 'is too large' : 'is too small';
-    return scalarRules[type.name] ?? /^JSON (must .*)/.exec(messageOf(error))?.[1] ?? 'is invalid';
+    const message = messageOf(error);
+    if (message.startsWith(`${type.name} must be text here`))
+      return 'must be sent as a text in quotes: a number with so many digits can be a rounded one';
+    return scalarRules[type.name] ?? /^JSON (must .*)/.exec(message)?.[1] ?? 'is invalid';
   }
 
   #invalid(field: string, reason: string): null {

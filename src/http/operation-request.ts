@@ -84,7 +84,7 @@ export function pathOf(url = ''): string {
 
 function parseSearch(url: string): Partial<Parameters> {
   checkEncoding(url);
-  const parameters = new URLSearchParams(url.split('?', 2)[1]);
+  const parameters = new URLSearchParams(/\?.*/s.exec(url)?.[0]);
   const parameterOf = (name: string): string | undefined => {
     const [value, another] = parameters.getAll(name);
     if (another !== undefined) throw badRequest(`${name} must not be repeated`);

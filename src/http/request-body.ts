@@ -26,7 +26,8 @@ const decompressors: ReadonlyMap<string, Decompress> = new Map<string, Decompres
  * relies on it: browsers ask with a CORS preflight before a page of another origin may send JSON.
  */
 export function readJsonBodies(app: FastifyInstance, { maxBytes }: { readonly maxBytes: number }): void {
-  const parseJson = app.getDefaultJsonParser('error', 'error');
+  // `__proto__` and `constructor` are valid keys of a JSON value, and JSON.parse makes ordinary properties of them.
+  const parseJson = app.getDefaultJsonParser('ignore', 'ignore');
   app.removeAllContentTypeParsers();
   const parse: FastifyBodyParser<Buffer> = (request, body, done) => {
     const { 'content-type': type = '', 'content-encoding': encoding = 'identity' } = request.headers;

@@ -3,7 +3,13 @@ import { GraphQLDateTime } from 'graphql-scalars';
 
 /* Tarantool stores nanoseconds, and a Date has milliseconds. */
 
-const inputPattern = /^(\d{4}|[+-]\d{6})(-\d\d-\d\d)(T\d\d:\d\d:\d\d)(?:\.(\d{1,30}))?(Z|[+-]\d\d:\d\d)$/i;
+/** The forms of ISO 8601, and those of SQL with a space. A name of a zone after the offset adds nothing to the instant. */
+const inputPattern =
+  /^(\d{4}|[+-]\d{6})-?(\d\d)-?(\d\d)[T ](\d\d):?(\d\d)(?::?(\d\d)(?:[.,](\d{1,30}))?)? ?(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?)(?:\[[\w/+-]+\])?$/i;
+
+/** True for the form that the nodes take, also in config.yaml. */
+export const isNodeTime = (value: unknown): boolean =>
+  /^(\d{4}|[+-]\d{6})-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/i.test(String(value));
 
 /** Pads a fraction to 3, 6 or 9 digits. */
 const inThrees = (fraction: string): string =>
@@ -23,14 +29,17 @@ class ExactDate extends Date {
   }
 }
 
-/** Null if the text is no time of RFC 3339, or has more than nanoseconds. Years beyond 9999 are as in `toISOString`. */
+/** Null if the text is no time with an offset, or has more than nanoseconds. Years beyond 9999 are as in `toISOString`. */
 function parseDateTime(text: string): Date | null {
-  const [, year = '', day = '', time = '', digits = '', zone = ''] = inputPattern.exec(text) ?? [];
+  const match = inputPattern.exec(text.trim());
+  if (match === null) return null;
+  const [, year, month, day, hour, minute, second = '00', digits = '', hours = '+00', minutes = '00'] = match;
+  const date = `${year}-${month}-${day}`;
   const fraction = digits.replace(/0+$/, '');
   // JavaScript takes February 30 for March 2.
-  const midnight = new Date(`${year}${day}T00:00:00Z`);
-  const isDay = !Number.isNaN(midnight.getTime()) && midnight.toISOString().startsWith(year + day);
-  const seconds = Date.parse(`${year}${day}${time}${zone}`.toUpperCase());
+  const midnight = new Date(`${date}T00:00:00Z`);
+  const isDay = !Number.isNaN(midnight.getTime()) && midnight.toISOString().startsWith(date);
+  const seconds = Date.parse(`${date}T${hour}:${minute}:${second}${hours}:${minutes}`);
   if (!isDay || Number.isNaN(seconds) || fraction.length > 9) return null;
   const ms = seconds + Number(fraction.slice(0, 3).padEnd(3, '0'));
   return fraction.length <= 3 ? new Date(ms) : new ExactDate(ms, fraction);

@@ -1,7 +1,7 @@
 import { GraphQLBoolean } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
 import { parseJson } from '../json.js';
-import { compareTimes, dateTime } from './date-time.js';
+import { compareTimes, dateTime, isNodeTime } from './date-time.js';
 import { enumTypeOf, type EnumField } from './enum-type.js';
 import { compareUnordered, type FieldType, type Value } from './field-type.js';
 import { jsonScalar } from './json.js';
@@ -29,6 +29,8 @@ function jsonType(noun: string, example: string, has: (value: unknown) => boolea
     check: (text) => (accepts(text) ? null : `must be ${noun}`),
   };
 }
+
+const normalTime = (value: Value): string => dateTime.parseValue(value).toISOString();
 
 /** Infers the names of the types. */
 const table = <Name extends string>(types: Record<Name, FieldType>): Readonly<Record<Name, FieldType>> =>
@@ -69,7 +71,10 @@ export const fieldTypes = table({
     input: 'time',
     example: '2026-01-31T12:00:00+01:00',
     accepts: (value) => typeof value === 'string' && isAcceptedBy(dateTime, value),
-    normalize: (value) => dateTime.parseValue(value).toISOString(),
+    acceptsDeclared: (value) => isNodeTime(value) && isAcceptedBy(dateTime, value),
+    // A project's own operations give texts.
+    write: (value) => (isNodeTime(value) ? value : normalTime(value)),
+    normalize: normalTime,
   },
   varbinary: {
     scalar: base64Scalar,

@@ -115,7 +115,7 @@ describe('bodies', () => {
       200,
     ],
     ['half of a JSON text', '{"query":"{ __typename }"', 400],
-    ['keys of prototypes', '{"query":"{ __typename }","__proto__":{"a":1}}', 400],
+    ['keys of prototypes', '{"query":"{ __typename }","__proto__":{"a":1}}', 200],
   ])('of %s are answered', async (_, body, status) => {
     const response = await fetch(`${gateway.url}/graphql`, {
       method: 'POST',

@@ -62,9 +62,13 @@ const find = (name: string) =>
   );
 
 describe('a query in a URL', () => {
+  test('can have a question mark', async () => {
+    expect(await (await find('Who?')).json()).toEqual({ data: { employees: { totalCount: 0 } } });
+  });
+
   test('is UTF-8, and refused in any other encoding', async () => {
     expect(await (await find('Jos%C3%A9')).json()).toEqual({ data: { employees: { totalCount: 1 } } });
-    for (const name of ['Jos%E9', 'Jos%C3', 'Jos%C3%A9%A9']) {
+    for (const name of ['Jos%E9', 'M%FCller', 'Jos%C3', 'Jos%C3%A9%A9']) {
       const message = 'The URL is not UTF-8: encode its parameters with encodeURIComponent';
       expect(await (await find(name)).json()).toMatchObject({ errors: [{ message }] });
     }

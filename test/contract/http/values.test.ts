@@ -13,6 +13,7 @@ const types = {
   ratio: { type: 'double' },
   count: { type: 'integer' },
   text: { type: 'string' },
+  details: { type: 'map' },
   parent_id: { type: 'unsigned', references: 'things' },
 };
 const scalars: Readonly<Record<string, string>> = {
@@ -97,6 +98,22 @@ test.each([
     expect(body.errors).toBeUndefined();
     expect(JSON.stringify(body.data)).toContain(JSON.stringify({ [field]: stored }));
   }
+});
+
+test.each(['{"__proto__":{"a":1}}', '{"constructor":{"prototype":1}}'])(
+  'a JSON value can be %s',
+  async (json) => {
+    const query = 'mutation ($v: JSON) { addThing(input: {details: $v}) { thing { details } } }';
+    const { body } = await gateway.post(query, { v: JSON.parse(json) });
+    expect(JSON.stringify(body)).toContain(`"details":${json}`);
+  },
+);
+
+test('the reason for a number that can be a rounded one asks for a text', async () => {
+  const query = 'mutation ($v: Decimal) { addThing(input: {price: $v}) { thing { id } } }';
+  const { body } = await gateway.post(query, { v: 1.1 * 3 });
+  const reason = expect.stringMatching(/^must be sent as a text/);
+  expect(body.errors).toMatchObject([{ extensions: { errors: [{ field: 'input.price', reason }] } }]);
 });
 
 test('infinity, as GraphQL reads 1e400, is not stored', async () => {
