@@ -9,6 +9,7 @@ import { countRows, readList } from './lists.js';
 import { isCollated, sortKeys } from './merging.js';
 import { addRole, Refusal } from './session.js';
 import type { TableReader } from './table-reader.js';
+import { equalIteratorOf } from './table.js';
 import { toKeyPart, toRow } from './wire.js';
 
 interface Target {
@@ -44,10 +45,11 @@ async function get(
   const keys = ids
     .map((id) => reader.table.space.key.map((field, at) => toKeyPart([id].flat()[at], field)))
     .filter((key) => !key.includes(undefined));
+  const iterator = equalIteratorOf(reader.table, reader.table.primary);
   const found: Tuple[] = [];
   while (keys.length > 0) {
     const next = keys.splice(0, Math.min(maxLookups, reader.batchRows));
-    const batches = await Promise.all(next.map((key) => reader.select({ index: 0, iterator: 'EQ', key }, 1)));
+    const batches = await Promise.all(next.map((key) => reader.select({ index: 0, iterator, key }, 1)));
     found.push(...batches.flatMap(({ tuples }) => tuples).filter((tuple) => reader.covers(tuple)));
   }
   return rowsOf(reader, found);

@@ -1,8 +1,7 @@
 /* The order of Tarantool's indexes. SELECT has a start and no end, so the gateway has to compare keys. */
-import { compareTimes } from '../records/date-time.js';
 import { compareExactly } from '../records/exact-number.js';
-import { Extension } from '../tarantool/extensions.js';
-import { decodeScalar, type Scalar, type Tuple } from '../tarantool/msgpack.js';
+import { Extension, instantOf, isExtension } from '../tarantool/extensions.js';
+import { decodeScalar, nil, type Scalar, type Tuple } from '../tarantool/msgpack.js';
 
 /** A part of an index. */
 export interface Part {
@@ -32,26 +31,42 @@ function compareTexts(a: string | Buffer, b: string | Buffer, collation: number)
 }
 
 /** The order of the types in a part of the type `scalar`. */
-const ranks = { null: 0, boolean: 1, decimal: 2, string: 3, varbinary: 4, uuid: 5, datetime: 6 };
+const ranks = {
+  null: 0,
+  boolean: 1,
+  nan: 2,
+  minusInfinity: 3,
+  decimal: 4,
+  infinity: 5,
+  string: 6,
+  varbinary: 7,
+  uuid: 8,
+  datetime: 9,
+};
 
 function rankOf(value: Scalar, { type }: Part): number {
   if (value === null) return ranks.null;
   if (value instanceof Extension) return ranks[value.type];
   if (typeof value === 'string' || type === 'string') return ranks.string;
   if (typeof value === 'object') return ranks.varbinary;
-  return typeof value === 'boolean' ? ranks.boolean : ranks.decimal;
+  if (typeof value === 'boolean') return ranks.boolean;
+  if (typeof value === 'bigint' || Number.isFinite(value)) return ranks.decimal;
+  return Number.isNaN(value) ? ranks.nan : value < 0 ? ranks.minusInfinity : ranks.infinity;
 }
 
 const bare = (value: Scalar) => (value instanceof Extension ? value.text : (value ?? 0));
 const isText = (value: unknown): value is string | Buffer =>
   typeof value === 'string' || Buffer.isBuffer(value);
 
-export function compareFields(first: Buffer | undefined, second: Buffer | undefined, part: Part): number {
+export function compareFields(first: Buffer = nil, second: Buffer = nil, part: Part): number {
+  // Times come last, and are not decoded.
+  if (isExtension(first, 'datetime'))
+    return isExtension(second, 'datetime') ? Number(instantOf(first) - instantOf(second)) : 1;
+  if (isExtension(second, 'datetime')) return -1;
   const [one, other] = [decodeScalar(first), decodeScalar(second)];
   const rank = rankOf(one, part);
   if (rank !== rankOf(other, part)) return rank - rankOf(other, part);
   const [a, b] = [bare(one), bare(other)];
-  if (rank === ranks.datetime) return compareTimes(a, b);
   if (rank === ranks.decimal && (isText(a) || isText(b))) return compareExactly(a, b);
   return isText(a) && isText(b) ? compareTexts(a, b, part.collation) : Number(a > b) - Number(a < b);
 }

@@ -7,7 +7,7 @@ import type { StoredIndex } from './catalog.js';
 import { compareFields, isBinary, type Part } from './order.js';
 import { toKeyPart } from './wire.js';
 
-interface Bound {
+export interface Bound {
   readonly value: Buffer;
   readonly isExclusive: boolean;
 }

@@ -1,6 +1,8 @@
+import { isPortableDecimal, maxPortableDigits } from '../records/exact-number.js';
 import { maxResponseBytes } from '../records/read-call.js';
 import type { BucketSet } from '../shards/bucket-set.js';
-import type { Tuple } from '../tarantool/msgpack.js';
+import { Extension, isExtension } from '../tarantool/extensions.js';
+import { decodeScalar, nil, type Tuple } from '../tarantool/msgpack.js';
 import type { Select } from '../tarantool/plain-requests.js';
 import { bucketIn } from './buckets.js';
 import { addRole, isAtLeast, type NodeInfo, Refusal, type Session, TooLarge } from './session.js';
@@ -15,6 +17,12 @@ const firstBatchRows = 4;
 
 /** The number of rows that fit a batch, going by the last one. */
 const batchRows = new WeakMap<Table, number>();
+
+/** An older Tarantool must not get such a key: version 2 does not check it. */
+const isLongDecimal = (part: Buffer = nil): boolean => {
+  const value = isExtension(part, 'decimal') ? decodeScalar(part) : null;
+  return value instanceof Extension && !isPortableDecimal(value.text);
+};
 
 export type Search = Omit<Select, 'space' | 'limit'>;
 
@@ -60,6 +68,10 @@ export class TableReader {
   async select(search: Search, wanted: number): Promise<Batch> {
     if (this.#examined > maxExamined) throw this.#tooMany(maxExamined);
     if (this.#bytes > maxResponseBytes) throw new TooLarge(maxResponseBytes);
+    if (!isAtLeast(this.node, '3.5') && [...search.key, ...(search.after ?? [])].some(isLongDecimal)) {
+      if (search.iterator.endsWith('EQ')) return { tuples: [], isLast: true };
+      throw new Refusal(`A bound or cursor of more than ${maxPortableDigits} digits needs Tarantool 3.5`);
+    }
     const limit = Math.min(wanted, this.batchRows);
     try {
       const { tuples, bytes } = await this.#session.select({ ...search, space: this.table.stored.id, limit });

@@ -1,5 +1,5 @@
 import type { Space, SpaceField } from '../records/space.js';
-import { readStoredSpace, type StoredIndex, type StoredSpace } from './catalog.js';
+import { readStoredSpace, type StoredField, type StoredIndex, type StoredSpace } from './catalog.js';
 import { isUnicodeCi, type Part } from './order.js';
 import { PrivilegeMissing, type Session } from './session.js';
 
@@ -28,8 +28,14 @@ export async function openTable(
     return `${stored}: run ${grantRead(user, '_vspace')} ${grantRead(user, '_vindex')}`;
   if (stored?.isReadable !== true)
     return `does not exist, or ${user} cannot read it: correct its name, or run ${grantRead(user, space.name)}`;
+  const unhashable = (index: StoredIndex | undefined) => index && unhashableIn(index, space.fields);
+  const field = unhashable(stored.indexes[0]);
+  if (field !== undefined) return `cannot be served: ${hashProblem(space.name, field)}`;
   const indexes = stored.indexes.filter(
-    ({ kind, parts }) => kind !== 'other' && parts.every((part) => accepts(part, space.fields[part.field])),
+    (index) =>
+      index.kind !== 'other' &&
+      !unhashable(index) &&
+      index.parts.every((part) => accepts(part, space.fields[part.field])),
   );
   const [primary] = indexes;
   if (
@@ -40,6 +46,24 @@ export async function openTable(
   const parts = stored.indexes[0]?.parts.map(({ field, type }) => `fields[${field}] (${type})`).join(', ');
   return `has another primary key than declared: ${parts ?? 'none'}; employee-gateway adopt prints its declaration`;
 }
+
+type Column = Pick<StoredField, 'name' | 'type'>;
+
+/** A time has a zone, and a decimal has a scale, so equal values can have different bytes. A hash index hashes the bytes. */
+export const unhashableIn = ({ kind, parts }: StoredIndex, fields: readonly Column[]): Column | undefined =>
+  parts
+    .flatMap(({ field }) => fields[field] ?? [])
+    .find(({ type }) => kind === 'hash' && (type === 'datetime' || type === 'decimal'));
+
+export const hashProblem = (space: string, { name, type }: Column): string =>
+  `a hash index misses equal values of the ${type} ${name}; run box.space['${space}'].index[0]:alter({type = 'tree'})`;
+
+/** The types of parts whose equal values have equal bytes. */
+const withOneForm = new Set(['unsigned', 'integer', 'string', 'boolean', 'uuid']);
+
+/** The iterator type that finds all rows with a key. In vinyl, EQ asks bloom filters, which hash the bytes; REQ does not. */
+export const equalIteratorOf = ({ stored }: Table, { parts }: StoredIndex): 'EQ' | 'REQ' =>
+  stored.engine !== 'vinyl' || parts.every(({ type }) => withOneForm.has(type)) ? 'EQ' : 'REQ';
 
 /** From narrow to wide. */
 const numbers = ['unsigned', 'integer', 'number'];

@@ -1,8 +1,9 @@
 /* Converts between the fields of tuples and the values that the role of the nodes would send and accept (records/types.lua). */
 import { parseJson } from '../json.js';
-import { plainNumber } from '../records/exact-number.js';
 import { fieldTypes, type TypeName } from '../records/field-types.js';
+import { isFloat } from '../records/number-types.js';
 import type { Space, SpaceField } from '../records/space.js';
+import { keyOfValue } from '../records/values.js';
 import { encodeExtension, Extension } from '../tarantool/extensions.js';
 import {
   decodeValue,
@@ -56,16 +57,17 @@ function toJsonKey(key: Value): string {
 }
 
 /** A value of an id, a cursor or a filter as a part of a key. Undefined if the field cannot have it. */
-export function toKeyPart(value: unknown, { type }: SpaceField): Buffer | undefined {
+export function toKeyPart(value: unknown, field: SpaceField): Buffer | undefined {
+  const { type } = field;
   if (value === null) return nil;
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   if (type === 'unsigned' || type === 'integer' || type === 'number' || type === 'scalar') {
     if (fieldTypes.unsigned.accepts(text) || (type !== 'unsigned' && fieldTypes.integer.accepts(text)))
       return encodeInteger(BigInt(text));
   }
+  if (isFloat(type)) return typeof value === 'number' ? encodeDouble(value) : undefined;
   if (!fieldTypes[type].accepts(value)) return undefined;
-  if (type === 'number' || type === 'double') return encodeDouble(Number(value));
-  if (type === 'decimal') return encodeExtension(type, plainNumber(text) ?? '0');
+  if (type === 'decimal') return encodeExtension(type, keyOfValue(text, field));
   if (type === 'uuid' || type === 'datetime') return encodeExtension(type, text);
   if (type === 'varbinary') return encodeValue(Buffer.from(text, 'base64'));
   return encodeValue(type === 'scalar' ? parseJson(text) : value);

@@ -1,6 +1,7 @@
 import { fieldTypeOf, fieldTypes } from './field-types.js';
 import { hasIdType } from './filter-keys.js';
 import { camelCase } from './names.js';
+import { isFloat } from './number-types.js';
 import { operators } from './operators.js';
 import { fits, Row } from './row.js';
 import type { Space, SpaceField } from './space.js';
@@ -103,10 +104,14 @@ function fieldsMatcherOf({ fields }: Space, filter: RowFilter): (row: Row) => bo
   return (row) =>
     conditions.every(({ field, group, isNegation, holds }) => {
       const value = Row.readOrDefault(row, field);
-      return group === 'null' || (field.isExisting ? fits(value, field) : value !== null)
-        ? holds(value)
-        : isNegation;
+      return group === 'null' || isComparable(value, field) ? holds(value) : isNegation;
     });
+}
+
+/** Infinity has a place in the order, though clients cannot read it. NaN has none. */
+function isComparable(value: unknown, field: SpaceField): boolean {
+  if (typeof value === 'number' && isFloat(field.type)) return !Number.isNaN(value);
+  return field.isExisting ? fits(value, field) : value !== null;
 }
 
 /** Adds the condition that a field equals a value. All other conditions stay. */

@@ -1,5 +1,11 @@
 import { GraphQLFloat, GraphQLID, GraphQLInt } from 'graphql';
-import { compareExactly, isDecimalWithin, isExactNumber } from './exact-number.js';
+import {
+  compareExactly,
+  isDecimalWithin,
+  isExactNumber,
+  isPortableDecimal,
+  maxPortableDigits,
+} from './exact-number.js';
 import { checkNatural, noLimits, type Check, type FieldType, type Value } from './field-type.js';
 import { bigIntScalar, decimalScalar, isAcceptedBy } from './scalars.js';
 import type { Limits } from './stored-value.js';
@@ -64,6 +70,9 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
   };
 }
 
+/** True for the types whose stored values can be infinite, or NaN. */
+export const isFloat = (type: string): boolean => type === 'number' || type === 'double';
+
 export const float: FieldType = {
   scalar: GraphQLFloat,
   operators: ['equality', 'list', 'range'],
@@ -102,14 +111,20 @@ export const decimal: FieldType = {
   compare: compareExactly,
   input: 'decimal',
   example: '12.50',
-  accepts: (value) => isAcceptedBy(decimalScalar, value),
+  // Only a text can stand for a longer value that another program has stored.
+  accepts: (value) =>
+    isAcceptedBy(decimalScalar, value) && (typeof value === 'string' || isPortableDecimal(String(value))),
+  acceptsDeclared: (value) => isAcceptedBy(decimalScalar, value) && isPortableDecimal(String(value)),
   limits: {
     of: 'value',
     defaults: noLimits,
     check: (limit) => (isExactNumber(limit) ? null : 'must have up to 15 digits'),
   },
-  check: (value, limits) =>
-    isDecimalWithin(String(value), limits) ? null : rangeRule('number', limits.min, limits.max),
+  check: (value, limits) => {
+    if (!isPortableDecimal(String(value)))
+      return `must be a number of up to ${maxPortableDigits} digits, such as "12.50"`;
+    return isDecimalWithin(String(value), limits) ? null : rangeRule('number', limits.min, limits.max);
+  },
   normalize: (value) => String(decimalScalar.parseValue(value)),
   key: (text) => text.replace(/(\.\d*?)0+$/, '$1').replace(/\.$/, ''),
 };

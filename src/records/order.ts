@@ -2,6 +2,7 @@ import { BadInputError } from '../errors.js';
 import { idTypeOf } from './field-types.js';
 import type { RowFilter } from './filter.js';
 import { formatId, toIdPart } from './ids.js';
+import { isFloat } from './number-types.js';
 import { Row } from './row.js';
 import { orderNameOf, type Space, type SpaceField } from './space.js';
 import { isStoredValue, type StoredValue } from './stored-value.js';
@@ -124,13 +125,22 @@ function isValueOf(value: StoredValue, field: SpaceField): boolean {
   const { type, isKey, isSerial, isExisting, isNullable } = field;
   // A row that is older than a field with a default can have null.
   if (value === null) return !isKey && (isNullable || isExisting || field.default !== null);
-  if (!isKey) return hasType(value, type);
+  if (!isKey) return hasType(value, type) || (isFloat(type) && typeof value === 'number');
   if (isSerial) return Number.isSafeInteger(value) && Number(value) >= 0;
   return idTypeOf(field).checkOperand?.(formatId(value), field) === null && toIdPart(field, value) === value;
 }
 
-/** Returns null if the values are not a key of this order. */
-export function parseKey(values: readonly unknown[], { parts }: Order): Key | null {
-  if (values.length !== parts.length || !values.every(isStoredValue)) return null;
+const notFinite: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
+
+/** A key for JSON, which would turn NaN and infinity into null. */
+export const formatKey = (key: Key): Key =>
+  key.map((value) => (typeof value === 'number' && !Number.isFinite(value) ? String(value) : value));
+
+/** The inverse of `formatKey`. Returns null if the values are not a key of this order. */
+export function parseKey(given: readonly unknown[], { parts }: Order): Key | null {
+  const values = parts.map(({ type }, at) =>
+    isFloat(type) && notFinite.includes(given[at]) ? Number(given[at]) : given[at],
+  );
+  if (given.length !== parts.length || !values.every(isStoredValue)) return null;
   return parts.every((field, index) => isValueOf(values[index] ?? null, field)) ? values : null;
 }

@@ -5,7 +5,7 @@ import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from './c
 import { NotAvailableError } from '../replicaset/errors.js';
 import { FilterTooExpensiveError } from './errors.js';
 import { withEqual, type RowFilter } from './filter.js';
-import { keyOf, parseOrder, type Key, type Order, type OrderBy } from './order.js';
+import { formatKey, keyOf, parseOrder, type Key, type Order, type OrderBy } from './order.js';
 import { parseFilter } from './parse-filter.js';
 import type { ReadMode } from './read-mode.js';
 import type { Reader, Scan, ScanResult } from './reader.js';
@@ -207,7 +207,7 @@ export class Page {
 
   #cursorOf(row: Row): string {
     const { scope } = this.#parts.request;
-    return encodeCursor(keyOf(row, scope.order), scope);
+    return encodeCursor(formatKey(keyOf(row, scope.order)), scope);
   }
 
   // Needs a read, because the row of the cursor may have been removed. For an empty page, the scan starts at the opposite cursor.

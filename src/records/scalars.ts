@@ -48,7 +48,8 @@ export const bigIntScalar = textScalar({
 
 export const decimalScalar = textScalar({
   name: 'Decimal',
-  description: 'An exact decimal number of up to 38 digits, as a string.',
+  description:
+    'An exact decimal number, as a string. Values to store have up to 38 digits; those of other programs can have 76, and an exponent.',
   rule: 'a number such as "12.50", with up to 38 digits',
   parse: plainNumber,
 });

@@ -33,16 +33,25 @@ export function decodeExtension(bytes: Buffer): Extension {
   return new Extension(codec.type, codec.decode(bytes.subarray(1)));
 }
 
-/** The text must be valid, and a decimal must have no exponent: Tarantool 2 does not check the bytes of a key. */
-export function encodeExtension(type: ExtensionType, text: string): Buffer {
-  const { number, encode } = codecs[type];
-  const bytes = encode(text);
+/** True if an encoded value has this type. */
+export const isExtension = (bytes: Buffer, type: ExtensionType): boolean =>
+  bytes[numberAt(bytes.readUInt8(0))] === codecs[type].number;
+
+/** The place of the number of the type, or -1. Only an extension of 256 bytes has a longer header. */
+const numberAt = (marker: number): number =>
+  marker === 0xc7 ? 2 : marker >= 0xd4 && marker <= 0xd8 ? 1 : -1;
+
+/** The text must be valid: Tarantool 2 does not check the bytes of a key. */
+export const encodeExtension = (type: ExtensionType, text: string): Buffer =>
+  withHeader(codecs[type].number, codecs[type].encode(text));
+
+function withHeader(number: number, bytes: Buffer): Buffer {
   // Tarantool compares UUIDs at a fixed offset.
   const head = bytes.length === 16 ? [0xd8] : [0xc7, bytes.length];
   return Buffer.concat([Buffer.of(...head, number), bytes]);
 }
 
-/** Beyond the 38 digits of a decimal, its zeros are not written out. */
+/** Beyond this scale, the zeros of a decimal are not written out. */
 const maxScale = 38;
 
 /** The scale, then a digit in each half of a byte, then the sign. */
@@ -59,8 +68,9 @@ function decodeDecimal(bytes: Buffer): string {
 }
 
 function encodeDecimal(text: string): Buffer {
-  const scale = text.split('.')[1]?.length ?? 0;
-  const halves = text.replace(/\D/g, '').replace(/^0+(?=\d)/, '') + (text.startsWith('-') ? 'd' : 'c');
+  const [mantissa = '', exponent = 0] = text.split('e');
+  const scale = (mantissa.split('.')[1]?.length ?? 0) - Number(exponent);
+  const halves = mantissa.replace(/\D/g, '').replace(/^0+(?=\d)/, '') + (text.startsWith('-') ? 'd' : 'c');
   return Buffer.concat([packer.pack(scale), Buffer.from('0'.repeat(halves.length % 2) + halves, 'hex')]);
 }
 
@@ -77,8 +87,23 @@ function decodeTime(bytes: Buffer): string {
 
 function encodeTime(text: string): Buffer {
   const [fraction = ''] = /\.\d+/.exec(text) ?? [];
+  const seconds = Date.parse(text.replace(fraction, '').toUpperCase()) / 1000;
+  return packTime(seconds, Number(fraction.slice(1, 10).padEnd(9, '0')));
+}
+
+function packTime(seconds: number, nanoseconds: number): Buffer {
   const bytes = Buffer.alloc(16);
-  bytes.writeBigInt64LE(BigInt(Date.parse(text.replace(fraction, '').toUpperCase()) / 1000));
-  bytes.writeInt32LE(Number(fraction.slice(1, 10).padEnd(9, '0')), 8);
+  bytes.writeBigInt64LE(BigInt(seconds));
+  bytes.writeInt32LE(nanoseconds, 8);
   return bytes;
+}
+
+/** An encoded time. Tarantool has more years than a Date, so this function and the next use none. */
+export const timeBytes = (seconds: number, nanoseconds: number): Buffer =>
+  withHeader(codecs.datetime.number, packTime(seconds, nanoseconds));
+
+/** The nanoseconds since 1970 of an encoded time. */
+export function instantOf(bytes: Buffer): bigint {
+  const time = bytes.subarray(1 + numberAt(bytes.readUInt8(0)));
+  return time.readBigInt64LE() * 10n ** 9n + BigInt(time.length > 8 ? time.readInt32LE(8) : 0);
 }

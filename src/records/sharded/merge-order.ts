@@ -1,5 +1,6 @@
 import { compareBytes } from '../collation.js';
 import { fieldTypes } from '../field-types.js';
+import { isFloat } from '../number-types.js';
 import type { Scan } from '../reader.js';
 import { Row } from '../row.js';
 import type { Space, SpaceField } from '../space.js';
@@ -45,12 +46,12 @@ export class MergeOrder {
     });
   }
 
-  /** An existing space can have values of another type. */
+  /** An existing space can have values of another type, and any space NaN. */
   canCompare(key: SortKey): boolean {
     return this.#parts.every(
       ({ field, compare }, at) =>
         compare !== null &&
-        (key[at] === null || (!field.isExisting && field.type !== 'number') || hasType(key[at], field.type)),
+        (key[at] === null || (!field.isExisting && !isFloat(field.type)) || hasType(key[at], field.type)),
     );
   }
 

@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { parseValue as parseLiteral } from 'graphql';
 import { describe, expect, test } from 'vitest';
 import { dateTime } from '../../../src/records/date-time.js';
+import { compareExactly } from '../../../src/records/exact-number.js';
 import { bigIntScalar as bigInt, decimalScalar as decimal } from '../../../src/records/scalars.js';
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 const seeded = { seed: 8, numRuns: 200 };
@@ -27,7 +28,10 @@ test.each<[given: unknown, stored: string]>([
   [' 12.50 ', '12.50'],
   ['\u00a0+12.50\n', '12.50'],
   [`0.${'3'.repeat(38)}`, `0.${'3'.repeat(38)}`],
-  ['9'.repeat(38), '9'.repeat(38)],
+  ['9'.repeat(76), '9'.repeat(76)],
+  ['1E+40', `1${'0'.repeat(40)}`],
+  ['-15.0E+99', '-1.5e100'],
+  ['5E-323', '5e-323'],
 ])('a Decimal can be %j', (given, stored) => {
   expect(decimal.parseValue(given)).toBe(stored);
   expect(decimal.parseLiteral(parseLiteral(JSON.stringify(given)))).toBe(stored);
@@ -42,8 +46,8 @@ test.each([
   ['1 000', /^Decimal must be a number/],
   ['', /^Decimal must be a number/],
   ['1e999999999', /^Decimal must be a number/],
-  ['9'.repeat(39), /^Decimal must be a number/],
-  [`0.${'3'.repeat(39)}`, /^Decimal must be a number/],
+  ['9'.repeat(77), /^Decimal must be a number/],
+  [`0.${'3'.repeat(77)}`, /^Decimal must be a number/],
   [true, /^Decimal must be a number/],
   [[1], /^Decimal must be a number/],
   [0.1 + 0.2, 'Decimal must be text here: the number 0.30000000000000004 can be a rounded one'],
@@ -78,6 +82,12 @@ describe('a DateTime', () => {
     ['2026-01-01T00:00:00.123456789Z', '2026-01-01T00:00:00.123456789Z'],
     ['2026-01-01T02:30:00.000001+02:30', '2026-01-01T00:00:00.000001Z'],
     ['1950-01-01T00:00:00.0000010Z', '1950-01-01T00:00:00.000001Z'],
+    ['2025-03-04T09:15Z', '2025-03-04T09:15:00.000Z'],
+    ['2025-03-04T09:15:00+0100', '2025-03-04T08:15:00.000Z'],
+    ['2025-03-04 09:15:00Z', '2025-03-04T09:15:00.000Z'],
+    ['2025-03-04 09:15:00,5 -03', '2025-03-04T12:15:00.500Z'],
+    ['20250304T091500Z', '2025-03-04T09:15:00.000Z'],
+    ['2025-03-04T09:15+01:00[Europe/Paris]', '2025-03-04T08:15:00.000Z'],
     ['0001-01-01T00:00:00Z', '0001-01-01T00:00:00.000Z'],
     ['9999-12-31T23:59:59.999999999Z', '9999-12-31T23:59:59.999999999Z'],
     ['+012026-01-01T00:00:00Z', '+012026-01-01T00:00:00.000Z'],
@@ -95,6 +105,7 @@ describe('a DateTime', () => {
     '2026-01-01T24:00:01Z',
     '2026-01-01T00:00:00',
     '2026-01-01T00:00:00.1234567891Z',
+    '2026-01-01T00:00:00 01:00',
     'yesterday',
     '',
     5,
@@ -129,6 +140,18 @@ test('a price with up to 15 digits is stored as it was typed: as a number, a lit
       expect(decimal.serialize(decimal.parseValue(typed))).toBe(typed);
     }),
     seeded,
+  );
+});
+
+test('decimals of any length are read and compared by value', () => {
+  const number = fc.tuple(fc.bigInt(-(10n ** 75n), 10n ** 75n), fc.integer({ min: -200, max: 200 }));
+  fc.assert(
+    fc.property(number, number, ([a, x], [b, y]) => {
+      const [first, second] = [`${a}E${x}`, `${b}E${y}`];
+      const difference = a * 10n ** BigInt(x + 200) - b * 10n ** BigInt(y + 200);
+      expect(Math.sign(compareExactly(first, second))).toBe(Math.sign(Number(difference)));
+      expect(compareExactly(decimal.parseValue(decimal.serialize(first)), first)).toBe(0);
+    }),
   );
 });
 

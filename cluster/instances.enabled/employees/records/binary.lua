@@ -8,14 +8,17 @@ local is_native, varbinary = pcall(require, 'varbinary')
 
 local binary = {}
 
+local MP_BIN8, MP_BIN16, MP_BIN32 = {marker = 0xc4, format = 'bba'}, {marker = 0xc5, format = 'bna'}, {marker = 0xc6, format = 'bNa'}
+
 -- Has new() and is() of the module `varbinary`.
 local function emulate()
-    local MP_BIN32 = 0xc6
     local ctype = ffi.metatype(ffi.typeof('struct { uint32_t size; char bytes[?]; }'), {
         __tostring = function(value) return ffi.string(value.bytes, value.size) end,
     })
     msgpackffi.on_encode(ctype, function(buffer, value)
-        local encoded = pickle.pack('bNa', MP_BIN32, value.size, tostring(value))
+        -- In the shortest form, as other programs send it: a hash index hashes the header, too.
+        local form = value.size < 2 ^ 8 and MP_BIN8 or value.size < 2 ^ 16 and MP_BIN16 or MP_BIN32
+        local encoded = pickle.pack(form.format, form.marker, value.size, tostring(value))
         ffi.copy(buffer:alloc(#encoded), encoded, #encoded)
     end)
     return {

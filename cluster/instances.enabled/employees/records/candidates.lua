@@ -115,9 +115,10 @@ function candidates.find(compiled, max, meter)
     return best
 end
 
+-- A table key, which cdata and NaN cannot be.
 local function id_of(space, row)
     local first = row[space.key[1].number]
-    if #space.key == 1 and type(first) ~= 'cdata' then
+    if #space.key == 1 and type(first) ~= 'cdata' and first == first then
         return first
     end
     return msgpack.encode(rows.key_of(space.key, row))

@@ -2,6 +2,7 @@
 local collation = require('records.collation')
 local texts = require('records.texts')
 local validation = require('records.validation')
+local values = require('records.values')
 
 local conditions = {}
 
@@ -22,6 +23,15 @@ local function key_in_set(value, field_type)
     return field_type.forms and value or field_type.key(value)
 end
 
+-- The stored values that equal a value of a filter.
+local function forms_of(field, value)
+    if values.lack(field, value) then
+        return {}
+    end
+    local parsed = parse_value(field, value)
+    return field.type.forms and field.type.forms(parsed) or {parsed}
+end
+
 -- Returns {key -> value}; with a collation, a sorted list.
 local function parse_set(field, list)
     if #list > MAX_VALUES then
@@ -29,8 +39,7 @@ local function parse_set(field, list)
     end
     local set = {}
     for _, value in ipairs(list) do
-        local parsed = parse_value(field, value)
-        for _, form in ipairs(field.type.forms and field.type.forms(parsed) or {parsed}) do
+        for _, form in ipairs(forms_of(field, value)) do
             if field.collation ~= nil then
                 collation.add(set, form)
             else
@@ -151,7 +160,16 @@ local OPERATORS = {
     },
 }
 
--- Compiles the conditions of one field. Null operands are ignored. `matches_any` is for a stored value of another type.
+-- Replaces a bound that this Tarantool lacks by its nearest value, which the range then includes or excludes.
+local function restate(field, name, operand)
+    if OPERATORS[name].group ~= 'range' or field.type.nearest == nil or not values.lack(field, operand) then
+        return OPERATORS[name], operand
+    end
+    local nearest, is_smaller = field.type.nearest(operand)
+    return OPERATORS[name:startswith('gt') and (is_smaller and 'gt' or 'gte') or (is_smaller and 'lte' or 'lt')], nearest
+end
+
+-- Compiles the conditions of one field. Null operands are ignored. `matches_any` is for NaN and values of another type.
 function conditions.compile(space, field, given)
     local compiled = {field = field, conditions = {}, bounds = {}, matches_null = true, matches_any = true}
     compiled.is_untyped = space.is_existing
@@ -160,6 +178,7 @@ function conditions.compile(space, field, given)
         if operator == nil or (operator.group ~= nil and not field.type.operators[operator.group]) then
             validation.refuse('%s in a filter of %s', tostring(name), field.name)
         elseif operand ~= nil then
+            operator, operand = restate(field, name, operand)
             local parsed = (operator.parse or parse_value)(field, operand, name)
             table.insert(compiled.conditions, {matches = operator.matches, operand = parsed})
             compiled.matches_null = compiled.matches_null and operator.matches_null ~= nil and operator.matches_null(parsed)
@@ -180,7 +199,7 @@ function conditions.matches(compiled, value)
     end
     if value == nil then
         return compiled.matches_null
-    elseif compiled.is_untyped and not field.type.has(value) then
+    elseif (type(value) == 'number' and value ~= value) or (compiled.is_untyped and not field.type.has(value)) then
         return compiled.matches_any
     end
     for _, condition in ipairs(compiled.conditions) do

@@ -4,9 +4,11 @@
 -- A transaction cannot read both memtx and vinyl, so references between them are checked before it.
 local binary = require('records.binary')
 local buckets = require('sharding.buckets')
+local indexes = require('records.indexes')
 local needs = require('records.needs')
 local rejections = require('records.rejections')
 local spaces = require('records.spaces')
+local time_hints = require('records.time_hints')
 local validation = require('records.validation')
 local values = require('records.values')
 local wire = require('records.wire')
@@ -49,7 +51,7 @@ local function find_duplicate(space, unique, row, previous)
     local keys = unique.definition and extracted_keys(unique.definition, row)
         or is_new(unique.fields, row, previous) and keys_of(unique.fields, row) or {}
     for _, key in ipairs(keys) do
-        for _, other in ipairs(unique.handle:select(key, {limit = 2})) do
+        for _, other in ipairs(unique.handle:select(key, {iterator = indexes.equal_of(unique.handle), limit = 2})) do
             if previous == nil or space.key_definition:compare(other, previous) ~= 0 then
                 return other
             end
@@ -59,7 +61,7 @@ local function find_duplicate(space, unique, row, previous)
 end
 
 local function has_target(field, row)
-    return box.space[field.references]:get(binary.pack({values.for_index(field, row[field.number])})) ~= nil
+    return indexes.get(field.references, binary.pack({values.for_index(field, row[field.number])})) ~= nil
 end
 
 -- Before the transaction: returns {field -> whether its target exists} for the references to the other engine, or nil.
@@ -86,7 +88,8 @@ end
 
 -- Returns one rejection for all duplicates and dangling references, or nil. `previous` is nil for a new row.
 function constraints.check(space, row, previous, known)
-    local rejection
+    local obstacle = time_hints.obstacle(space, row)
+    local rejection = obstacle and rejections.invalid(obstacle)
     for _, unique in ipairs(space.unique_keys) do
         local other = find_duplicate(space, unique, row, previous)
         if other ~= nil then
@@ -105,11 +108,12 @@ end
 -- Up to two rows that refer to a key. Skips the rows of buckets that arrive or have left: another shard answers for them.
 local function referring_rows(referrer, key)
     local space = buckets.is_on() and #buckets.readable().strays > 0 and spaces.find(referrer.space.name)
+    local options = {iterator = indexes.equal_of(referrer.handle), limit = 2}
     if not space or space.sharding_key == nil then
-        return referrer.handle:select(key, {limit = 2})
+        return referrer.handle:select(key, options)
     end
     local has = buckets.readable().has
-    return referrer.handle:pairs(key):filter(function(row) return has[buckets.of_row(space, row)] end):take(2):totable()
+    return referrer.handle:pairs(key, options.iterator):filter(function(row) return has[buckets.of_row(space, row)] end):take(2):totable()
 end
 
 -- True if another row in vinyl, or else in memtx, refers to this key. Refuses the request if an index for that is missing.

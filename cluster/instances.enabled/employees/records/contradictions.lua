@@ -85,7 +85,9 @@ function contradictions.in_reference(space, field)
     if target == nil then
         return buckets.is_home() and ('%s refers to %s, which does not exist yet'):format(field.name, field.references) or nil
     end
-    local dangling, count = find_by_index(index, field, function(id, key) return target:get(key) == nil and belongs_here(target.name, id) end)
+    local dangling, count = find_by_index(index, field, function(id, key)
+        return indexes.get(target.name, key) == nil and belongs_here(target.name, id)
+    end)
     return count > 0
         and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
 end

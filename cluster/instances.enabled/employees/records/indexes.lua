@@ -2,10 +2,12 @@
 --
 -- An index is {handle, is_tree, width, columns, by_number, is_complete}. Its columns are its `width` parts, then the rest of the
 -- primary key, by which Tarantool sorts equal rows. They end before the first part that is unusable; `is_complete` is false then.
+-- It also has `is_vinyl`, `equal` from equal_of() below, and `has_time_hints` from records/time_hints.lua.
 -- A column is {field, number, is_nullable, collation, compare(a, b)}.
 local binary = require('records.binary')
 local fiber = require('fiber')
 local key_def = require('key_def')
+local time_hints = require('records.time_hints')
 
 local indexes = {
     -- Follows the name of a field with a collation, in the name of an index of this project.
@@ -16,6 +18,10 @@ local indexes = {
 local WIDER = {unsigned = 'integer', integer = 'number', double = 'number', decimal = 'number', scalar = 'any', map = 'any', array = 'any'}
 -- In formats of old versions of Tarantool.
 local ALIASES = {num = 'unsigned', uint = 'unsigned', int = 'integer', str = 'string', ['*'] = 'any'}
+-- A time has a zone, and a decimal has a scale, so equal values can have different bytes. A hash index hashes the bytes.
+local IS_UNHASHABLE = {datetime = true, decimal = true}
+-- The types of parts whose equal values have equal bytes.
+local HAS_ONE_FORM = {unsigned = true, integer = true, string = true, boolean = true, uuid = true}
 -- Rows skipped between two yields.
 local CHUNK = 1000
 
@@ -46,10 +52,35 @@ function indexes.comparison(field, part)
     end
 end
 
+-- False for a hash index that misses equal values of this field.
+function indexes.can_find(handle, field)
+    return handle.type ~= 'HASH' or not IS_UNHASHABLE[field.type_name]
+end
+
+-- The iterator type that finds all rows with a key. In vinyl, EQ asks bloom filters, which hash the bytes; REQ does not.
+function indexes.equal_of(handle)
+    for _, part in ipairs(box.space[handle.space_id].engine == 'vinyl' and handle.parts or {}) do
+        if not HAS_ONE_FORM[normal(part.type)] then
+            return 'REQ'
+        end
+    end
+    return 'EQ'
+end
+
+-- The row of a space with this primary key, or nil.
+function indexes.get(name, key)
+    local primary = box.space[name].index[0]
+    if indexes.equal_of(primary) == 'EQ' then
+        return primary:get(key)
+    end
+    return primary:select(key, {iterator = 'REQ', limit = 1})[1]
+end
+
 -- A field with a collation needs it in the index. Another field takes any index, but not one made for its former collation.
 local function serves(handle, part, field)
     local is_foreign = field.collation == nil and not handle.name:find(indexes.COLLATED, 1, true)
     return (part.collation == field.collation or is_foreign) and indexes.type_includes(part.type, field.type_name)
+        and indexes.can_find(handle, field)
 end
 
 local function column_of(space, handle, part)
@@ -66,6 +97,8 @@ end
 
 local function describe(space, handle, primary)
     local index = {handle = handle, is_tree = handle.type == 'TREE', width = #handle.parts, columns = {}, by_number = {}}
+    index.is_vinyl, index.equal = space.is_vinyl, indexes.equal_of(handle)
+    index.has_time_hints = time_hints.are_in(handle, space.fields[handle.parts[1].fieldno])
     for _, parts in ipairs({handle.parts, primary.parts}) do
         for _, part in ipairs(parts) do
             if index.by_number[part.fieldno] == nil then
@@ -183,10 +216,15 @@ function indexes.open_after(index, position, direction, is_after)
         end
         row[column.number], has_null = position[i], has_null or position[i] == nil
     end
-    if index.handle.tuple_pos ~= nil and (has_null or not index.handle.unique) then
+    -- In memtx, `after` searches without hints.
+    local is_misled = index.has_time_hints and not index.is_vinyl and time_hints.has_misplaced_row(index)
+    if index.handle.tuple_pos ~= nil and (has_null or not index.handle.unique) and not is_misled then
         return indexes.open(index, key, {iterator = direction.inclusive, after = row})
     end
-    return indexes.skip(indexes.open(index, key, {iterator = direction.inclusive}), is_after)
+    local first = index.columns[1]
+    return indexes.skip(indexes.open(index, key, {iterator = direction.inclusive}), function(next_row)
+        return first.compare(next_row[first.number], position[1]) ~= 0 or is_after(next_row)
+    end)
 end
 
 return indexes

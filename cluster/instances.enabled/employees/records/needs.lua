@@ -44,6 +44,12 @@ local function conflict_in_key(space, primary)
     if #primary.parts == #space.key and indexes.beginning_with(box.space[space.name], space.key) == primary then
         return nil
     end
+    for _, field in ipairs(space.key) do
+        if not indexes.can_find(primary, field) then
+            return ("a hash index misses equal values of the %s %s; run %s.index[0]:alter({type = 'tree'})")
+                :format(field.type_name, field.name, problems.in_lua(space))
+        end
+    end
     local names, types = {}, {}
     for i, part in ipairs(primary.parts) do
         names[i] = (space.fields[part.fieldno] or {name = 'field ' .. part.fieldno}).name .. (part.path or '')

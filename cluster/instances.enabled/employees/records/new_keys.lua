@@ -2,6 +2,7 @@
 local binary = require('records.binary')
 local buckets = require('sharding.buckets')
 local ids = require('records.ids')
+local indexes = require('records.indexes')
 local problems = require('records.problems')
 local rejections = require('records.rejections')
 local rows = require('records.rows')
@@ -55,7 +56,7 @@ function new_keys.check_unused(space, row, write)
             return nil
         end
     end
-    local other = write.is_taken and row or box.space[space.name]:get(binary.pack(rows.key_of(space.key, row)))
+    local other = write.is_taken and row or indexes.get(space.name, binary.pack(rows.key_of(space.key, row)))
     return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
 end
 

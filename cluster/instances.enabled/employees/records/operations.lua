@@ -29,7 +29,7 @@ local function apply_all(writes)
     return {status = 'ok', rows = rows}
 end
 
--- One parser per operation. Each returns a function that applies the write, or nil and a message about an invalid value.
+-- One parser per operation. Each returns a function that applies the write, or nil and the result of invalid() below.
 -- With sharding, it also adds its rows to the list `targets`: sharding/targets.lua.
 local parse = {}
 
@@ -40,7 +40,12 @@ local function add_target(targets, space, write)
     end
 end
 
-local function invalid(field, problem)
+-- A value that only this Tarantool lacks is an error of the input, not a sign of another declaration.
+local function invalid(field, problem, value, place)
+    local lack = values.lack(field, value)
+    if lack then
+        return nil, rejections.join(nil, rejections.invalid(('%s cannot be %s: %s'):format(field.name, value, lack)), place)
+    end
     return nil, ('this %s: it %s'):format(field.name, problem)
 end
 
@@ -55,7 +60,7 @@ function parse.add(space, given, targets)
         end
         local number, problem = next(problems)
         if problem ~= nil then
-            return invalid(space.fields[number], problem)
+            return invalid(space.fields[number], problem, row_values[number], i - 1)
         end
         new_keys.check(space, row)
         rows[i] = {row = row, known = constraints.look_ahead(space, row)}
@@ -77,10 +82,11 @@ local function parse_id(space, id)
 end
 
 -- Returns what an update and a removal have in common, or nil and a message, like the two functions below.
-local function parse_target(space, given)
+local function parse_target(space, given, place)
     local problem, key = parse_id(space, given.id)
     if problem ~= nil then
-        return invalid(space.key[1], problem)
+        local field, value = select(2, wire.parse_id(space, given.id))
+        return invalid(field or space.key[1], problem, value, place)
     end
     validation.check_keys(given.expected, space.by_name, 'a write')
     local expected = {}
@@ -97,8 +103,8 @@ local function parse_target(space, given)
     return {id = given.id, key = key, expected = expected}
 end
 
-local function parse_removal(space, given)
-    local write, message = parse_target(space, given)
+local function parse_removal(space, given, place)
+    local write, message = parse_target(space, given, place)
     if write ~= nil then
         write.is_referenced = constraints.is_referenced(space, write.key, not space.is_vinyl)
     end
@@ -114,8 +120,8 @@ local function decides_bucket(space, field)
     return field.number == space.bucket_number
 end
 
-local function parse_update(space, given)
-    local write, message = parse_target(space, given)
+local function parse_update(space, given, place)
+    local write, message = parse_target(space, given, place)
     if write == nil then
         return nil, message
     end
@@ -125,7 +131,7 @@ local function parse_update(space, given)
         local field = space.by_name[name]
         local problem, stored = values.check(field, value)
         if problem ~= nil or field.is_key or (space.sharding_key ~= nil and decides_bucket(space, field)) then
-            return invalid(field, problem or 'belongs to the key')
+            return invalid(field, problem or 'belongs to the key', value, place)
         end
         changes[field.number] = stored == nil and box.NULL or stored
     end
@@ -135,7 +141,7 @@ end
 
 local function of_one_row(parse_row, apply)
     return function(space, given, targets)
-        local write, message = parse_row(space, given)
+        local write, message = parse_row(space, given, 0)
         add_target(targets, space, write)
         return write and function() return apply(space, write) end, message
     end
@@ -149,7 +155,7 @@ local function of_many_rows(parse_row, apply, keys)
         local writes, message = {}, nil
         for i, item in ipairs(given.items) do
             validation.check_keys(item, keys, 'a write')
-            writes[i], message = parse_row(space, item)
+            writes[i], message = parse_row(space, item, i - 1)
             if message ~= nil then
                 return nil, message
             end
@@ -222,6 +228,9 @@ end
 -- declaration differs from this node's.
 function operations.parse(write, targets)
     local apply, problem = parse_write(write, targets)
+    if type(problem) == 'table' then
+        error(problem, 0)
+    end
     return apply or validation.refuse('%s', problem)
 end
 

@@ -8,6 +8,7 @@ local coverage = require('sharding.coverage')
 local fiber = require('fiber')
 local filter = require('records.filter')
 local garbage = require('records.garbage')
+local indexes = require('records.indexes')
 local merging = require('sharding.merging')
 local plans = require('records.plans')
 local recorder = require('changes.recorder')
@@ -15,6 +16,7 @@ local rows = require('records.rows')
 local searches = require('records.search')
 local sorting = require('records.sorting')
 local spaces = require('records.spaces')
+local time_hints = require('records.time_hints')
 local validation = require('records.validation')
 local wire = require('records.wire')
 
@@ -54,6 +56,7 @@ end
 
 -- Returns a scan (records/rows.lua) that also has {filter, before, limit, coverage}, or a search.
 local function new_scan(space, order, compiled, request)
+    time_hints.check_scan(space, order, compiled)
     local scan = {
         space = space,
         order = order,
@@ -144,10 +147,10 @@ end
 
 -- Never returns a partial result, because an omitted row means "not found". After REPLY_TOO_LARGE, the gateway asks for fewer ids.
 local function get(request)
-    local found, existing, bytes = {}, box.space[request.space.name], 0
+    local found, bytes = {}, 0
     for i, id in ipairs(request.ids) do
         local key = wire.parse_id(request.space, id)
-        local row = key and existing:get(key)
+        local row = key and indexes.get(request.space.name, key)
         if row ~= nil and (request.coverage == nil or request.coverage:has(row)) then
             table.insert(found, row)
             bytes = bytes + row:bsize()

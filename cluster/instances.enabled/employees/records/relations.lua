@@ -11,7 +11,6 @@ local validation = require('records.validation')
 local relations = {}
 
 local KEYS = validation.set({'space', 'by', 'is_list', 'filter'})
-local EQUAL = {iterator = 'EQ'}
 
 local function is_sharded_by(space, field)
     return space.sharding_key ~= nil and #space.sharding_key == 1 and space.sharding_key[1].name == field.name
@@ -65,7 +64,7 @@ end
 
 local function find_match(relation, value, meter, examine)
     meter:step()
-    for other in indexes.open(relation, {value}, EQUAL) do
+    for other in indexes.open(relation, {value}, {iterator = indexes.equal_of(relation.handle)}) do
         meter:step()
         if examine(relation.filters[1], other, meter) then
             return true

@@ -6,6 +6,7 @@ local binary = require('records.binary')
 local buckets = require('sharding.buckets')
 local constraints = require('records.constraints')
 local ids = require('records.ids')
+local indexes = require('records.indexes')
 local new_keys = require('records.new_keys')
 local rejections = require('records.rejections')
 local sharded_ids = require('sharding.ids')
@@ -52,7 +53,7 @@ end
 
 -- An id without the sharding key can match a row of a bucket that arrives or has left.
 local function find(space, write)
-    local row = box.space[space.name]:get(write.key)
+    local row = indexes.get(space.name, write.key)
     return row and (space.sharding_key == nil or write.held[buckets.of_row(space, row)]) and row
 end
 
@@ -82,13 +83,14 @@ local function delete(space, write)
     if row == nil or not has_values(row, write.expected) then
         return nil, rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
     end
-    box.space[space.name]:delete(write.key)
+    -- Vinyl finds the row only by the bytes that it has stored.
+    box.space[space.name]:delete(space.key_definition:extract_key(row))
     if space.has_serial_ids then
         local generator = space.sharding_key and sharded_ids or ids
         generator.retire(space, row[1])
     end
     -- A trigger can keep the row.
-    return not (space.is_existing and box.space[space.name]:get(write.key)) and row or nil
+    return not (space.is_existing and indexes.get(space.name, write.key)) and row or nil
 end
 
 local function remove(space, write)

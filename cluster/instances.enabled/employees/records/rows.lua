@@ -8,6 +8,7 @@
 -- ascending `ranges` are of the next column. A range is {low, high}. Its bounds are {value, is_exclusive}, or nil.
 local binary = require('records.binary')
 local indexes = require('records.indexes')
+local time_hints = require('records.time_hints')
 
 local rows = {}
 
@@ -69,10 +70,15 @@ local function position_of(scan, index, prefix)
     return position
 end
 
+-- The iterator type that starts at the rows with a key. It ends with them, unless the index cannot use EQ.
+local function equal_in(index, direction)
+    return index.equal == 'EQ' and direction.equal or direction.inclusive
+end
+
 -- Returns the key and the iterator type with which to start reading at a bound.
 local function start_of(index, prefix, bound, direction)
     if bound == nil then
-        return prefix, index.is_tree and direction.equal or 'ALL'
+        return prefix, index.is_tree and equal_in(index, direction) or 'ALL'
     end
     local key = table.copy(prefix)
     key[#key + 1] = bound.value
@@ -87,7 +93,7 @@ local function open_range(scan, plan, prefix, range)
         return rows.is_before(scan, scan.after, rows.key_of(scan.order, row))
     end
     if plan.is_lookup then
-        local next_row = indexes.open(index, prefix, {iterator = 'EQ'})
+        local next_row = indexes.open(index, prefix, {iterator = index.equal})
         return is_after and indexes.skip(next_row, is_after) or next_row
     elseif is_after then
         local column, position = index.columns[#prefix + 1], position_of(scan, index, prefix)
@@ -98,27 +104,47 @@ local function open_range(scan, plan, prefix, range)
         end
     end
     local key, iterator = start_of(index, prefix, range[direction.first], direction)
-    iterator = plan.ranges.are_values and direction.equal or iterator
+    iterator = plan.ranges.are_values and equal_in(index, direction) or iterator
     return indexes.open(index, key, {iterator = iterator}), iterator == direction.equal
+end
+
+-- Cuts ranges at the spans of an index, if it has any: records/time_hints.lua.
+local function in_spans(index, prefix, ranges)
+    if not index.has_time_hints then
+        return ranges
+    elseif #prefix > 0 then
+        return time_hints.can_seek(index, prefix[1]) and ranges or {}
+    end
+    local column, pieces = index.columns[1], {}
+    for _, span in ipairs(time_hints.spans_of(index)) do
+        local from_low = span.low and rows.clip(ranges, column, span.low, false) or ranges
+        for _, piece in ipairs(rows.clip(from_low, column, span.high, true)) do
+            table.insert(pieces, piece)
+        end
+    end
+    return pieces
 end
 
 -- Iterates over the ranges of one prefix.
 function rows.in_ranges(scan, plan, prefix)
-    local ranges, column = plan.ranges, plan.index.columns[#prefix + 1]
+    local ranges, column = in_spans(plan.index, prefix, plan.ranges), plan.index.columns[#prefix + 1]
     local direction = scan.descending and DESCENDING or ASCENDING
-    local opened, last, next_row, is_exact = 0, nil, nil, false
+    local opened, first, last, next_row, is_exact = 0, nil, nil, nil, false
     return function()
         while next_row ~= nil or opened < #ranges do
             if next_row == nil then
                 opened = opened + 1
                 local range = ranges[scan.descending and #ranges + 1 - opened or opened]
+                -- The row that follows a span can be on either side of it.
+                first = ranges ~= plan.ranges and range[direction.first] or nil
                 last, next_row, is_exact = range[direction.last], open_range(scan, plan, prefix, range)
             end
             local row = next_row and next_row()
             if row ~= nil and (is_exact or #prefix == 0 or has_prefix(plan.index, prefix, row)) then
                 scan.examined = scan.examined + 1
                 -- Decodes the field only if there is a bound: decoding is most of the cost here.
-                if last == nil or not is_beyond(column, last, row[column.number], direction.sign) then
+                local value = (first or last) and row[column.number]
+                if not is_beyond(column, last, value, direction.sign) and not is_beyond(column, first, value, -direction.sign) then
                     return row
                 end
             end
@@ -182,7 +208,8 @@ end
 -- True if rows.first() can serve the scan.
 function rows.can_select(scan)
     local index = scan.plan.index
-    return #scan.filter.fields == 0 and scan.before == nil and index.is_tree and (scan.after == nil or #index.columns == index.width)
+    return #scan.filter.fields == 0 and scan.before == nil and index.is_tree and not index.has_time_hints
+        and (scan.after == nil or #index.columns == index.width)
 end
 
 -- Returns the first rows of a scan as a list. Faster than an iterator.
@@ -196,10 +223,15 @@ end
 
 -- True if a range has more than `count` rows. Probes with `offset`: Tarantool skips rows much faster than Lua reads them.
 function rows.exceed(index, prefix, range, count)
-    local column, key, iterator = index.columns[#prefix + 1], start_of(index, prefix, range.low, ASCENDING)
-    -- Without `fullscan`, Tarantool 3 logs a warning about a large offset.
-    local row = index.handle:select(binary.pack(key), {iterator = iterator, offset = count, limit = 1, fullscan = true})[1]
-    return row ~= nil and has_prefix(index, prefix, row) and not is_beyond(column, range.high, row[column.number], 1)
+    for _, piece in ipairs(in_spans(index, prefix, {range})) do
+        local column, key, iterator = index.columns[#prefix + 1], start_of(index, prefix, piece.low, ASCENDING)
+        -- Without `fullscan`, Tarantool 3 logs a warning about a large offset.
+        local row = index.handle:select(binary.pack(key), {iterator = iterator, offset = count, limit = 1, fullscan = true})[1]
+        if row ~= nil and has_prefix(index, prefix, row) and not is_beyond(column, piece.high, row[column.number], 1) then
+            return true
+        end
+    end
+    return false
 end
 
 -- True if sorting the rows in ranges of the first column is cheaper than a scan: they are few, and at most a tenth of the space.

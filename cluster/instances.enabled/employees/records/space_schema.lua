@@ -65,7 +65,12 @@ local function ensure_index(space, wanted)
     for i, number in ipairs(wanted.numbers) do
         parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable, collation = format[number].compared_by}
     end
-    write_pause.alter(space.name, function() existing:create_index(wanted.name, {parts = parts}) end)
+    local options = {parts = parts}
+    if parts[1][2] == 'datetime' then
+        -- See records/time_hints.lua.
+        options.hint = false
+    end
+    write_pause.alter(space.name, function() existing:create_index(wanted.name, options) end)
 end
 
 -- Writes the default of a field into older rows, so that indexes sort them correctly. `select_after(row)` returns a batch.

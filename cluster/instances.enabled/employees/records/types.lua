@@ -13,6 +13,8 @@
 --   shown_as_text(value)  names a part of a stored value that clients cannot tell from a string, or nil
 --   check(field, value) returns why a parsed value cannot be stored, or nil and the stored form; replaces the check of min and max
 --   forms(value)        all stored values that count as equal to it
+--   lacks(value)        why parse() has no result for a value that a newer Tarantool has, or nil
+--   nearest(value)      for such a value of an ordered type: the nearest one of this Tarantool, and true if that is smaller
 --   is_declarable(value)  false if config.yaml cannot have this value
 --   limits              if fields can declare min and max: {min, max: the defaults; check(limit): a problem or nil; convert(min, max)}
 --   verbatim            its variant for keys and existing spaces, which stores and compares values as they are given
@@ -34,6 +36,8 @@ local has_datetime, datetime = pcall(require, 'datetime')
 local types = {}
 
 local MAX_INT, MAX_SAFE = 2 ^ 31 - 1, 2 ^ 53 - 1
+-- Of a decimal before Tarantool 3.5. Longer ones are read and compared, but not written: an older node could not replicate them.
+local MAX_DIGITS = 38
 local UNORDERED = {equality = true, list = true}
 local ORDERED = {equality = true, list = true, range = true}
 
@@ -162,6 +166,11 @@ types.integer = {
     alias = 'int',
 }
 
+-- LuaJIT compares as integers if one value is cdata. A field of the type `number` can also hold decimals.
+local function to_double(value)
+    return tonumber(value) or tonumber(tostring(value))
+end
+
 types.number = {
     scalars = {'Float'},
     operators = ORDERED,
@@ -171,8 +180,11 @@ types.number = {
         return value ~= nil and math.abs(value) < math.huge and ffi.cast('double', value) or nil
     end,
     has = function(value) return type(value) == 'number' or ffi.istype('double', value) or is_wide_integer(value) end,
-    -- LuaJIT compares as integers if one value is cdata.
-    less = function(a, b) return tonumber(a) < tonumber(b) end,
+    -- NaN comes first.
+    less = function(a, b)
+        a, b = to_double(a), to_double(b)
+        return a < b or (a ~= a and b == b)
+    end,
     key = tonumber,
     limits = {},
 }
@@ -199,6 +211,10 @@ types.uuid = {
     scalars = {'UUID'},
     operators = UNORDERED,
     parse = function(value) return type(value) == 'string' and uuid.fromstr(value) or nil end,
+    lacks = function(value)
+        return tostring(value):match('^%x+%-%x+%-%x+%-[EFef]%x+%-%x+$') and uuid.fromstr(value) == nil
+            and 'this Tarantool has no UUIDs whose fourth group begins with e or f' or nil
+    end,
     has = function(value) return ffi.istype('struct tt_uuid', value) end,
     less = function(a, b) return tostring(a) < tostring(b) end,
     key = tostring,
@@ -218,27 +234,49 @@ local function number_text(value)
     return type(value) == 'number' and (parse_integer(value) and '%.0f' or '%.15g'):format(value) or nil
 end
 
--- Rejects a text that decimal.new() rounds.
-local function parse_decimal(value)
+local function decimal_text(value)
     local text = type(value) == 'string' and texts.normal(value) or number_text(value)
     local mantissa = text and text:gsub('[eE][+-]?%d+$', '') or ''
-    if not (mantissa:match('^[+-]?%d+%.?%d*$') or mantissa:match('^[+-]?%.%d+$')) then
+    return (mantissa:match('^[+-]?%d+%.?%d*$') or mantissa:match('^[+-]?%.%d+$')) and text
+end
+
+-- Rejects a text that decimal.new() rounds. Only a text can have more than MAX_DIGITS.
+local function parse_decimal(value)
+    local text = decimal_text(value)
+    if text == nil then
         return nil
     end
     local done, number = pcall(decimal.new, text)
-    return done and significant_digits(tostring(number)) == significant_digits(text) and number or nil
+    local is_same = done and significant_digits(tostring(number)) == significant_digits(text)
+    return is_same and (type(value) == 'string' or decimal.precision(number) <= MAX_DIGITS) and number or nil
+end
+
+local function nearest_decimal(value)
+    local text = decimal_text(value)
+    local sign, done, number = text:match('^%-?'), pcall(decimal.new, text)
+    local nearest = done and tostring(number) or sign .. ('9'):rep(MAX_DIGITS)
+    local is_toward_zero = not done or significant_digits(text):startswith(significant_digits(nearest))
+    return nearest, is_toward_zero == (sign == '')
 end
 
 types.decimal = {
     scalars = {'Decimal'},
     operators = ORDERED,
     parse = parse_decimal,
+    lacks = function(value)
+        return type(value) == 'string' and decimal_text(value) and parse_decimal(value) == nil
+            and ('this Tarantool has decimals of up to %d digits'):format(MAX_DIGITS) or nil
+    end,
+    nearest = nearest_decimal,
     has = decimal.is_decimal,
     less = less,
-    -- Tarantool has a negative zero.
-    key = function(value) return value == 0 and '0' or tostring(decimal.trim(value)) end,
+    -- Adding zero turns -0 into 0, and 1E+2 into 100.
+    key = function(value) return tostring(decimal.trim(value + 0)) end,
     text = tostring,
-    is_declarable = function(value) return type(value) == 'string' or is_exact(value) end,
+    is_declarable = function(value)
+        local parsed = parse_decimal(value)
+        return parsed ~= nil and decimal.precision(parsed) <= MAX_DIGITS and (type(value) == 'string' or is_exact(value))
+    end,
     limits = {
         check = function(limit) return not is_exact(limit) and 'must have up to 15 digits' or nil end,
         convert = function(min, max) return parse_decimal(min), parse_decimal(max) end,
@@ -259,7 +297,8 @@ types.datetime = {
             return nil
         end
         local done, time = pcall(datetime.parse, (sign == '-' and sign or '') .. year .. rest .. zone)
-        return done and time or nil
+        -- Without a zone, as datetime.new() makes it: other programs find a row in vinyl only by the same bytes.
+        return done and datetime.new({timestamp = time.epoch, nsec = time.nsec}) or nil
     end,
     has = has_datetime and datetime.is_datetime,
     less = less,

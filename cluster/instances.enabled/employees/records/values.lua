@@ -26,6 +26,11 @@ function values.check(field, value)
     return nil, parsed
 end
 
+-- Why only this Tarantool cannot have a value from the gateway, or nil.
+function values.lack(field, value)
+    return field.type.lacks and field.type.lacks(value)
+end
+
 -- Like check(), for a value in config.yaml.
 function values.check_declared(field, value)
     if value == nil and field.is_key and not field.is_serial then

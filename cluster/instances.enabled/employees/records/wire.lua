@@ -70,7 +70,7 @@ function wire.id(fields, row)
     return #key > 1 and key or key[1]
 end
 
--- Returns the key for the primary index, or nil if no row can have this id.
+-- Returns the key for the primary index, or nil if no row can have this id; then also the field and the value that do not fit.
 function wire.parse_id(space, id)
     local given, key = #space.key > 1 and id or {id}, {}
     if type(given) ~= 'table' or #given ~= #space.key then
@@ -79,7 +79,7 @@ function wire.parse_id(space, id)
     for i, field in ipairs(space.key) do
         key[i] = field.type.parse(given[i])
         if key[i] == nil then
-            return nil
+            return nil, field, given[i]
         end
     end
     return binary.pack(key)
@@ -94,7 +94,7 @@ function wire.parse_key(fields, given)
     end
     local key = {}
     for i, field in ipairs(fields) do
-        if type(given[i]) == 'table' then
+        if type(given[i]) == 'table' or field.type.lacks and field.type.lacks(given[i]) then
             validation.lack(('a list cannot continue after a row whose %s is no %s'):format(field.name, field.type_name))
         end
         key[i] = given[i] ~= nil and field.type.parse(given[i]) or given[i]
