@@ -29,8 +29,8 @@ export async function openTable(
   if (stored?.isReadable !== true)
     return `does not exist, or ${user} cannot read it: correct its name, or run ${grantRead(user, space.name)}`;
   const unhashable = (index: StoredIndex | undefined) => index && unhashableIn(index, space.fields);
-  const field = unhashable(stored.indexes[0]);
-  if (field !== undefined) return `cannot be served: ${hashProblem(space.name, field)}`;
+  const ofKey = unhashable(stored.indexes[0]);
+  if (ofKey !== undefined) return `cannot be served: ${hashProblem(space.name, ofKey)}`;
   const indexes = stored.indexes.filter(
     (index) =>
       index.kind !== 'other' &&

@@ -36,12 +36,14 @@ local FORMS = {
 
 for name, value in pairs(FORMS) do
     local id, first, second = {parts = {1, 'unsigned'}}, {1, name}, {2, name}
-    space(name .. '_readings', 'vinyl', {{parts = {{1, 'unsigned'}, second}}}, numbered(20, function(i) return {1, value(i, i), 0} end))
+    space(name .. '_readings', 'vinyl', {{parts = {{1, 'unsigned'}, second}}},
+        numbered(20, function(i) return {1, value(i, i), 0} end))
     space(name .. '_days', 'vinyl', {{parts = {first}}}, numbered(20, function(i) return {value(i, i)} end))
     space(name .. '_notes', 'vinyl', {id, {parts = {second}}, {parts = {{3, name}}, unique = true}},
         numbered(20, function(i) return {i, value(math.ceil(i / 10), i + 1), value(i, i)} end))
     space(name .. '_hashes', 'memtx', {{type = 'hash', parts = {first}}}, {})
-    space(name .. '_marks', 'memtx', {id, {type = 'hash', parts = {second}}}, numbered(4, function(i) return {i, value(i, i)} end))
+    space(name .. '_marks', 'memtx', {id, {type = 'hash', parts = {second}}},
+        numbered(4, function(i) return {i, value(i, i)} end))
 end
 
 space('blobs', 'memtx', {{type = 'hash', parts = {1, 'varbinary'}}}, {})
@@ -58,11 +60,16 @@ local amounts = {'-1e37', '0.00', '3', decimal.new(10) / 3, '1E+2', '100', '1e37
 for _, long in ipairs(pcall(decimal.new, '1e40') and {'1e40', '1e100', '10e99', '-5e-323'} or {}) do
     table.insert(amounts, long)
 end
-space('amounts', 'memtx', {{}, {parts = {2, 'decimal'}}}, numbered(#amounts, function(i) return {i, decimal.new(amounts[i])} end))
+space('amounts', 'memtx', {{}, {parts = {2, 'decimal'}}},
+    numbered(#amounts, function(i) return {i, decimal.new(amounts[i])} end))
 
 if has_times then
-    local times = {{-2, 5e8}, {-1, 0}, {-1, 255}, {-1, 256}, {-1, 5e8}, {-1, 5e8}, {-1, 999999999}, {0, 0}, {1.6e9, 0}, {1.7e9, 0}}
-    local rows = numbered(#times, function(i) return {i, datetime.new({timestamp = times[i][1], nsec = times[i][2]})} end)
+    local times = {
+        {-2, 5e8}, {-1, 0}, {-1, 255}, {-1, 256}, {-1, 5e8}, {-1, 5e8}, {-1, 999999999}, {0, 0}, {1.6e9, 0}, {1.7e9, 0},
+    }
+    local rows = numbered(#times, function(i)
+        return {i, datetime.new({timestamp = times[i][1], nsec = times[i][2]})}
+    end)
     space('memtx_events', 'memtx', {{}, {parts = {2, 'datetime'}}}, rows)
     space('vinyl_events', 'vinyl', {{}, {parts = {2, 'datetime'}}}, rows)
     space('later_events', 'vinyl', {{}, {parts = {{2, 'datetime'}, {1, 'unsigned'}}}}, {rows[1], rows[8], rows[9]})

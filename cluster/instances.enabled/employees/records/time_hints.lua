@@ -1,7 +1,7 @@
--- A tree index compares a hint of its first part before the values. Tarantool's hint of a time overflows in 1970, so the times
--- from 1969-12-31T23:59:59.000000256Z to the end of that second are misplaced: they come last. Vinyl always has hints, and the
--- indexes of other programs are not ours to change. So such an index (records/indexes.lua) is read in spans, each of which is
--- in order. src/plain/time-hints.ts does the same.
+-- A tree index compares a hint of its first part before the values. Tarantool's hint of a time overflows in 1970, so
+-- the times from 1969-12-31T23:59:59.000000256Z to the end of that second are misplaced: they come last. Vinyl always
+-- has hints, and the indexes of other programs are not ours to change. So such an index (records/indexes.lua) is read
+-- in spans, each of which is in order. src/plain/time-hints.ts does the same.
 local validation = require('records.validation')
 local has_datetime, datetime = pcall(require, 'datetime')
 
@@ -19,7 +19,8 @@ local EARLIER = {high = at(-1, 255)}
 local MISPLACED = {low = at(-1, 256), high = at(-1, LAST_NANOSECOND)}
 local LATER = {low = at(0, 0), high = at(LAST_SECOND, LAST_NANOSECOND)}
 
--- From 3.7 on, vinyl searches its pages without hints. It misses misplaced rows, and GE or GT with such a key crashes the node.
+-- From 3.7 on, vinyl searches its pages without hints. It misses misplaced rows, and GE or GT with such a key crashes
+-- the node.
 local major, minor = require('tarantool').version:match('^(%d+)%.(%d+)')
 local CAN_VINYL_FIND = tonumber(major) * 100 + tonumber(minor) < 307
 local UNSEARCHABLE = 'Tarantool 3.7 and later cannot search a vinyl index with a time in the last second of 1969'
