@@ -66,6 +66,10 @@ groups:
         labels: { severity: page }
         annotations:
           { summary: 'Node {{ $labels.node }} is almost out of memory: without memory, writes fail' }
+      - alert: NodeFiberFailed
+        expr: max by (shard, node) (increase(employee_gateway_node_fiber_failures_total[15m])) > 0
+        labels: { severity: ticket }
+        annotations: { summary: 'A background task of node {{ $labels.node }} has failed' }
       - alert: ClockSkew
         expr: max by (shard, node, instance) (abs(employee_gateway_node_clock_skew_seconds)) > 1
         for: 1m

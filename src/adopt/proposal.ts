@@ -3,7 +3,7 @@ import { bucketSpace, type Placement } from '../plain/buckets.js';
 import type { StoredIndex } from '../plain/catalog.js';
 import { isUnicodeCi } from '../plain/order.js';
 import { bucketFieldOf } from '../plain/sharded-table.js';
-import { grantRead } from '../plain/table.js';
+import { grantRead, hashProblem, unhashableIn } from '../plain/table.js';
 import { parseDeclaration } from '../records/declaration.js';
 import { bucketFieldName } from '../records/declared-sharding.js';
 import { isTypeName } from '../records/field-types.js';
@@ -74,6 +74,8 @@ function obstacleOf(
   if (name === bucketSpace || name.startsWith('_ddl_')) return 'it describes the sharding';
   if (primary === undefined) return 'it has no index';
   if (!isReadable) return `${user} cannot read it: ${grantRead(user, name)}`;
+  const unhashable = unhashableIn(primary, format);
+  if (unhashable !== undefined) return hashProblem(name, unhashable);
   return primary.kind === 'other'
     ? 'its primary index has a path, a descending part or a local collation'
     : null;

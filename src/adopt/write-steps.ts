@@ -21,7 +21,7 @@ export async function renderWriteSteps(
   const asynchronous = spaces.filter(({ isSync, isReplicated }) => isReplicated && !isSync);
   const steps = [
     !nodes.every((node) => isAtLeast(node, '3.3')) && [
-      'Upgrade to Tarantool 3.3 or later, configured by a config.yaml.',
+      'Upgrade to Tarantool 3.7 or later (docs/operations.md has older versions that work), configured by a config.yaml.',
     ],
     nodes.some(({ storage }) => storage?.isOutdated) && [
       'Upgrade to vshard 0.1.41 or later. With an earlier one, the roles serve the rows, but no buckets are created or moved.',

@@ -13,7 +13,7 @@ import { breaksLuaPath, nodeCommand } from './node-command.js';
 import { findParentDeathWrapper, noParentDeathSignal } from './parent-death-signal.js';
 import { checkPaths, checkPlan } from './preflight.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
-import { checkVshard } from './vshard.js';
+import { checkVshard, validatesWithVshard } from './vshard.js';
 
 /** What is going to run: the nodes of a configuration, and the gateway at an address, unless that is null. */
 export interface NodePlan {
@@ -52,8 +52,9 @@ export async function prepareNodes(
   if (breaksLuaPath(place.project ?? ''))
     terminal.say(`The nodes cannot load Lua modules from ${place.project}: its path has "?" or ";"`);
   const commands = names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env));
-  if (cluster.bucketCount !== null && commands[0] !== undefined)
-    await checkVshard(tarantool, { ...place, ...commands[0] });
+  const needsVshard =
+    cluster.bucketCount !== null || validatesWithVshard(tarantool, await readConfigText(cluster.path));
+  if (needsVshard && commands[0] !== undefined) await checkVshard(tarantool, { ...place, ...commands[0] });
   return new LocalNodes(commands, wrapper);
 }
 

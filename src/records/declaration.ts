@@ -8,7 +8,7 @@ import {
   camelCase,
   formerSingularOf,
   graphqlNamesOf,
-  hasCertainSingular,
+  hasDoubtfulSingular,
   capitalize,
   namesOf,
   snakeCase,
@@ -63,11 +63,13 @@ export function parseDeclaration(given: unknown): Declaration {
   const named = declared.map((space) => withFreeSingular(space, Object(given[space.name]), declared));
   const spaces = addReferrers(nameEnums(named), names, report);
   for (const { space, rows } of parsed) checkFirstRows(space, rows, report);
-  const warnings = spaces.flatMap(({ name, isExisting, names: { one } }, at) =>
+  const warnings = spaces.flatMap(({ name, names: { one } }, at) =>
     named[at] === declared[at] &&
-    (isExisting || hasCertainSingular(snakeCase(name)) || Object(given[name]).singular !== undefined)
+    (one === camelCase(name) ||
+      !hasDoubtfulSingular(snakeCase(name)) ||
+      Object(given[name]).singular !== undefined)
       ? []
-      : `spaces.${name}: GraphQL calls one of its rows ${JSON.stringify(one)}; set singular to a better name, or to this one`,
+      : `spaces.${name}: GraphQL calls one of its rows ${JSON.stringify(one)}; set singular to a better name${named[at] === declared[at] ? `, such as ${JSON.stringify(snakeCase(name))}` : ''}, or to this one`,
   );
   return { spaces, problems, warnings };
 }

@@ -134,7 +134,7 @@ export function parseExpected(space: Space, given: unknown, path = 'input'): Fie
     // Null is ignored for a field that is not nullable.
     if (value === null) return field.isNullable ? null : undefined;
     const isIdText = !field.isSerial && fieldTypeOf(field).scalar === GraphQLID;
-    return isIdText
+    return isIdText || field.type === 'datetime'
       ? parseOperand(value, field, `${path}.expected.${field.graphqlName}`)
       : toStoredIn(field, value);
   });

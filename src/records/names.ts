@@ -72,6 +72,20 @@ const pluralsInUs = /(?:menus|skus|gurus|(?<![a-z0-9])(?:cpus|gpus|emus))$/;
 /** False for `status`, whose singular is not `statu`. */
 export const hasCertainSingular = (name: string): boolean => !noPlurals.test(name) || pluralsInUs.test(name);
 
+/** More words that are no plurals: abbreviations without a vowel, subjects, and others. Their released names stay, too. */
+const unlikelyPlurals = new RegExp(
+  `(?<![a-z0-9])(?:[b-df-hj-np-tv-xz]+s|[a-z]*(?:lytics|istics|nomics|matics|physics|tronics|ethics|politics|genetics|itis|polis)|${[
+    'os|ios|macos|aws|gis|pos|sos|qos|cors|ddos|nas|saas|paas|iaas|ais|ups|redis|postgres|kubernetes|jenkins|devops',
+    'diabetes|rabies|measles|kudos|cosmos|ethos|thermos|asbestos|tennis|pelvis|debris|cannabis|christmas|mars|headquarters',
+  ].join('|')})$`,
+);
+const abbreviatedPlurals =
+  /(?<![a-z0-9])(?:cds|dvds|pdfs|csvs|svgs|tvs|pcs|vms|dbs|prs|jwts|nfts|txs|txns|msgs|pkgs)$/;
+
+/** True if the singular that {@link singularOf} derives is likely no word: `sm` of `sms`. */
+export const hasDoubtfulSingular = (name: string): boolean =>
+  !hasCertainSingular(name) || (unlikelyPlurals.test(name) && !abbreviatedPlurals.test(name));
+
 /** The names of the space `employees` are in the comments. */
 export interface SpaceNames {
   /** `employee` */

@@ -20,9 +20,9 @@ export interface Operator {
   readonly test: (operand: unknown, type: Comparison) => (value: unknown) => boolean;
 }
 
-const isOneOf: Operator['test'] = (operand, { compare, forms = (value) => [value] }) => {
+const isOneOf: Operator['test'] = (operand, { compare, forms = (value) => [value], isEqual }) => {
   const wanted = [operand].flat().flatMap(forms);
-  return (value) => wanted.some((each) => compare(value, each) === 0);
+  return (value) => wanted.some((each) => isEqual?.(value, each) ?? compare(value, each) === 0);
 };
 
 const byOrder =

@@ -21,6 +21,8 @@ export type TextSearch = Readonly<
 export interface Comparison {
   /** Negative if `a` is smaller, 0 if they are equal, NaN if they differ and have no order. */
   readonly compare: (a: unknown, b: unknown) => number;
+  /** Replaces `compare` for `eq`, `ne` and `in`. */
+  readonly isEqual?: (a: unknown, b: unknown) => boolean;
   /** The stored values that count as equal to a value of a filter. */
   readonly forms?: (value: unknown) => readonly unknown[];
   /** For texts. The default is the exact one. */

@@ -143,6 +143,15 @@ test('a lag is reported, unless the clock of the leader explains it', async () =
   await expectAlerts([skewed], [{ alertname: 'ClockSkew', node: leader }]);
 });
 
+test('a fiber that has failed is reported', () => {
+  const series = `node_fiber_failures_total{node="${follower}"}`;
+  expect(healthy[series]).toBe(0);
+  return expectAlerts(
+    [{ ...healthy, [series]: '0x4 1x5' }],
+    [{ alertname: 'NodeFiberFailed', node: follower }],
+  );
+});
+
 const twoShards: Samples = {
   'node_is_leader{shard="a",node="a1"}': 1,
   'node_is_leader{shard="b",node="b1"}': 1,

@@ -6,9 +6,17 @@ import { parse, stringify } from 'yaml';
 import { type ConfigMap, mergeScopes } from '../../../src/config/scopes.js';
 import { evaluate } from '../../../src/local/node-console.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { hasIPv6 } from '../../support/ipv6.js';
 import { Launched } from '../../support/launched.js';
 
 export const names = ['north', 'south', 'west'];
+
+/** Clients use IPv4. Its peers reach `west` by IPv6, and `south` by a unix socket. */
+function iprotoOf(name: string, port: number | undefined) {
+  const listen = [{ uri: `127.0.0.1:${port}` }];
+  const uri = { south: 'unix/:./south.sock', west: hasIPv6 ? `[::1]:${port}` : undefined }[name];
+  return uri === undefined ? { listen } : { listen: [...listen, { uri }], advertise: { peer: { uri } } };
+}
 
 /** Three nodes with `failover: manual`, which know nothing of this project. */
 export class Shop {
@@ -33,10 +41,7 @@ export class Shop {
 
   /** Writes config.yaml, with more options of the replica set. */
   async configure(options: ConfigMap): Promise<void> {
-    const instances = names.map((name, at) => [
-      name,
-      { iproto: { listen: [{ uri: `127.0.0.1:${this.ports[at]}` }] } },
-    ]);
+    const instances = names.map((name, at) => [name, { iproto: iprotoOf(name, this.ports[at]) }]);
     const own = {
       credentials: { users: { copier: { password: 'copier-secret', roles: ['replication'] } } },
       iproto: { advertise: { peer: { login: 'copier' } } },

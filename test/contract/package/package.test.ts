@@ -83,6 +83,10 @@ test('It promises only versions of Node that can require() an ES module', async 
   });
 });
 
+test('It asks Yarn to unpack it, since Tarantool cannot read its Lua files from an archive', async () => {
+  expect(JSON.parse(await packed.read('package.json')).preferUnplugged).toBe(true);
+});
+
 test('Its lock is the one that the tests ran with', async () => {
   expect(await packed.read('npm-shrinkwrap.json')).toBe(
     await readFile(join(packageRoot, 'package-lock.json'), 'utf8'),

@@ -88,6 +88,31 @@ test('a name without a certain singular is served as in version 0.3.0, with a wa
   expect(spaces.map(({ names }) => names.one)).toEqual(['cpu', 'article', 'statu']);
   expect(problems).toEqual([]);
   expect(warnings).toEqual([
-    'spaces.status: GraphQL calls one of its rows "statu"; set singular to a better name, or to this one',
+    'spaces.status: GraphQL calls one of its rows "statu"; set singular to a better name, such as "status", or to this one',
   ]);
+});
+
+test.each([
+  ['sms', 'Sm', true],
+  ['sent_sms', 'SentSm', true],
+  ['dns', 'Dn', true],
+  ['macos', 'Maco', true],
+  ['analytics', 'Analytic', true],
+  ['diabetes', 'Diabete', true],
+  ['organisms', 'Organism', false],
+  ['topics', 'Topic', false],
+  ['pdfs', 'Pdf', false],
+  ['gyms', 'Gym', false],
+  ['photos', 'Photo', false],
+  ['apis', 'Api', false],
+])('the space %s keeps its type %s, also if it exists already; warning: %s', (name, type, isDoubtful) => {
+  const fields = [
+    { name: 'id', type: 'unsigned' },
+    { name: 'title', type: 'string' },
+  ];
+  for (const existing of [false, true]) {
+    const { spaces, warnings } = parseDeclaration({ [name]: { fields, existing } });
+    expect(spaces[0]?.names.type).toBe(type);
+    expect(warnings).toEqual(isDoubtful ? [expect.stringContaining(`such as "${name}"`)] : []);
+  }
 });

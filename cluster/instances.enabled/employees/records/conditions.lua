@@ -1,5 +1,6 @@
 -- The conditions of a filter (records/filter.lua) on one field: {operator = operand}. All of them must match.
 local collation = require('records.collation')
+local spellings = require('records.spellings')
 local texts = require('records.texts')
 local validation = require('records.validation')
 local values = require('records.values')
@@ -41,7 +42,7 @@ local function parse_set(field, list)
     for _, value in ipairs(list) do
         for _, form in ipairs(forms_of(field, value)) do
             if field.collation ~= nil then
-                collation.add(set, form)
+                collation.add_operand(set, form)
             else
                 set[key_in_set(form, field.type)] = form
             end
@@ -56,7 +57,7 @@ end
 
 local function is_in_set(value, set, field)
     if field.collation ~= nil then
-        return collation.find(set, value) ~= nil
+        return collation.is_among(set, value)
     end
     return set[key_in_set(value, field.type)] ~= nil
 end
@@ -67,7 +68,7 @@ local EXACT = {
     contains = function(part) return function(text) return text:find(part, 1, true) ~= nil end end,
     -- No UTF-8 text has this byte. With '\255', LuaJIT of Tarantool 2.6 crashes when it compiles the concatenation.
     end_of_prefix = function(prefix) return prefix .. '\254' end,
-    add = table.insert,
+    add_operand = table.insert,
 }
 
 local function search_of(field)
@@ -78,7 +79,7 @@ end
 local function parse_part(field, given, kind)
     local text, search, part = parse_value(field, given), search_of(field), {forms = {}, tests = {}}
     for _, form in ipairs(field.type.forms and texts.forms(text, true) or {text}) do
-        search.add(part.forms, form)
+        search.add_operand(part.forms, form)
     end
     for i, form in ipairs(part.forms) do
         part.tests[i] = search[kind](form)
@@ -232,13 +233,17 @@ local function sort_distinct(ranges, compare)
 end
 
 -- The ascending ranges (records/rows.lua) of a column of an index that contain all matches: {} if no row can match, nil if
--- any row can. The list has `are_values` if each range is one value.
-function conditions.ranges(compiled, index, column)
+-- any row can. The list has `are_values` if each range is one value. `prefixes` has the values of the columns before it.
+function conditions.ranges(compiled, index, column, prefixes)
     local bounds, ranges = compiled.bounds, {}
+    local is_spelled = column.field.collation ~= nil and (bounds.values or bounds.prefixes or {})[1] ~= nil
+    if is_spelled then
+        bounds = spellings.of_bounds(bounds, {index = index, column = column, prefixes = prefixes})
+    end
     if bounds.values ~= nil then
         ranges.are_values = true
         for _, value in pairs(bounds.values) do
-            if conditions.matches(compiled, value) and can_have(index, column, value) then
+            if (is_spelled or conditions.matches(compiled, value)) and can_have(index, column, value) then
                 table.insert(ranges, {low = {value = value}, high = {value = value}})
             end
         end

@@ -19,7 +19,8 @@ function needs.index(space, fields, kind)
         local collation = field.collation and (", collation = '%s'"):format(field.collation) or ''
         parts[i] = ("{%d, '%s'%s%s}"):format(field.number, field.type_name, is_nullable and ', is_nullable = true' or '', collation)
     end
-    while existing.index[name] ~= nil do
+    -- vshard would move the rows by an index of its name.
+    while existing.index[name] ~= nil or name == vshard.index_name() do
         name = name .. '_'
     end
     return ("needs an index: %s:create_index('%s', {unique = %s, parts = {%s}})")

@@ -60,7 +60,7 @@ function bootstrap.survey(list)
     for i, peer in ipairs(list) do
         workers[i] = fiber.new(function()
             local address = uri.parse(peer.uri)
-            local name = ('%s:%s'):format(address.host, address.service)
+            local name = (address.ipv6 and '[%s]:%s' or '%s:%s'):format(address.host or 'localhost', address.service)
             local ballot, problem = ballot_of(address)
             if ballot == nil then
                 table.insert(found.missing, ('%s (%s)'):format(name, problem))

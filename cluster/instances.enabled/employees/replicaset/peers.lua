@@ -21,7 +21,8 @@ local function probe(address)
     local connection = socket.tcp_connect(address.host, address.service, CONNECT_TIMEOUT)
     if connection == nil then
         local code = errno()
-        return false, errno.strerror(code), code == errno.ECONNREFUSED
+        -- A node removes its unix socket when it stops.
+        return false, errno.strerror(code), code == errno.ECONNREFUSED or (address.unix ~= nil and code == errno.ENOENT)
     end
     connection:close()
     return true

@@ -2,6 +2,7 @@
 -- of an update, {space, key} of a removal. A gateway sends one finding for each, about the rows of all shards:
 -- {bucket, missing, is_referenced}, as src/records/sharded/findings.ts describes it.
 local buckets = require('sharding.buckets')
+local indexes = require('records.indexes')
 local spaces = require('records.spaces')
 local uuid = require('uuid')
 local validation = require('records.validation')
@@ -43,7 +44,7 @@ function targets.locate(target, finding)
     if bucket ~= nil or target.row ~= nil then
         return bucket
     end
-    local row = finding.bucket == nil and box.space[space.name]:get(target.key)
+    local row = finding.bucket == nil and indexes.get(space.name, target.key)
     return row and buckets.of_row(space, row) or finding.bucket
 end
 
