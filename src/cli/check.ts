@@ -19,8 +19,9 @@ export async function check(options: readonly string[], environmentFile?: string
   const facts = await readOrReport(async () => {
     const configuration = await readCommandConfiguration(environmentFile);
     checkAccessMode(configuration);
-    const operations = await loadOperations(configuration.cluster);
-    const warnings = [...configuration.warnings, ...warnOfMixedWrites(operations)];
+    const warnings = [...configuration.warnings];
+    const operations = await loadOperations(configuration.cluster, { warn: (text) => warnings.push(text) });
+    warnings.push(...warnOfMixedWrites(operations));
     return gatherSettingsFacts({ ...configuration, warnings });
   });
   if (facts === null) return 2;

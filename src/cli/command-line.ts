@@ -70,7 +70,8 @@ export const commands = {
       const configuration = await readCommandConfiguration();
       printWarnings(configuration);
       const { cluster } = configuration;
-      const schema = buildGatewaySchema(cluster.spaces, undefined, await loadOperations(cluster));
+      const operations = await loadOperations(cluster, { warn: (text) => process.stderr.write(`${text}\n`) });
+      const schema = buildGatewaySchema(cluster.spaces, undefined, operations);
       process.stdout.write(printGatewaySchema(schema));
       return 0;
     },

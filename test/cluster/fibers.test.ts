@@ -5,6 +5,7 @@ import type { NodeError } from '../../src/tarantool/errors.js';
 import { findLogErrors } from '../../tools/testkit/log-errors.js';
 import { repeatUntilAborted } from '../../tools/testkit/repeat-until-aborted.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
+import { run } from '../support/adopted.js';
 import { useCluster } from '../support/cluster.js';
 import { expectCleanLogs } from '../support/final-checks.js';
 import { waitForLinks } from '../support/replication.js';
@@ -30,6 +31,13 @@ async function workerNames(): Promise<readonly string[]> {
 
 const readLinearizably = (node: string) =>
   cluster().call(node, 'records.get', { space: 'employees', ids: [1] }, { consistency: 'linearizable' });
+
+test('only the supervisor starts fibers, unless the caller joins them', async () => {
+  const starters = [...(await readSources())].filter(
+    ([, source]) => /fiber\.(?:new|create)\(/.test(source) && !source.includes(':join()'),
+  );
+  expect(starters.map(([file]) => file)).toEqual(['replicaset/fibers.lua']);
+});
 
 test.for([
   ['its transaction times out, as on a busy machine', 'require("fiber").sleep(2 * options.timeout)', 'ok'],
@@ -85,6 +93,10 @@ test('a fiber continues after an error, which is logged once and counted each ti
     );
   const { lines } = await findLogErrors(cluster().directory, [leader]);
   expect(lines.filter((line) => line.includes('Fiber outcome_sweeper has failed'))).toHaveLength(1);
+  const check = await run(['check'], { CLUSTER_CONFIG: cluster().definition.path });
+  expect(check.output).toMatch(
+    /^error +fibers +\w+: the fiber outcome_sweeper has failed 2 times, .+: provoked$/m,
+  );
   await expect(expectCleanLogs(cluster())).rejects.toThrow('to deeply equal []');
 });
 

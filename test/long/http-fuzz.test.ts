@@ -5,15 +5,15 @@ import { type HostileOperation, hostileOperations } from '../support/hostile-ope
 import { spaces } from '../support/spaces.js';
 import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-under-test.js';
 import { openSocket, type RawSocket } from '../contract/http/raw-socket.js';
+import { seed } from '../support/seed.js';
 
 /*
  * Generated operations, valid, nearly valid and garbage, over each transport. Each must get a response of the transport's
  * format, with a documented code and without internal details. None may cause an internal error, and an ordinary client is
- * served meanwhile. FUZZ_OPERATIONS and FUZZ_SEED change the operations.
+ * served meanwhile. FUZZ_OPERATIONS and SEED change the operations.
  */
 
 const count = Number(process.env['FUZZ_OPERATIONS'] ?? 500);
-const seed = Number(process.env['FUZZ_SEED'] ?? 20_261_128);
 const usersAtOnce = 8;
 
 let gateway: GatewayUnderTest;

@@ -42,7 +42,7 @@ const [rows = []] = fc.sample(
     minLength: 250,
     maxLength: 250,
   }),
-  { seed: 20, numRuns: 1 },
+  { numRuns: 1 },
 );
 
 /** Most often one of these alone, so that nothing else hides what it does; else any number of them. */

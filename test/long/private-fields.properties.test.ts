@@ -98,7 +98,7 @@ class World {
 }
 
 // Each schema takes a while to build, and type-graphql keeps its classes.
-const declarations = [shippedSpaces, ...fc.sample(declarationsOfTwo(), { numRuns: 7, seed: 16 })];
+const declarations = [shippedSpaces, ...fc.sample(declarationsOfTwo(), { numRuns: 7 })];
 
 function declarationsOfTwo(): fc.Arbitrary<readonly Space[]> {
   const permission = fc.constantFrom({}, { permission: 'secrets:read' }, { permission: 'plans:read' });

@@ -3,6 +3,7 @@ import { chmod, mkdtemp, readdir, readlink, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../../src/package-root.js';
+import { findLogErrors } from '../../tools/testkit/log-errors.js';
 import { writePrivateConfig } from '../../tools/testkit/private-config.js';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { findTestTarantool } from './tarantool.js';
@@ -177,12 +178,15 @@ export class Place {
     process.kill(pid, 'SIGSTOP');
   }
 
-  /** Kills what still runs, and removes the directory. */
+  /** Kills what still runs, and removes the directory. Rejects if a node has logged an error of the Lua application. */
   async leave(): Promise<void> {
     for (const launched of this.#launched) launched.signal('SIGKILL');
     await Promise.all(this.#launched.map((launched) => launched.exit()));
     await waitFor('no node is left', async () => (await this.nodeProcesses()).length === 0);
+    const names = await readdir(this.dataDir).catch(() => []);
+    const { lines } = await findLogErrors(this.directory, names);
     await rm(this.directory, { recursive: true, force: true });
+    if (lines.length > 0) throw new Error(`The nodes have logged errors:\n${lines.join('\n')}`);
   }
 
   #launch(command: readonly string[], changes: Record<string, string>): Launched {

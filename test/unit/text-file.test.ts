@@ -22,7 +22,7 @@ describe('a text', () => {
         ];
         for (const bytes of [...encodings, ...marked]) expect(decodeText(bytes)).toBe(given);
       }),
-      { seed: 20_261_222, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 

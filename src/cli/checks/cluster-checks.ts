@@ -2,7 +2,7 @@ import { explainOpenFileLimit } from '../../open-files.js';
 import { quorumOf } from '../../replicaset/leadership.js';
 import type { NodeErrorCode } from '../../tarantool/errors.js';
 import type { Right } from '../../tarantool/node-diagnosis.js';
-import type { ReplicationStream } from '../../tarantool/node-status.js';
+import type { FiberFailure, ReplicationStream } from '../../tarantool/node-status.js';
 import { explainNotWritable } from '../../replicaset/view.js';
 import {
   type ClusterFacts,
@@ -74,6 +74,16 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
       return [mixed, ...each.filter(({ level }) => level !== 'ok')];
     },
   },
+  fibers: {
+    rule: 'No background fiber of a node has failed since its start.',
+    run: (facts) => {
+      const nodes = reachableNodes(facts).filter(({ status }) => status.fiberFailures !== undefined);
+      const found = nodes.flatMap(({ name, status }) =>
+        (status.fiberFailures ?? []).map((failure) => explainFiberFailure(name, failure)),
+      );
+      return found.length > 0 || nodes.length === 0 ? found : ok('none has failed');
+    },
+  },
   'public-rights': {
     rule: 'The role `public`, which every user has, gives no access to data or code.',
     run: (facts) => {
@@ -97,6 +107,13 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     },
   },
 };
+
+/** The fiber continues, so only a recent failure can still be a fault. */
+function explainFiberFailure(node: string, { fiber, count, message, ageSeconds }: FiberFailure): Finding {
+  const times = count === 1 ? 'once,' : `${count} times, last`;
+  const text = `${node}: the fiber ${fiber} has failed ${times} ${Math.round(ageSeconds)} s ago: ${message}`;
+  return (ageSeconds < 60 ? error : warning)(text, 'see NodeFiberFailed in docs/runbook.md');
+}
 
 /** Warns about a version of Tarantool that is not fit for production. */
 export function checkVersion(version: string): Finding {

@@ -24,6 +24,11 @@ local books = space('books',
 for id = 1, 150 do
     books:insert({id, id % 3, id % 4 == 0 and box.NULL or 's' .. id % 11, id % 2 == 0 and 'in' or 'out', id % 7 - 3, 'n'})
 end
+local members = space('members', {{'id', 'unsigned'}, {'card', 'string', is_nullable = true}, {'branch', 'string', is_nullable = true}},
+    {{}, {parts = {'card'}, unique = true}, {parts = {'branch'}}})
+for id = 1, 40 do
+    members:insert({id, id > 38 and 'c' .. id or box.NULL, ({'main', 'north'})[id % 10] or box.NULL})
+end
 local events = space('events', {{'id', 'unsigned'}, {'kind', 'string'}}, {{}, {parts = {'kind'}}})
 for id = 1, 12000 do
     events:insert({id, 'seen'})

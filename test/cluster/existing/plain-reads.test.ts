@@ -18,7 +18,8 @@ beforeAll(async () => {
   const script = await readFile(new URL('library.lua', import.meta.url), 'utf8');
   node = await RealTarantool.start(`${script} require('console').listen('${folder}/console')`);
   printed = await adopt([node.port], login);
-  await writeFile(environment.CLUSTER_CONFIG, withRelations(printed.stdout));
+  const withDefault = printed.stdout.replace('name: branch,', 'name: branch, default: main,');
+  await writeFile(environment.CLUSTER_CONFIG, withRelations(withDefault));
   gateway = await GatewayProcess.start(environment.CLUSTER_CONFIG, environment);
 });
 afterAll(async () => {
@@ -130,6 +131,19 @@ test.each<[string, (a: number, b: number) => number]>([
     expect(await walk(`books(${size} orderBy: {field: ${order}}`)).toEqual(
       bookIds.toSorted(compare).map(String),
     );
+});
+
+const memberIds = bookIds.slice(0, 40);
+
+test('pages of a unique index skip none of the rows that have null', async () => {
+  for (const size of ['first: 3', 'last: 3'])
+    expect(await walk(`members(${size} orderBy: {field: CARD}`)).toEqual(memberIds.map(String));
+});
+
+test('a filter by the default of an indexed field finds the rows that store null', async () => {
+  expect(await walk('members(first: 50 filter: {branch: {eq: "main"}}')).toEqual(
+    memberIds.filter((id) => id % 10 !== 2).map(String),
+  );
 });
 
 test('or reads only the ranges of its parts, and counts each row once', async () => {

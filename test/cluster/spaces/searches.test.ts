@@ -154,7 +154,7 @@ test.each(['own_tasks', 'memtx_tasks', 'vinyl_tasks'])(
       expect(pages[0].scanned_to ?? null).toEqual(keyOf(rows[limit - 1] ?? null));
       expect(await call('records.count', search)).toMatchObject({ count: all.length });
     });
-    await fc.assert(property, { seed: 28, numRuns: 150 });
+    await fc.assert(property, { numRuns: 150 });
   },
 );
 

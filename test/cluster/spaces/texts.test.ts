@@ -64,7 +64,7 @@ const anyText = fc.oneof(
 const texts = [
   ...samples,
   ...samples.map((each) => each.normalize('NFD')),
-  ...fc.sample(alike, { seed: 1, numRuns: 60 }),
+  ...fc.sample(alike, { numRuns: 60 }),
 ];
 const lastId = texts.length;
 

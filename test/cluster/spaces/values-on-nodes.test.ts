@@ -57,7 +57,7 @@ async function onNode(cases: readonly Case[]): Promise<readonly (readonly unknow
 }
 
 const sample = <T>(arbitrary: fc.Arbitrary<T>, numRuns: number): readonly T[] =>
-  fc.sample(arbitrary, { seed: 10, numRuns });
+  fc.sample(arbitrary, { numRuns });
 
 const digits = (max: number) => fc.stringMatching(new RegExp(`^\\d{1,${max}}$`));
 const decimals = fc

@@ -52,8 +52,6 @@ function numbersIn(value: unknown): unknown {
   });
 }
 
-const seed = 20_261_222;
-
 const characters = string({
   unit: constantFrom(...Array.from('0123456789+-._eExXpPfFaAnNiIlusytr~ #:,\'"é')),
   maxLength: 7,
@@ -77,7 +75,7 @@ const words = constantFrom(
 const scalar = oneof(characters, words);
 
 test('a value has the same meaning for the gateway as for Tarantool', () => {
-  const texts = sample(scalar, { seed, numRuns: 3_000 }).map((spelling) => `key: ${spelling}\n`);
+  const texts = sample(scalar, { numRuns: 3_000 }).map((spelling) => `key: ${spelling}\n`);
   const wanted = readByTarantool(texts);
   for (const [index, text] of texts.entries()) {
     const { value, problems } = parseTarantoolYaml(text);
@@ -94,7 +92,7 @@ const tokens = constantFrom(
 const structure = array(tokens, { maxLength: 14 }).map((parts) => parts.join(''));
 
 test('a document that both accept has the same meaning for both', () => {
-  const texts = sample(structure, { seed, numRuns: 5_000 });
+  const texts = sample(structure, { numRuns: 5_000 });
   const wanted = readByTarantool(texts);
   for (const [index, text] of texts.entries()) {
     const { value, problems } = parseTarantoolYaml(text);

@@ -106,7 +106,7 @@ test('a cursor keeps every position, and no other text is a cursor', () => {
       'must be the changesCursor',
     );
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 test('new names give way to those of declared spaces and of the cluster', () => {

@@ -5,6 +5,7 @@ import { FakeTarantool, frame, greeting, prefix, replyFrame } from '../../suppor
 import type { FakePeer, FakeRequest } from '../../support/fake-tarantool.js';
 import { LeakDetector } from '../../support/leaks.js';
 import { NodeUnderTest } from '../../support/node-under-test.js';
+import { seed } from '../../support/seed.js';
 
 const leaks = new LeakDetector();
 let fake: FakeTarantool;
@@ -139,7 +140,6 @@ function hostileBytes(request: FakeRequest, random: () => number): Buffer {
   }
 }
 
-const seed = 20_260;
 const rounds = 600;
 
 test(`${rounds} invalid replies, seed ${seed}: each call ends with a reply or a typed error`, async () => {

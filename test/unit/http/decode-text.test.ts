@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeText } from '../../../src/http/decode-text.js';
 
-const seed = 20_261_222;
 const charsets = ['', 'utf-8', 'us-ascii', 'iso-8859-1', 'utf-16', 'utf-16le', 'shift_jis', 'klingon'];
 
 test('bytes that are not of the character set are refused, never replaced', () => {
@@ -14,7 +13,6 @@ test('bytes that are not of the character set are refused, never replaced', () =
       if (isReplaced)
         expect([Buffer.from(text), Buffer.from(text, 'utf16le')]).toContainEqual(Buffer.from(bytes));
     }),
-    { seed },
   );
 });
 
@@ -31,7 +29,6 @@ test('any text in UTF-8 or UTF-16 is decoded', () => {
       expect(decodeText(Buffer.from(text), 'application/json')).toBe(text);
       expect(decodeText(Buffer.from(text, 'utf16le'), 'application/json; charset=utf-16le')).toBe(text);
     }),
-    { seed },
   );
 });
 

@@ -148,6 +148,14 @@ describe('metrics of the cluster', () => {
     expect(lines).not.toHaveProperty('node_memory_used_ratio{node="instance001"}');
   });
 
+  test('have the failures of all fibers of a node, unless it is too old to count them', async () => {
+    const failure = { fiber: 'shard', count: 2, message: 'failed', ageSeconds: 1 };
+    replicaSet.observeNode('instance002', {}, { fiberFailures: [failure, { ...failure, fiber: 'survey' }] });
+    const lines = await read();
+    expect(lines).toMatchObject({ 'node_fiber_failures_total{node="instance002"}': 4 });
+    expect(lines).not.toHaveProperty('node_fiber_failures_total{node="instance001"}');
+  });
+
   test('count failed calls by node and reason, and retries by function', async () => {
     const lost = new NodeError('CONNECTION_LOST', { outcome: 'unknown', node: 'instance001', message: '' });
     for (const listener of calls) {

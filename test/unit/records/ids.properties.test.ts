@@ -57,7 +57,7 @@ test.each([...types, 'string+string', types.join('+')])(
           [id].flat(),
         );
       }),
-      { seed: 27, numRuns: 200 },
+      { numRuns: 200 },
     );
   },
 );

@@ -5,7 +5,7 @@ import { dateTime } from '../../../src/records/date-time.js';
 import { compareExactly } from '../../../src/records/exact-number.js';
 import { bigIntScalar as bigInt, decimalScalar as decimal } from '../../../src/records/scalars.js';
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
-const seeded = { seed: 8, numRuns: 200 };
+const runs = { numRuns: 200 };
 
 test.each<[given: unknown, stored: string]>([
   ['12.50', '12.50'],
@@ -139,7 +139,7 @@ test('a price with up to 15 digits is stored as it was typed: as a number, a lit
       expect(decimal.parseLiteral(parseLiteral(typed))).toBe(typed);
       expect(decimal.serialize(decimal.parseValue(typed))).toBe(typed);
     }),
-    seeded,
+    runs,
   );
 });
 
@@ -163,6 +163,6 @@ test('a time that is read is accepted as it is', () => {
       const read = asJson(dateTime.serialize(text));
       expect(asJson(dateTime.parseValue(read))).toBe(asJson(dateTime.parseValue(text)));
     }),
-    seeded,
+    runs,
   );
 });

@@ -56,6 +56,6 @@ test.each<[declared: object, scalar: GraphQLScalarType, values: fc.Arbitrary<unk
       });
       expect(keyOfValue(fieldWith({ ...declared, default: JSON.parse(json) }).default, field)).toBe(key);
     }),
-    { seed: 8, numRuns: 100 },
+    { numRuns: 100 },
   );
 });

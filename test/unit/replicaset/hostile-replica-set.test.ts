@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import type { ReadTarget } from '../../../src/replicaset/replica-set.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
+import { seed as firstSeed } from '../../support/seed.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { FakeCluster } from './fake-cluster.js';
 import { type FakeCall, type FakeConnection, statusReply } from './fake-node.js';
@@ -20,7 +21,10 @@ afterEach(() => {
 });
 
 const names = ['a', 'b', 'c'] as const;
-const seeds = Array.from({ length: Number(process.env['HOSTILE_RUNS'] ?? 4) }, (_, index) => index + 1);
+const seeds = Array.from(
+  { length: Number(process.env['HOSTILE_RUNS'] ?? 4) },
+  (_, index) => firstSeed + index,
+);
 const steps = 100;
 const patienceMs = 400;
 

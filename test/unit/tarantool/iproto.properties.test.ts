@@ -8,7 +8,6 @@ import { decode, encode } from '../../support/msgpack.js';
 
 /* The codec, checked against that of the tests, which follows the specification and not speed. */
 
-const seed = 1_513;
 const sync = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const text = fc.string({ unit: 'grapheme', maxLength: 60 });
 const leaf = fc.oneof(text, fc.maxSafeInteger(), fc.boolean(), fc.constant(null), fc.constant(1.5));
@@ -32,7 +31,7 @@ test('every value that a node returns is decoded', () => {
       expect(header.sync).toBe(number);
       expect(decodeReply(frame, header)).toEqual({ kind: 'result', value: returned });
     }),
-    { seed, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 
@@ -46,7 +45,7 @@ test('every argument of a call reaches the node', () => {
       const sent = body instanceof Map ? body.get(0x21) : null;
       expect(comparable(sent)).toEqual(comparable(decode(encode(args)).value));
     }),
-    { seed, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

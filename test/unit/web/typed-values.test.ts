@@ -98,7 +98,7 @@ test('a number in the notation of any country is that number, or there is a mess
         expect([value, null]).toContain(parseValue(typed, { input: 'float' }));
       },
     ),
-    { seed: 16, numRuns: 500 },
+    { numRuns: 500 },
   );
 });
 

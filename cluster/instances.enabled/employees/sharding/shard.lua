@@ -5,6 +5,7 @@ local bucket_states = require('sharding.bucket_states')
 local buckets = require('sharding.buckets')
 local entries = require('records.entries')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local followers = require('sharding.followers')
 local founding = require('sharding.founding')
 local leadership = require('replicaset.leadership')
@@ -22,8 +23,8 @@ local INTERVAL = 0.1
 
 -- The last result of founding.ensure().
 local awaited
--- {is_ensured, ensure_again} of the schema, and the fiber of tend(), while the role runs.
-local schema, worker
+-- {is_ensured, ensure_again} of the schema, and the function that ends tend(), while the role runs.
+local schema, stop_tending
 local cached = {}
 -- The set of the buckets that have arrived since the last tend().
 local arrived = {}
@@ -87,7 +88,7 @@ end
 
 -- Pausing the rebalancer stops neither a plan that is in progress, nor a move by hand.
 local function guard(old, new)
-    if worker == nil or new == nil then
+    if stop_tending == nil or new == nil then
         return
     end
     local is_leaving = old ~= nil and old[2] == 'active' and (new[2] == 'readonly' or new[2] == 'sending')
@@ -103,7 +104,7 @@ end
 
 -- The index can be younger than the move: vshard removes the rows of a bucket some time after it has left.
 local function guard_rows(kind, space_name)
-    local conflict = worker ~= nil and inspect_spaces().conflicts[space_name]
+    local conflict = stop_tending ~= nil and inspect_spaces().conflicts[space_name]
     if conflict then
         error(conflict, 0)
     end
@@ -151,34 +152,24 @@ local function tend()
     end
 end
 
-local function tend_forever()
-    while true do
-        local done, err = pcall(tend)
-        fiber.testcancel()
-        if not done then
-            box.rollback()
-            log.warn('The buckets could not be checked: %s', err)
-        end
-        fiber.sleep(INTERVAL)
-    end
-end
-
 -- Called with each configuration, before the spaces are compared with it.
 function shard.configure(given)
     schema = given
     vshard.attach(guard_rows)
-    if buckets.is_on() and worker == nil and not readiness.problem() then
+    if buckets.is_on() and stop_tending == nil and not readiness.problem() then
         vshard.shorten_waits()
         bucket_states.guard_with(guard)
-        worker = fiber.new(tend_forever)
-        worker:name('shard')
+        stop_tending = fibers.loop('shard', function()
+            tend()
+            fiber.sleep(INTERVAL)
+        end)
     end
 end
 
 function shard.stop()
-    if worker ~= nil then
-        worker:cancel()
-        worker = nil
+    if stop_tending ~= nil then
+        stop_tending()
+        stop_tending = nil
         vshard.resume_rebalancer()
     end
 end
@@ -203,7 +194,7 @@ end
 
 -- Why vshard would lose rows, or nil.
 function shard.conflict()
-    return worker and inspect_spaces().first_conflict
+    return stop_tending and inspect_spaces().first_conflict
 end
 
 -- The share of this shard by weight. vshard stops within `rebalancer_disbalance_threshold` of it.

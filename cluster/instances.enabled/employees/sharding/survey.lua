@@ -1,5 +1,6 @@
 -- Reads from the nodes of the other shards, as vshard's user. Its role includes `replication`, which may read every space.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local net_box = require('net.box')
 local vshard = require('sharding.vshard')
 
@@ -18,7 +19,7 @@ function survey.ask(read, timeout)
             local connection = net_box.connect(replica.uri, {wait_connected = false})
             table.insert(connections, connection)
             by_shard[name], size, pending = found, size + 1, pending + 1
-            fiber.new(function()
+            fibers.start('survey', function()
                 local done, result = pcall(function() return connection:wait_connected(TIMEOUT) and read(connection) end)
                 found.results[#found.results + 1] = done and result or nil
                 found.error = connection.error or found.error

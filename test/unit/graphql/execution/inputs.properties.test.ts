@@ -48,7 +48,7 @@ test.each([
     const document = parse(query.replaceAll('$v', `$${name}`));
     const plan = planOperation(schema, document, Object(getOperationAST(document)));
     assert(plan !== null);
-    const samples = fc.sample(value, { seed: 23, numRuns: 60 }).map((given) => ({ [name]: given }));
+    const samples = fc.sample(value, { numRuns: 60 }).map((given) => ({ [name]: given }));
     for (const variableValues of [{}, ...samples]) {
       expect(JSON.stringify(executePlan(plan, { contextValue: null, variableValues }))).toBe(
         JSON.stringify(execute({ schema, document, variableValues })),
