@@ -18,7 +18,7 @@ beforeAll(async () => {
   const script = await readFile(new URL('library.lua', import.meta.url), 'utf8');
   node = await RealTarantool.start(`${script} require('console').listen('${folder}/console')`);
   printed = await adopt([node.port], login);
-  const withDefault = printed.stdout.replace('name: branch,', 'name: branch, default: main,');
+  const withDefault = printed.stdout.replace(/(name: branch.*)is_nullable: true/, '$1default: main');
   await writeFile(environment.CLUSTER_CONFIG, withRelations(withDefault));
   gateway = await GatewayProcess.start(environment.CLUSTER_CONFIG, environment);
 });

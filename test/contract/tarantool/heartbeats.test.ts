@@ -13,7 +13,6 @@ const script = (answerTimes: readonly number[]) => `
       role = 'leader', term = 1, lease_until = 500, verified = {}, peers = {},
       now = function() return now end,
       heartbeat_due = {wait = function(_, time) now = now + time end},
-      run_forever = function(_, step) while #answer_times > 0 do step() end end,
   }
   local function answer()
       now = now + table.remove(answer_times, 1)
@@ -21,6 +20,7 @@ const script = (answerTimes: readonly number[]) => `
       return {term = 1}
   end
   package.loaded['tarantool2.raft_state'] = state
+  package.loaded['replicaset.fibers'] = {loop = function(_, step) while #answer_times > 0 do step() end end}
   require('tarantool2.heartbeats').send_to({name = 'b', connection = {}, call = answer})
   print(lapses)
   os.exit(0)

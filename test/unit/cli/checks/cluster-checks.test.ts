@@ -42,6 +42,7 @@ const statusOf = (name: string, changes: Partial<NodeStatus>): NodeStatus => ({
   schemaVersion: 1,
   clocks: null,
   memory: null,
+  fiberFailures: [],
   pid: 1,
   role: name === first ? 'leader' : 'follower',
   term: 7,
@@ -373,6 +374,15 @@ describe('the checks of the cluster', () => {
         [second]: { diagnosis: { publicRights } },
       },
       /^public-rights: warning: every user has 2 rights .*: for _, right in ipairs\(\{\{"write", "space", "_truncate"\}, \{"execute", "function", "LUA"\}\}\) do box\.schema\.role\.revoke\("public", unpack\(right\)\) end$/,
+    ],
+    [
+      'a fiber that has failed some time ago',
+      {
+        [third]: {
+          status: { fiberFailures: [{ fiber: 'shard', count: 1, message: 'no index', ageSeconds: 90 }] },
+        },
+      },
+      /^fibers: warning: instance003: the fiber shard has failed once, 90 s ago: no index: see NodeFiberFailed/,
     ],
     [
       'a node that is nearly full',
