@@ -1,5 +1,7 @@
 import { systemClock } from '../clock.js';
 import { checkAccessMode } from '../config/access-mode.js';
+import { OperatorError } from '../errors.js';
+import { warnOfOtherProject } from '../local/locks.js';
 import { loadOperations } from '../operations/load.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
 import { openTerminal } from '../terminal.js';
@@ -27,6 +29,8 @@ export async function check(options: readonly string[], environmentFile?: string
   if (facts === null) return 2;
   const findings = [...runChecks(settingsChecks, facts)];
   if (!options.includes('--settings')) {
+    const [other] = await warnOfOtherProject(facts.cluster);
+    if (other !== undefined) throw new OperatorError('These nodes cannot be checked', [other]);
     findings.unshift(...checkCluster(await gatherClusterFacts(facts, systemClock)));
   }
   const terminal = openTerminal(process.stdout, process.env);

@@ -5,7 +5,10 @@ import { readEnvironment } from './environment-file.js';
 
 /** The configuration of a command that starts no nodes. Rejects with ConfigError. */
 export async function readCommandConfiguration(environmentFile?: string): Promise<Configuration> {
-  const configuration = await readConfiguration(await readEnvironment(environmentFile));
+  const environment = await readEnvironment(environmentFile);
+  // Own operations read their variables there.
+  Object.assign(process.env, environment);
+  const configuration = await readConfiguration(environment);
   const warnings = [
     ...configuration.warnings,
     ...(environmentFile === undefined ? await warnOfDotEnv(process.env) : []),

@@ -62,12 +62,12 @@ export const commands = {
   },
   schema: {
     summary: 'Print the GraphQL schema',
-    options: {},
-    run: async () => {
+    options: environmentOption,
+    run: async (_, { environmentFile }) => {
       const { buildGatewaySchema, printGatewaySchema } = await import('../graphql/build-schema.js');
       const { printWarnings, readCommandConfiguration } = await import('./command-configuration.js');
       const { loadOperations } = await import('../operations/load.js');
-      const configuration = await readCommandConfiguration();
+      const configuration = await readCommandConfiguration(environmentFile);
       printWarnings(configuration);
       const { cluster } = configuration;
       const operations = await loadOperations(cluster, { warn: (text) => process.stderr.write(`${text}\n`) });

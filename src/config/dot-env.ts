@@ -29,7 +29,9 @@ export async function warnOfDotEnv(environment: Environment): Promise<readonly s
   const unset = Object.keys(file?.variables ?? {}).filter((name) => environment[name] === undefined);
   return unset.length === 0
     ? []
-    : [`${path} is read only by start: this command needs ${unset.join(', ')} in its environment`];
+    : [
+        `${path} is read only by start: this command needs ${unset.join(', ')} in its environment; check, topology and schema also take --environment-file`,
+      ];
 }
 
 async function findDotEnv(environment: Environment): Promise<string | null> {

@@ -48,6 +48,7 @@ export class ProjectWatcher {
     const { signal, configuration } = this.#options;
     this.#warn(configuration.cluster);
     let last = await readVersion(this.#options);
+    let dotEnvSavedAt = performance.timeOrigin;
     let handled = last.changedAt < performance.timeOrigin ? last.id : null;
     while (await delay(intervalMs, true, { signal }).catch(() => false)) {
       const current = await readVersion(this.#options);
@@ -60,6 +61,9 @@ export class ProjectWatcher {
       } else if (this.#refusal !== null && this.#refusal.clusterState !== this.#clusterState()) {
         await this.#reload();
       }
+      const savedAt = await readDotEnvTime(configuration);
+      if (savedAt > dotEnvSavedAt) this.#say('yellow', '.env has changed: stop and start again to apply it');
+      dotEnvSavedAt = Math.max(savedAt, dotEnvSavedAt);
       await this.#nodes.catchUp().catch((error: unknown) => this.#say('yellow', messageOf(error)));
     }
   }
@@ -103,6 +107,10 @@ export class ProjectWatcher {
     if (!signal.aborted) terminal.say(terminal.paint(color, text));
   }
 }
+
+/** 0 without the file. Settings, and the variables of the nodes, cannot change while they run. */
+const readDotEnvTime = async ({ cluster }: Configuration): Promise<number> =>
+  (await stat(join(dirname(cluster.path), '.env')).catch(() => null))?.ctimeMs ?? 0;
 
 /** Written at the end of an installation of packages. */
 const packageLists = ['package.json', 'node_modules/.package-lock.json'];

@@ -15,7 +15,7 @@ import { toPlain } from './values.js';
 export function assertKeys(given: unknown, known: readonly string[], noun: string): asserts given is object {
   // A promise, a list or a Map has no keys to check.
   if (typeof given !== 'object' || given === null || Symbol.toStringTag in given || Array.isArray(given))
-    throw new TypeError(`Expected an object with any of ${known.join(', ')}`);
+    throw new TypeError(`Expected an object, each of whose keys is one ${noun}: ${known.join(', ')}`);
   const unknown = Object.keys(given).find((key) => !known.includes(key));
   if (unknown !== undefined) throw new TypeError(`${unknown} is no ${noun}: use ${known.join(', ')}`);
 }
@@ -52,8 +52,10 @@ function checkRow({ name, names, fields }: Space, row: Input): Input {
   // Functions use the stored texts of an enum, not its names. They are checked with the limits.
   for (const field of fields.filter(({ values }) => values === null)) {
     const [value, { scalar }] = [row[field.graphqlName], fieldTypeOf(field)];
-    if (value != null && !isAcceptedBy(scalar, toPlain(value)))
-      throw new BadInputError(`${names.one}.${field.graphqlName}`, `must be of type ${scalar.name}`);
+    if (value == null || isAcceptedBy(scalar, toPlain(value))) continue;
+    const isRounded = field.type === 'decimal' && typeof value === 'number';
+    const hint = isRounded ? ': a computed number can be inexact, so pass a text such as "12.50"' : '';
+    throw new BadInputError(`${names.one}.${field.graphqlName}`, `must be of type ${scalar.name}${hint}`);
   }
   return row;
 }

@@ -29,6 +29,8 @@ type Declared = Operation & { readonly origin: Error };
 /** An operation in the exports of a file. `name` has dots if it is inside of an exported object. */
 type Found = Declared & { readonly name: string; readonly place: string };
 
+const maxMessageLength = 4_000;
+
 /** For top-level `await`: enough to connect to another service. */
 const loadTimeoutMs = 30_000;
 
@@ -90,11 +92,19 @@ async function loadFile(file: string, importer: ProjectImporter): Promise<Found[
     }));
   } catch (thrown) {
     const error = asError(thrown);
-    return `${importer.placeOf(error, file)}: ${error.message.split('\n', 1)[0]}`;
+    return `${importer.placeOf(error, file)}: ${describe(error)}`;
   } finally {
     clearTimeout(timer);
   }
 }
+
+/** A message can list what is missing on its later lines. Node's own add the files that have imported this one. */
+const describe = ({ message }: Error): string =>
+  message
+    .replace(/\nRequire stack:.*/s, '')
+    .slice(0, maxMessageLength)
+    .trim()
+    .replaceAll('\n', '\n    ');
 
 const isOperation = (value: object): value is Declared =>
   Object.getOwnPropertyDescriptor(value, 'origin')?.value instanceof Error;

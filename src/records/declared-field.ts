@@ -193,7 +193,9 @@ function parseLimits(keys: FieldKeys, field: SpaceField, path: string, report: R
 /** Returns why a default or a first row cannot have this value, or null. */
 export function problemWith(value: unknown, field: SpaceField): string | null {
   if (value == null)
-    return field.isNullable || (field.isSerial && field.graphqlName === 'id') ? null : 'must not be null';
+    return field.isNullable || (field.isSerial && field.graphqlName === 'id')
+      ? null
+      : `must not be null: add a value for ${field.name}, or give that field a default or is_nullable`;
   const { accepts, acceptsDeclared = accepts, example, limits, check } = storedTypeOf(field);
   if (!isStoredValue(value) || !acceptsDeclared(value)) {
     return `must be of type ${field.type}${example === undefined ? '' : `, such as "${example}"`}`;

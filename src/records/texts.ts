@@ -60,7 +60,7 @@ export function problemWithText(given: string, { min, max, isMultiline = false }
   if (text === '' && given !== '' && shortest > 0) return 'must not be blank';
   // A character has two UTF-16 units at most.
   const length = text.length > 2 * longest ? Infinity : lengthOf(text);
-  if (length < shortest || length > longest) return `must be ${shortest} to ${longest} characters long`;
+  if (length < shortest || length > longest) return lengthRule(shortest, max);
   const [char] = control.exec(isMultiline ? text.replace(allowedInLines, '') : text) ?? [];
   if (char === undefined) return null;
   if (char !== '\n' && char !== '\t') {
@@ -76,5 +76,10 @@ export function problemWithVerbatimText(text: string, { min, max }: Limits): str
   if (loneSurrogate.test(text)) return surrogateRule;
   const length = lengthOf(text);
   if (length >= (min ?? 0) && length <= (max ?? Infinity)) return null;
-  return `must be ${min} ${max === null ? 'or more' : `to ${max}`} characters long`;
+  return lengthRule(min, max);
+}
+
+function lengthRule(min: number | null, max: number | null): string {
+  const upTo = max === null ? ' or more' : ` to ${max}`;
+  return `must be ${min}${min === max ? '' : upTo} characters long`;
 }

@@ -64,6 +64,9 @@ describe('npm start', () => {
     await launched.waitForOutput(isUp);
     expect(launched.output).toContain(`http://[::1]:${place.environment['PORT']}/graphql`);
     expect(launched.output).toContain(`instance001  [::1]:${place.ports[0]}`);
+    expect(launched.output).not.toContain('.env has changed');
+    await writeFile(join(place.directory, '.env'), 'PORT=2\n');
+    await launched.waitForOutput(/\.env has changed: stop and start again/);
   });
 
   test('does not lead a second project with the same ports to the data of the first', async () => {
@@ -85,9 +88,9 @@ describe('npm start', () => {
     expect(second).not.toContain('serve');
     expect(await outputOf('start', { CLUSTER_CONFIG })).toMatch(/already running(?!.*serve)/);
     expect(await outputOf('start', {})).toMatch(/already running.*employee-gateway serve/);
-    expect(await outputOf('check', { CLUSTER_CONFIG })).toContain(
-      `is a node of another project, ${place.directory},`,
-    );
+    const checked = await outputOf('check', { CLUSTER_CONFIG });
+    expect(checked).toContain(`is a node of another project, ${place.directory},`);
+    expect(checked).not.toContain('Passed');
     expect(await outputOf('check', {})).not.toContain('another project');
   });
 

@@ -323,7 +323,7 @@ const declarations: readonly Story[] = [
       'spaces.rooms.rows[1][1]: must be 1 to 200 characters long',
       'spaces.rooms.rows[1][2]: is outside its limits',
       'spaces.rooms.rows[1][3]: must be of type boolean',
-      'spaces.rooms.rows[2][2]: must not be null',
+      'spaces.rooms.rows[2][2]: must not be null: add a value for floor, or give that field a default or is_nullable',
       'spaces.rooms.rows[3]: must be a list of up to 4 values',
       'spaces.rooms.rows[4]: must be a list of up to 4 values',
     ],

@@ -241,11 +241,16 @@ describe('the salary of an employee', () => {
       updateEmployee: { employee: { position: 'Manager', salary: null } },
       removeEmployee: { employee: { name: 'Jane Smith', salary: null } },
     });
-    expect(body.errors).toMatchObject([
-      hidden(['addEmployee', 'employee', 'salary']),
-      hidden(['updateEmployee', 'employee', 'salary']),
-      hidden(['removeEmployee', 'employee', 'salary']),
-    ]);
+    expect(body.errors).toMatchObject(
+      ['addEmployee', 'updateEmployee', 'removeEmployee'].map((mutation) => {
+        const { message, path, extensions } = hidden([mutation, 'employee', 'salary']);
+        return {
+          message: `${message} (the writes were applied)`,
+          path,
+          extensions: { ...extensions, applied: true },
+        };
+      }),
+    );
     expect([...gateway.replicaSet.employees.rows.values()].map(([id, , , salary]) => [id, salary])).toEqual([
       [1, 5500],
       [3, 6000],

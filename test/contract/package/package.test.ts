@@ -132,7 +132,13 @@ test('it loads operations, and each command exits although they have left a time
   const run = (...args: string[]) =>
     promisify(execFile)(process.execPath, [packed.program, ...args], { cwd: project });
   expect((await run('schema')).stdout).toContain('raiseSalaries');
-  await run('check', '--settings').catch((error: unknown) => expect(error).toMatchObject({ code: 1 }));
+  await writeFile(join(project, 'operations/key.js'), 'process.env.SHOP_KEY.trim();');
+  await writeFile(join(project, '.env'), 'SHOP_KEY=1');
+  await expect(run('schema')).rejects.toThrow('--environment-file');
+  expect((await run('schema', '--environment-file', '.env')).stdout).toContain('raiseSalaries');
+  await run('check', '--settings', '--environment-file', '.env').catch((error: unknown) =>
+    expect(error).toMatchObject({ code: 1 }),
+  );
 });
 
 test('employee-gateway serve responds and sends traces without its development dependencies, and ends with code 0', async () => {

@@ -47,6 +47,11 @@ const head = "import { mutation, query, t, type Row } from 'employee-gateway';\r
 const queryOf = (name: string, result = '1', declaration = 'returns: t.int') =>
   `${head}export const ${name} = query({ ${declaration} }, () => ${result});`;
 
+test('all lines of the message of a failed file are reported, but not the files that have imported it', async () => {
+  const failure = load({ 'a.ts': "throw new Error('Missing:\\n- KEY');", 'b.ts': "import 'absent';" });
+  await expect(failure).rejects.toThrow(/a\.ts:1: Missing:\n +- KEY\n.*b\.ts:1: .*absent'$/);
+});
+
 test('files are found and import each other, in every module format', async () => {
   const results = await load({
     'a.ts': `\uFEFF${queryOf('a', '[x, y, z, json]')} import { x } from '../x.js'; import { x as y } from '../x.ts';

@@ -80,6 +80,7 @@ test.each<[declared: object, given: unknown, reason: string]>([
   [{ type: 'string', max: 2 }, '💼💼💼', 'must be 1 to 2 characters long'],
   [{ type: 'string' }, ' \u00a0\u3000 ', 'must not be blank'],
   [{ type: 'string' }, '\u200b\u200d', 'must not be blank'],
+  [{ type: 'string', min: 2, max: 2 }, 'a', 'must be 2 characters long'],
   [{ type: 'string', max: 2 }, ' abc ', 'must be 1 to 2 characters long'],
   [{ type: 'string' }, 'a\u0000b', 'must not contain the control character U+0000'],
   [{ type: 'string', multiline: true }, 'a\u009bb', 'must not contain the control character U+009B'],

@@ -70,7 +70,11 @@ local function parse_rows(fields, given, path, report)
         else
             local row, row_problems = values.parse_row(fields, row_values, values.check_declared)
             for number = 1, #fields do
-                report(('%s[%d]'):format(row_path, number - 1), row_problems[number])
+                local problem = row_problems[number]
+                if problem == 'must not be null' then
+                    problem = ('%s: add a value for %s, or give that field a default or is_nullable'):format(problem, fields[number].name)
+                end
+                report(('%s[%d]'):format(row_path, number - 1), problem)
             end
             rows[i] = next(row_problems) == nil and row
         end

@@ -71,6 +71,10 @@ local function check_natural(limit)
     return (limit < 0 or check_whole(limit)) and 'must be whole numbers from 0 on' or nil
 end
 
+local function length_rule(min, max)
+    return ('must be %d%s characters long'):format(min, max == nil and ' or more' or max == min and '' or (' to %d'):format(max))
+end
+
 types.string = {
     scalars = {'String'},
     operators = {equality = true, list = true, range = true, text = true},
@@ -84,7 +88,7 @@ types.string = {
         if text == '' and given ~= '' and field.min > 0 then
             return 'must not be blank', nil
         elseif length < field.min or length > field.max then
-            return ('must be %d to %d characters long'):format(field.min, field.max), nil
+            return length_rule(field.min, field.max), nil
         end
         local problem = texts.problem(text, field.is_multiline)
         return problem, problem == nil and text or nil
@@ -107,7 +111,7 @@ types.string.verbatim = setmetatable({
     check = function(field, text)
         local length, min, max = utf8.len(text), field.min or 0, field.max
         if length < min or length > (max or length) then
-            return ('must be %s characters long'):format(max and ('%d to %d'):format(min, max) or min .. ' or more'), nil
+            return length_rule(min, max), nil
         end
         return nil, text
     end,
