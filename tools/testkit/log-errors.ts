@@ -11,9 +11,12 @@ interface LogErrors {
 
 /** Diverged histories, and crashes of Tarantool itself. */
 const forbidden = /split-brain|assertion .* failed|segmentation fault|panicking/i;
-/** As replicaset/fibers.lua and Tarantool report an uncaught error, and a mistake in Lua code that some warning quotes. */
+/**
+ * An uncaught error, as replicaset/fibers.lua and Tarantool report it, or a mistake in Lua code that a warning quotes. A refused
+ * configuration is neither.
+ */
 const luaError =
-  /Fiber \S+ has failed|E> LuajitError|\.lua:\d+: (?:attempt to|bad argument|assertion failed)/;
+  /Fiber \S+ has failed|E> LuajitError(?!: Wrong config)|\.lua:\d+: (?:attempt to|bad argument|assertion failed)/;
 /** How Tarantool reports the corrupted queue (replicaset/replication_recovery.lua); the data is intact. */
 const corruptedQueue = /already processed range/;
 const repair = /Restarting to recover the synchronous queue/;
