@@ -7,13 +7,14 @@ import { formatId, splitId } from './ids.js';
 import { maxListLength } from './operators.js';
 import { findSpace, type Space, type SpaceField } from './space.js';
 import type { StoredValue } from './stored-value.js';
+import { lengthOf, normalText } from './texts.js';
 import { parseOperand } from './values.js';
 
 /** Of the filters inside `and`, `or`, `not` and relations, together. They bound the work of a node for each row. */
 export const filterLimits = { filters: 100, values: 1_000, depth: 10, relations: 3 } as const;
 
-/** Characters beyond the `max` of their fields, in the whole filter. A node normalizes each text. */
-const maxExcessLength = 100_000;
+/** Characters beyond the `max` of their fields, in the whole filter. A node prepares each text without a yield. */
+const maxExcessLength = 10_000;
 
 type Given = Readonly<Record<string, unknown>>;
 
@@ -172,8 +173,8 @@ const isBelowType = (value: unknown, field: SpaceField): boolean =>
 function parseValue(value: unknown, field: SpaceField, { path, counts }: Place): StoredValue {
   if (isBelowType(value, field)) return -1;
   if (field.isSerial && /^(0|[1-9]\d*)$/.test(String(value))) return Math.min(Number(value), 2 ** 53);
-  if (field.type === 'string' && field.max !== null)
-    counts.excessLength += Math.max(0, String(value).length - 2 * field.max);
+  if (field.max !== null && field.type === 'string' && String(value).length > field.max)
+    counts.excessLength += Math.max(0, lengthOf(normalText(String(value))) - field.max);
   if (counts.excessLength > maxExcessLength)
     throw new BadInputError(
       path,

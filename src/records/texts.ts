@@ -45,7 +45,7 @@ export const loneSurrogate = /\p{Cs}/u;
 const surrogateRule = 'must not contain half of a surrogate pair';
 
 /** Counts characters, not UTF-16 units. */
-const lengthOf = (text: string): number =>
+export const lengthOf = (text: string): number =>
   text.length - (text.match(/[\uD800-\uDBFF][\uDC00-\uDFFF]/g)?.length ?? 0);
 
 /** Returns why a filter cannot have this text, or null. */

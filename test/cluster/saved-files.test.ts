@@ -9,6 +9,7 @@ import {
   editConfig,
   optionalText,
   outputAfter,
+  saveConfig,
   spacesPath,
 } from '../support/edited-project.js';
 import { type Launched, Place } from '../support/launched.js';
@@ -27,7 +28,7 @@ beforeAll(async () => {
   await launched.waitForOutput(/Ctrl-C stops everything/);
 });
 // Undoes the mistakes of the last test.
-beforeEach(() => accept(() => writeFile(place.configPath, original)));
+beforeEach(() => accept(() => saveConfig(place, original)));
 afterAll(() => place?.leave());
 
 async function accept(save: () => unknown): Promise<void> {

@@ -5,15 +5,17 @@ import type { Launched, Place } from './launched.js';
 
 export const spacesPath = ['roles_cfg', 'roles.records', 'spaces'];
 
-/** Saves config.yaml with a change, by renaming a new file over it. */
-export async function editConfig(
-  { configPath }: Place,
-  change: (config: Document) => unknown,
-): Promise<void> {
-  const config = parseDocument(await readFile(configPath, 'utf8'));
-  change(config);
-  await writeFile(`${configPath}~`, String(config));
+/** Renames a new file over config.yaml: on a busy machine, `start` would report the empty file of a write in place. */
+export async function saveConfig({ configPath }: Place, text: string): Promise<void> {
+  await writeFile(`${configPath}~`, text);
   await rename(`${configPath}~`, configPath);
+}
+
+/** Saves config.yaml with a change. */
+export async function editConfig(place: Place, change: (config: Document) => unknown): Promise<void> {
+  const config = parseDocument(await readFile(place.configPath, 'utf8'));
+  change(config);
+  await saveConfig(place, String(config));
 }
 
 /** Declares the space `books`, with one row, and these fields after its id and title. */

@@ -45,6 +45,7 @@ const spaces = {
 const samples = `
   Yılmaz YILMAZ Yilmaz Işık ışık İstanbul Diyarbakır ıiıiıiıiıiıiıi Mississippi O’Neill O'Neill o‘n d'İ Straße ǅep ﬁnı Ærø col·lecció
   Ёлкин Йошкар-Ола Київ ᾠδή ΩΙΔΗ ωδή Θρᾴκη Και Καρ ΟΔΟΣ Հայաստան և თბილისი ירוּשָׁלַיִם آمنة مؤمن हिन्दी কোলকাতা கோவை ಕೋಲಾರ කෝට්ටේ
+  ${'เชียงใหม่'.repeat(7)}
   เชียงใหม่ น้ำเย็น แม่ ชา ເວົ້າ ᦵᦂ ꪵꪀ ཀཱི ဦး 서울 한글 東京 中文 がっこう ｶﾞｯｺｳ Nguyễn 👍🏽 👩‍👩‍👧 “a” "a" a׳ ᲊ 𐵐 𠮷 🫩
 `
   .trim()
@@ -247,6 +248,7 @@ describe.each([
       ['ıiıiıiıiıiıiıi', { eq: 'I'.repeat(14) }],
       ['ᾠδή', { eq: 'ὨΙΔΉ' }],
       ['เชียงใหม่', { startsWith: 'เ' }],
+      ['เชียงใหม่'.repeat(7), { startsWith: `${'เชียงใหม่'.repeat(6)}เ` }],
       ['เชียงใหม่', { contains: 'งใ' }],
       ['ಕೋಲಾರ'.normalize('NFD'), { startsWith: 'ಕೆ' }],
       ['น้ำเย็น', { startsWith: 'นำเ' }],

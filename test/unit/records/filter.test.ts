@@ -50,9 +50,9 @@ test.each<[object, field: string, reason: string]>([
     'must hold 100 values at most, not 101',
   ],
   [
-    { fullName: { in: ['a'.repeat(60_000), 'b'.repeat(60_000)] } },
+    { fullName: { in: ['💼'.repeat(10_200), 'b'.repeat(201)] } },
     'filter.fullName.in[1]',
-    'must be shorter: the texts of a filter can exceed the limits of their fields by 100000 characters',
+    'must be shorter: the texts of a filter can exceed the limits of their fields by 10000 characters',
   ],
   [
     { fullName: { in: ['a', '\ud800'] } },

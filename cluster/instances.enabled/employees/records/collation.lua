@@ -47,15 +47,41 @@ local function fold(text)
     return (text:gsub('[\196\205\225\226][\128-\191]+', FOLDED))
 end
 
--- The inverse of fold(): what a stored text can have in place of a character that follows a letter. Nil if only itself.
-function collation.variants(char, letter)
-    if compare(char, 'i') == 0 then
-        return {char, 'ı'}
-    elseif compare(char, "'") == 0 then
-        return {"'", '’', '‘'}
+-- A pattern for the characters that can equal one of BASES in an upper case text: Latin, Greek, punctuation, and their
+-- decorated forms. Asking ICU about every character of a long filter would stop the node for longer than its heartbeats allow.
+local CANDIDATE = "()([I'\195-\206\225\226\239\240][\128-\191]*)"
+local BASES = {'', 'i', "'", 'ι', 'α', 'η', 'ω'}
+local TAKES_SUBSCRIPT = {['α'] = true, ['η'] = true, ['ω'] = true}
+
+-- {candidate -> the equal one of BASES, or false}. Of those with four bytes, only mathematical letters get here.
+local bases = setmetatable({}, {__index = function(known, char)
+    if #char == 4 and char:byte(2) ~= 157 then
+        return false
     end
-    local is_subscript = compare(char, 'ι') == 0 and (compare(letter, 'α') == 0 or compare(letter, 'η') == 0 or compare(letter, 'ω') == 0)
-    return is_subscript and {char, ''} or nil
+    known[char] = false
+    for _, base in ipairs(BASES) do
+        known[char] = compare(char, base) == 0 and base or known[char]
+    end
+    return known[char]
+end})
+
+-- The inverse of fold(). Iterates over an upper case text: the position of a character, that character, and what a stored
+-- text can have in its place.
+function collation.variants(upper)
+    local next_char, letter = upper:gmatch(CANDIDATE), false
+    return function()
+        for at, char in next_char do
+            local base, follows_vowel = bases[char], TAKES_SUBSCRIPT[letter]
+            letter = base == '' and letter or base
+            if base == 'i' then
+                return at, char, {char, 'ı'}
+            elseif base == "'" then
+                return at, char, {"'", '’', '‘'}
+            elseif base == 'ι' and follows_vowel then
+                return at, char, {char, ''}
+            end
+        end
+    end
 end
 
 local known_continuations = setmetatable({}, {__mode = 'v'})
@@ -186,8 +212,11 @@ end
 
 -- Adds a text of a filter to a sorted list.
 function collation.add_operand(sorted, text)
+    local folded = fold(text)
     collation.add(sorted, text)
-    collation.add(sorted, fold(text))
+    if folded ~= text then
+        collation.add(sorted, folded)
+    end
 end
 
 function collation.is_among(operands, text)

@@ -10,6 +10,8 @@ local spellings = {}
 
 -- Of one text. Only a hash index, which has no order to follow, gets that far.
 local MAX_SPELLINGS = 256
+-- Characters. A prefix can have dozens of continuations to sort, and the range of its beginning has all of their rows.
+local MAX_CONTINUED = 50
 
 local function can_start(place, start)
     if place.prefixes == nil or not place.index.is_tree then
@@ -41,22 +43,18 @@ end
 
 -- Nil if there are too many.
 local function spellings_of(text, place)
-    local upper, found, done, letter = utf8.upper(text), {''}, 0, ''
-    for at, char in upper:gmatch('()([^\128-\191][\128-\191]*)') do
-        local variants = collation.variants(char, letter)
-        if variants ~= nil then
-            found, done = extend(extend(found, {upper:sub(done + 1, at - 1)}), variants, place), at + #char - 1
-        end
+    local upper, found, done = utf8.upper(text), {''}, 0
+    for at, char, variants in collation.variants(upper) do
+        found, done = extend(extend(found, {upper:sub(done + 1, at - 1)}), variants, place), at + #char - 1
         if #found == 0 or #found > MAX_SPELLINGS then
             return #found == 0 and found or nil
         end
-        letter = collation.compare(char, '') == 0 and letter or char
     end
     return extend(found, {upper:sub(done + 1)})
 end
 
--- The sorted spellings of all texts, or nil if there are too many.
-local function of_values(texts, place)
+-- The sorted spellings of all texts, also with each of `endings_of(text)`; or nil if there are too many.
+local function of_values(texts, place, endings_of)
     local sorted = {}
     for _, text in ipairs(texts) do
         local found = spellings_of(text, place)
@@ -65,6 +63,9 @@ local function of_values(texts, place)
         end
         for _, spelling in ipairs(found) do
             collation.add(sorted, spelling)
+            for _, ending in ipairs(endings_of and endings_of(text) or {}) do
+                collation.add(sorted, spelling .. ending)
+            end
         end
     end
     return sorted
@@ -72,14 +73,11 @@ end
 
 -- The same for prefixes. Their ranges do not overlap.
 local function of_prefixes(prefixes, place)
-    local all = {}
-    for _, prefix in ipairs(prefixes) do
-        table.insert(all, prefix)
-        for _, char in ipairs(collation.continuations(prefix)) do
-            table.insert(all, prefix .. char)
-        end
+    local starts = {}
+    for i, prefix in ipairs(prefixes) do
+        starts[i] = #collation.continuations(prefix) > 0 and utf8.sub(prefix, 1, MAX_CONTINUED) or prefix
     end
-    local sorted, disjoint = of_values(all, place), {}
+    local sorted, disjoint = of_values(starts, place, collation.continuations), {}
     for _, prefix in ipairs(sorted or {}) do
         if #disjoint == 0 or not collation.has_prefix(prefix, disjoint[#disjoint]) then
             table.insert(disjoint, prefix)
