@@ -13,10 +13,10 @@ interface LogErrors {
 const forbidden = /split-brain|assertion .* failed|segmentation fault|panicking/i;
 /**
  * An uncaught error, as replicaset/fibers.lua and Tarantool report it, or a mistake in Lua code that a warning quotes. A refused
- * configuration is neither.
+ * configuration is neither, and vshard logs mistakes of its own when it is stopped.
  */
 const luaError =
-  /Fiber \S+ has failed|E> LuajitError(?!: Wrong config)|\.lua:\d+: (?:attempt to|bad argument|assertion failed)/;
+  /Fiber \S+ has failed|E> LuajitError(?!: Wrong config)|(?<!\/vshard\/[\w/]+)\.lua:\d+: (?:attempt to|bad argument|assertion failed)/;
 /** How Tarantool reports the corrupted queue (replicaset/replication_recovery.lua); the data is intact. */
 const corruptedQueue = /already processed range/;
 const repair = /Restarting to recover the synchronous queue/;

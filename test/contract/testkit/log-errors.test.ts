@@ -14,6 +14,8 @@ test('forbidden lines of node logs are found, unless a restart has repaired the 
       'E> Fiber shard has failed (1 so far): no such index',
       "W> The schema could not be updated; trying again: /app/records/schema.lua:7: attempt to index local 'space'",
       'main/117/lua utils.c:677 E> LuajitError: /app/changes/log.lua:3: unexpected',
+      "W> Closing the connection: /app/vshard/util.lua:340: attempt to index local 'cond' (a nil value)",
+      'E> LuajitError: Wrong config for role roles.records: it is invalid',
       'main/116/applier/replicator@127.0.0.1:3302 box.cc:594 E> ER_READONLY: Cannot modify data',
     ],
     d: [
