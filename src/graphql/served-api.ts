@@ -48,11 +48,17 @@ export class ServedApi {
   async replace(source: ApiSource, beforeServing: () => Promise<void>): Promise<void> {
     let unused = createApi({ ...this.#options, ...source });
     await unused.apollo?.start();
-    const replacing = beforeServing().then(() => {
+    const serve = async (): Promise<void> => {
+      await beforeServing();
       [this.#current, unused] = [unused, this.#current];
-    });
+    };
+    const replacing = serve();
     this.#replacing = Promise.allSettled([replacing]);
-    await replacing.finally(() => unused.apollo?.stop());
+    try {
+      await replacing;
+    } finally {
+      await unused.apollo?.stop();
+    }
   }
 
   async stop(): Promise<void> {

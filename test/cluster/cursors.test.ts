@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createClient } from 'graphql-ws';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
@@ -72,36 +72,30 @@ const numbers = [
 ];
 const odd = [
   ...[...numbers, ...numbers.map((number) => -number)].flatMap((number) => [number, String(number)]),
-  ...[
-    '',
-    ' ',
-    '\u0000',
-    '\ud800',
-    'NaN',
-    'Infinity',
-    '1e999',
-    '1e-999',
-    '-0',
-    '007',
-    '9'.repeat(80),
-    'x'.repeat(10_000),
-  ],
-  ...[
-    '18446744073709551615',
-    '-9223372036854775808',
-    '{}',
-    '[]',
-    'null',
-    '"\\ud800"',
-    '__proto__',
-    'shard-b',
-  ],
-  ...[
-    '12345678-1234-1234-e234-123456789abc',
-    '0000-01-01T00:00:00Z',
-    '9999-12-31T23:59:60Z',
-    '+275760-09-13T00:00:00Z',
-  ],
+  '',
+  ' ',
+  '\u0000',
+  '\ud800',
+  'NaN',
+  'Infinity',
+  '1e999',
+  '1e-999',
+  '-0',
+  '007',
+  '9'.repeat(80),
+  'x'.repeat(10_000),
+  '18446744073709551615',
+  '-9223372036854775808',
+  '{}',
+  '[]',
+  'null',
+  '"\\ud800"',
+  '__proto__',
+  'shard-b',
+  '12345678-1234-1234-e234-123456789abc',
+  '0000-01-01T00:00:00Z',
+  '9999-12-31T23:59:60Z',
+  '+275760-09-13T00:00:00Z',
   null,
   true,
   [],
@@ -163,6 +157,8 @@ test.each(['items', 'twins', 'pairs'])('no cursor of a page of %s causes an inte
   await fc.assert(property, { numRuns });
 });
 
+const shardsOf = (text: string) => String(decodeList(text).map((position) => Object(position)[2]));
+
 test('no bookmark causes an internal error', async () => {
   const query = `query ($bookmark: String) {
     items(read: { consistency: REPLICA, bookmark: $bookmark }) { totalCount }
@@ -196,7 +192,6 @@ test.each(['Item', 'Twin'])('no cursor of changes of an %s causes an internal er
   const [name, first, ...others] = decodeList(cursor);
   const huge = encodeList([name, Object(first).with(0, 2 ** 53 - 1), ...others]);
   // A cursor that names another shard, or lacks one, is valid, and waits.
-  const shardsOf = (text: string) => String(decodeList(text).map((position) => Object(position)[2]));
   const cursors = mutationsOf(cursor).filter((each) => shardsOf(each) === shardsOf(cursor));
   const property = fc.asyncProperty(cursors, async (after) => {
     for (const code of await firstCodes(after)) expect(['BAD_USER_INPUT', 'CURSOR_EXPIRED']).toContain(code);

@@ -118,12 +118,15 @@ export class ChangeFeed {
     const read = async (request: SegmentRequest) =>
       parseSegment(space, await readLog(space, request, source));
     // Checked after each reply: the nodes get a new declaration first, and can have written rows for it.
-    const assertServed = async (): Promise<void> => {
+    const readIfServed = async (request: SegmentRequest) => {
+      const reading = read(request);
+      await Promise.allSettled([reading]);
       if ((await source.isReplaced?.()) === true) throw new DeclarationReplacedError();
+      return reading;
     };
     const wakeAll = () => followed.subscribers.forEach(({ wake }) => wake());
     try {
-      followed.log = new ChangeLog(await read({}), (request) => read(request).finally(assertServed));
+      followed.log = new ChangeLog(await read({}), readIfServed);
       wakeAll();
       await followed.log.follow(wakeAll);
     } catch (error) {

@@ -39,9 +39,10 @@ test.each([
   },
 );
 
+const create: typeof createApolloClient = (_url, socket) =>
+  new ApolloClient({ link: new GraphQLWsLink(socket), cache: new InMemoryCache() });
+
 test('so has any other cache if previous has no id, as its description says', async () => {
-  const create: typeof createApolloClient = (_url, socket) =>
-    new ApolloClient({ link: new GraphQLWsLink(socket), cache: new InMemoryCache() });
   expect(await raise('previous { salary }', create)).toMatchObject({
     cached: 20,
     change: { previous: { salary: 10 } },

@@ -44,9 +44,11 @@ test.each(transports)(
   },
 );
 
-describe.each(transports.slice(1))('over $name, a subscription to changes', ({ open }) => {
-  const withStates = (...values: string[]) => employeesWith({ name: 'state', values });
+const withStates = (...values: string[]) => employeesWith({ name: 'state', values });
 
+const eventOf = (id: string, state: string) => ({ data: { employeeChanged: { employee: { id, state } } } });
+
+describe.each(transports.slice(1))('over $name, a subscription to changes', ({ open }) => {
   /** Resolves when a subscription without a cursor has its first event. */
   async function subscribe() {
     const spaces = withStates('NEW');
@@ -74,7 +76,6 @@ describe.each(transports.slice(1))('over $name, a subscription to changes', ({ o
       waitFor(`${count} results`, () => (later().length >= count ? later() : null));
     return { api: gateway.server.api, write, received };
   }
-  const eventOf = (id: string, state: string) => ({ data: { employeeChanged: { employee: { id, state } } } });
 
   test('continues with each new declaration, and has the rows that are written meanwhile', async () => {
     const { api, write, received } = await subscribe();
