@@ -1,0 +1,76 @@
+import { afterAll, beforeAll, describe, test } from 'vitest';
+import { startGateway } from '../../support/gateway.js';
+import { findTestTarantool } from '../../support/tarantool.js';
+import { audience, issuer, TokenIssuer } from '../../support/token-issuer.js';
+import { type Keep, kinds } from './kinds.js';
+import { response, runCase, type Send } from './steps.js';
+import { readSubjects, spacesOf, type Subject } from './table.js';
+
+/* Runs every case of this folder against every kind of space. */
+
+const { engine } = await findTestTarantool();
+const fitsEngine = (subject: Subject): boolean => (subject.engine ?? engine) === engine;
+const subjects = readSubjects();
+const spaces = spacesOf(subjects.filter(fitsEngine));
+
+const allPermissions = new Set(
+  Object.entries(spaces).flatMap(([name, { fields }]) => [
+    `${name}:read`,
+    `${name}:write`,
+    ...fields.flatMap(({ permission }) => permission ?? []),
+  ]),
+);
+/** Each permission is also a role. */
+const roles = [`all=${[...allPermissions].join()}`, ...[...allPermissions].map((each) => `${each}=${each}`)];
+
+let tokens: TokenIssuer;
+let tokenForAll: string;
+const tokenFor = (given: readonly string[]): Promise<string> => tokens.token({ claims: { roles: given } });
+
+beforeAll(async () => {
+  tokens = await TokenIssuer.start();
+  tokenForAll = await tokenFor(['all']);
+});
+afterAll(() => tokens.close());
+
+describe.each(kinds)('$name', ({ traits, start }) => {
+  const running: { stop(): Promise<void> }[] = [];
+  const keep: Keep = (each) => {
+    running.unshift(each);
+    return each;
+  };
+  let url: string;
+
+  beforeAll(async () => {
+    const gateway = await startGateway(await start(spaces, keep), {
+      JWT_JWKS_URL: tokens.url,
+      JWT_ISSUER: issuer,
+      JWT_AUDIENCE: audience,
+      JWT_ROLE_PERMISSIONS: roles.join(';'),
+      RATE_LIMIT: '0',
+    });
+    ({ url } = keep(gateway));
+  });
+  afterAll(async () => {
+    for (const each of running) await each.stop();
+  });
+
+  const sendAs =
+    (permissions?: readonly string[]): Send =>
+    async (query, variables) => {
+      const token = permissions === undefined ? tokenForAll : await tokenFor(permissions);
+      const result = await fetch(`${url}/graphql`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
+        body: JSON.stringify({ query, variables }),
+      });
+      return response.parse(await result.json());
+    };
+
+  for (const subject of subjects) {
+    describe.runIf(fitsEngine(subject))(subject.file, () => {
+      for (const [name, steps] of Object.entries(subject.cases))
+        test(name, () => runCase(steps, traits, sendAs));
+    });
+  }
+});
