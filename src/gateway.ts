@@ -17,8 +17,8 @@ import {
 import { messageOf, OperatorError } from './errors.js';
 import type { LogOutput } from './observability/log-output.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
-import { errorCodes } from './graphql/error-codes.js';
-import { recordErrorCodesOf } from './records/errors.js';
+import { errorCodes } from './graphql/errors/error-codes.js';
+import { recordErrorCodesOf } from './records/model/errors.js';
 import { logOperations } from './observability/operation-log.js';
 import { ImportedFiles } from './operations/imported-files.js';
 import { loadOperations } from './operations/load.js';

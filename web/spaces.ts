@@ -1,8 +1,12 @@
 /* What `/spaces.json` describes, and how pages write its names. */
 
-import type { FieldDescription } from '../src/records/description.js';
+import type { FieldDescription } from '../src/records/api/description.js';
 
-export type { FieldDescription, RelationDescription, SpaceDescription } from '../src/records/description.js';
+export type {
+  FieldDescription,
+  RelationDescription,
+  SpaceDescription,
+} from '../src/records/api/description.js';
 
 /** `officeRooms` becomes `office rooms`. */
 export const wordsOf = (name: string): string =>

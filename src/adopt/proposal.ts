@@ -4,10 +4,10 @@ import type { StoredIndex } from '../plain/catalog.js';
 import { isUnicodeCi } from '../plain/order.js';
 import { bucketFieldOf } from '../plain/sharded-table.js';
 import { grantRead, hashProblem, unhashableIn } from '../plain/table.js';
-import { parseDeclaration } from '../records/declaration.js';
-import { bucketFieldName } from '../records/declared-sharding.js';
-import { isTypeName } from '../records/field-types.js';
-import { snakeCase } from '../records/names.js';
+import { parseDeclaration } from '../records/declaration/declaration.js';
+import { bucketFieldName } from '../records/declaration/declared-sharding.js';
+import { isTypeName } from '../records/values/field-types.js';
+import { snakeCase } from '../records/model/names.js';
 import { placementOf } from './sharding-key.js';
 import type { SurveyedSpace } from './survey.js';
 

@@ -1,10 +1,10 @@
-import { topologiesQueryOf } from '../records/names.js';
+import { topologiesQueryOf } from '../records/model/names.js';
 import {
   permissionsOfSpaces,
   requiredPermissionsOf,
   type RequiredPermissions,
-} from '../records/permissions.js';
-import type { Space } from '../records/space.js';
+} from '../records/model/permissions.js';
+import type { Space } from '../records/model/space.js';
 
 /**
  * The permissions that each part of the schema requires, by coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. Every field

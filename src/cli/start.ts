@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClusterServiceFactory, launch } from '../local/launch.js';
 import { describeLoggedError } from '../local/messages.js';
-import type { Space } from '../records/space.js';
+import type { Space } from '../records/model/space.js';
 import { problemsOfRequest } from '../replicaset/declaration-problems.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import { type ObservedShards, statusOfLeader, viewsOf, waitForViews } from '../shards/observed-shards.js';

@@ -1,5 +1,5 @@
 import { isLoopbackHost } from '../auth/loopback.js';
-import { pageNames, type PageName } from '../http/page-names.js';
+import { pageNames, type PageName } from '../http/pages/page-names.js';
 import { OperatorError } from '../errors.js';
 import type { Configuration } from './configuration.js';
 import type { ClusterDefinition, Login } from './cluster-config.js';

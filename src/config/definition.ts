@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { parseDeclaration } from '../records/declaration.js';
-import type { Space } from '../records/space.js';
+import { parseDeclaration } from '../records/declaration/declaration.js';
+import type { Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
 import { checkOptionTypes } from './option-types.js';
 import { checkRecordsSettings, hasRecordsRole, recordsSettingsOf } from './former-role.js';

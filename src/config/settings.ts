@@ -5,7 +5,7 @@ import { algorithms } from '../auth/algorithms.js';
 import { isLoopbackHost } from '../auth/loopback.js';
 import { parseRolePermissions } from '../auth/roles.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
-import { pageNames, type PageName } from '../http/page-names.js';
+import { pageNames, type PageName } from '../http/pages/page-names.js';
 import { ConfigError } from '../errors.js';
 import { defaultClusterConfigIn } from '../package-root.js';
 import { type Environment, findSettings, bareValueOf } from './environment.js';

@@ -1,5 +1,5 @@
 import type { OwnOperation } from '../operations/declaration.js';
-import type { Space } from '../records/space.js';
+import type { Space } from '../records/model/space.js';
 import { hasRecordsRole } from './former-role.js';
 import { type ConfiguredReplicaSet, type Instance, namesOf } from './instances.js';
 import { type ConfigMap, asMap, fillTemplate, isMap, valueAt } from './scopes.js';

@@ -21,12 +21,12 @@ import { DeclarationProblem, ShardBuckets } from '../leadership/topology.type.js
 import type { OwnOperation } from '../operations/declaration.js';
 import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
-import { addBatchMutations } from '../records/batch-mutations.js';
-import { addChanges } from '../records/changes/schema.js';
-import { avoiding, topologiesQueryOf } from '../records/names.js';
+import { addBatchMutations } from '../records/api/batch-mutations.js';
+import { addChanges } from '../records/api/changes.js';
+import { avoiding, topologiesQueryOf } from '../records/model/names.js';
 import { addSpaces, rowTypesOf } from '../records/schema.js';
-import type { Space } from '../records/space.js';
-import type { FieldAuthContext } from './field-authorization.js';
+import type { Space } from '../records/model/space.js';
+import type { FieldAuthContext } from './authorization/field-authorization.js';
 import { resolvers as ownResolvers } from './resolvers.js';
 
 // type-graphql requires one for any subscription, even if each has its own source of events.

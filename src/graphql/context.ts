@@ -1,16 +1,16 @@
 import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
 import type { OwnOperationContext } from '../operations/resolver.js';
-import { ChangeFeed } from '../records/changes/feed.js';
-import type { ChangesContext } from '../records/changes/schema.js';
-import { ShardedFeed } from '../records/changes/sharded-feed.js';
-import { privatePermissionsOf } from '../records/permissions.js';
-import { RecordReader } from '../records/reader.js';
-import { ShardedWrites } from '../records/sharded/sharded-writes.js';
-import { ShardedReader } from '../records/sharded/sharded-reader.js';
-import type { Space } from '../records/space.js';
-import { RecordWriter } from '../records/writer.js';
-import { IdempotencyKeys } from '../records/idempotency-keys.js';
+import { ChangeFeed } from '../records/store/changes/feed.js';
+import type { ChangesContext } from '../records/api/changes.js';
+import { ShardedFeed } from '../records/store/changes/sharded-feed.js';
+import { privatePermissionsOf } from '../records/model/permissions.js';
+import { RecordReader } from '../records/store/reader.js';
+import { ShardedWrites } from '../records/store/sharded/sharded-writes.js';
+import { ShardedReader } from '../records/store/sharded/sharded-reader.js';
+import type { Space } from '../records/model/space.js';
+import { RecordWriter } from '../records/store/writer.js';
+import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
@@ -19,7 +19,7 @@ import { firstShard, type Shards } from '../shards/shards.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
-import { DeniedFields, type FieldAuthContext } from './field-authorization.js';
+import { DeniedFields, type FieldAuthContext } from './authorization/field-authorization.js';
 
 /** The context of resolvers: one per operation. */
 export interface GatewayContext

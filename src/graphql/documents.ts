@@ -10,8 +10,8 @@ import {
   type OperationDefinitionNode,
 } from 'graphql';
 import { LRUCache } from 'lru-cache';
-import type { ErrorCode } from './error-codes.js';
-import { GraphQLHttpError } from './http-error.js';
+import type { ErrorCode } from './errors/error-codes.js';
+import { GraphQLHttpError } from './errors/http-error.js';
 import type { Limits } from './limits/limits.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
 

@@ -1,6 +1,6 @@
 import { OperationTypeNode, type GraphQLFormattedError, type OperationDefinitionNode } from 'graphql';
 import type { Clock } from '../clock.js';
-import type { IdempotencyKeys } from '../records/idempotency-keys.js';
+import type { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import type {
   ObservedOperation,
   OperationObserver,

@@ -17,10 +17,10 @@ import {
   type GatewayContext,
   type OperationSource,
 } from './context.js';
-import { createErrorHandler, type ErrorHandler, type FailedOperation } from './error-handler.js';
+import { createErrorHandler, type ErrorHandler, type FailedOperation } from './errors/error-handler.js';
 import { buildGatewaySchema } from './build-schema.js';
-import { formatError } from './format-error.js';
-import { authorizedFieldsOf, validateFieldPermissions } from './permission-table.js';
+import { formatError } from './errors/format-error.js';
+import { authorizedFieldsOf, validateFieldPermissions } from './authorization/permission-table.js';
 import {
   createPrepare,
   type Prepare,
@@ -28,10 +28,10 @@ import {
   type PrepareOptions,
 } from './prepare-operation.js';
 import { resolvers as ownResolvers } from './resolvers.js';
-import type { ErrorCode } from './error-codes.js';
+import type { ErrorCode } from './errors/error-codes.js';
 import type { OperationTracker } from './operation-tracker.js';
 import { createSubscribe, resuming, type Resume, type Subscribe } from './subscriptions.js';
-import { addFieldAuthorization } from './field-authorization.js';
+import { addFieldAuthorization } from './authorization/field-authorization.js';
 
 export interface PipelineOptions extends ContextOptions, PrepareOptions {
   readonly logger: Logger;

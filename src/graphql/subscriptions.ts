@@ -8,14 +8,14 @@ import {
   type FormattedExecutionResult,
 } from 'graphql';
 import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
-import { DeclarationReplacedError } from '../records/changes/position.js';
-import { RowChange } from '../records/changes/row-change.js';
+import { DeclarationReplacedError } from '../records/query/position.js';
+import { RowChange } from '../records/store/changes/row-change.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { ContextOptions } from './context.js';
-import type { FailedOperation } from './error-handler.js';
+import type { FailedOperation } from './errors/error-handler.js';
 import { executePrepared } from './execute-prepared.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
-import { DeniedFields } from './field-authorization.js';
+import { DeniedFields } from './authorization/field-authorization.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
 /** Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. */

@@ -1,5 +1,5 @@
 import { OperationTypeNode } from 'graphql';
-import { GraphQLHttpError } from './http-error.js';
+import { GraphQLHttpError } from './errors/http-error.js';
 
 export type Transport = 'http' | 'graphql-transport-ws' | 'graphql-ws' | 'sse';
 

@@ -7,9 +7,9 @@ import {
   InvalidTokenError,
   UnauthenticatedError,
 } from '../auth/errors.js';
-import type { ErrorCode } from '../graphql/error-codes.js';
-import { formatError } from '../graphql/format-error.js';
-import { GraphQLHttpError } from '../graphql/http-error.js';
+import type { ErrorCode } from '../graphql/errors/error-codes.js';
+import { formatError } from '../graphql/errors/format-error.js';
+import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import { joinWave } from '../waves.js';
 import { errorBody, HttpRequestError, pathOf, requestIdOf } from './operation-request.js';
 import { closeLingering, endWithError } from './raw-response.js';

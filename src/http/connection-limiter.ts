@@ -1,4 +1,4 @@
-import { GraphQLHttpError } from '../graphql/http-error.js';
+import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 
 /** Limits the open connections of each subject. */
 export class ConnectionLimiter {

@@ -1,7 +1,7 @@
 import type { FastifyReply } from 'fastify';
 import type { FormattedExecutionResult } from 'graphql';
 import type { GatewayContext } from '../graphql/context.js';
-import { headOf } from '../graphql/http-error.js';
+import { headOf } from '../graphql/errors/http-error.js';
 import { statusForMediaType } from '../graphql/media-type.js';
 import type { Pipeline } from '../graphql/pipeline.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyRequest } from 'fastify';
 import type { OperationSource } from '../graphql/context.js';
-import { errorCodes, type ErrorCode } from '../graphql/error-codes.js';
+import { errorCodes, type ErrorCode } from '../graphql/errors/error-codes.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';
 import type { Transport } from '../graphql/transport.js';
 import { isObject, parseJson } from '../json.js';

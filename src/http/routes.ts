@@ -6,7 +6,7 @@ import { limitHttpConnections } from './connections.js';
 import { addCors, addHostCheck } from './cross-origin.js';
 import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
 import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
-import { addPages, schemaPath, spacesPath } from './pages.js';
+import { addPages, schemaPath, spacesPath } from './pages/pages.js';
 import { addHealthRoutes } from './health.js';
 import type { PipelineOptions } from '../graphql/pipeline.js';
 import { addSecurityHeaders } from './security-headers.js';

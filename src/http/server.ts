@@ -12,12 +12,12 @@ import { PageOrigins } from './cross-origin.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
 import { RateLimiter } from '../graphql/limits/rate-limiter.js';
 import type { LocalNodeControl } from './local-nodes.js';
-import { EventStreams } from './event-streams.js';
+import { EventStreams } from './streams/event-streams.js';
 import { plugins as defaultPlugins } from '../graphql/plugins.js';
 import { createRoutes, graphqlPath } from './routes.js';
 import { TrustedDocuments } from '../graphql/trusted-documents.js';
 import { defaultSettings, type HttpSettings } from './settings.js';
-import { SocketServer } from './socket-server.js';
+import { SocketServer } from './sockets/socket-server.js';
 
 export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutMs'> {
   readonly logger: Logger;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { packageRoot } from '../package-root.js';
 import type { Limits } from '../graphql/limits/limits.js';
-import { pageNames, type PageName } from './page-names.js';
+import { pageNames, type PageName } from './pages/page-names.js';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
 
 export interface HttpSettings {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { permissionsWith } from '../auth/field-permissions.js';
-import { privatePermissionsOf } from '../records/permissions.js';
-import { findSpace, type Space } from '../records/space.js';
+import { privatePermissionsOf } from '../records/model/permissions.js';
+import { findSpace, type Space } from '../records/model/space.js';
 
 /** A checked `Type` of api.ts. */
 export type Shape =

@@ -1,7 +1,7 @@
 import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { asError, OperatorError } from '../errors.js';
-import type { Space } from '../records/space.js';
+import type { Space } from '../records/model/space.js';
 import type { Operation } from './api.js';
 import { parseOperation, type OwnOperation } from './declaration.js';
 import type { ImportedFiles } from './imported-files.js';

@@ -3,10 +3,10 @@ import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
 import { parseBoth } from '../errors.js';
 import type { RecordContext } from '../records/context.js';
-import { IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/errors.js';
-import type { Input } from '../records/inputs.js';
-import { writeCallOf } from '../records/mutations.js';
-import type { RowWrite, WriteCall } from '../records/writer.js';
+import { IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/model/errors.js';
+import type { Input } from '../records/query/inputs.js';
+import { writeCallOf } from '../records/api/mutations.js';
+import type { RowWrite, WriteCall } from '../records/store/writer.js';
 import {
   CancelledError,
   ClusterUnavailableError,

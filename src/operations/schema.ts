@@ -1,7 +1,7 @@
 import { assertObjectType, extendSchema, GraphQLSchema, parse } from 'graphql';
-import { fieldScalars } from '../records/field-types.js';
-import type { Input } from '../records/inputs.js';
-import type { RequiredPermissions } from '../records/permissions.js';
+import { fieldScalars } from '../records/values/field-types.js';
+import type { Input } from '../records/query/inputs.js';
+import type { RequiredPermissions } from '../records/model/permissions.js';
 import type { OwnOperation, Shape } from './declaration.js';
 import { resolverOf } from './resolver.js';
 import { shapesOf, typeDefsOf } from './type-defs.js';

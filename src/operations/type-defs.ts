@@ -1,6 +1,6 @@
 import { fieldPermissionsOf } from '../auth/field-permissions.js';
-import { builtInNamesWith, graphqlNamesOf, namesOfScalar } from '../records/names.js';
-import type { Space } from '../records/space.js';
+import { builtInNamesWith, graphqlNamesOf, namesOfScalar } from '../records/model/names.js';
+import type { Space } from '../records/model/space.js';
 import type { OwnOperation, Shape, Shapes } from './declaration.js';
 
 /** All types in the arguments and the result, at every depth. */

@@ -1,5 +1,5 @@
 /* vshard's buckets, as the space `_bucket` of a node lists them. Functions reject like the session. */
-import { luaTextOf } from '../records/sharded/bucket-of.js';
+import { luaTextOf } from '../records/store/sharded/bucket-of.js';
 import { BucketSet } from '../shards/bucket-set.js';
 import { bucketOfText } from '../shards/hash.js';
 import { Extension } from '../tarantool/extensions.js';

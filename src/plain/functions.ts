@@ -1,7 +1,7 @@
 /* The functions of the role that read, as docs/architecture.md describes them. They reject like a session. */
-import type { RowFilter } from '../records/filter.js';
-import type { Key } from '../records/order.js';
-import type { Scan } from '../records/reader.js';
+import type { RowFilter } from '../records/query/filter.js';
+import type { Key } from '../records/query/order.js';
+import type { Scan } from '../records/store/reader.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { Tuple } from '../tarantool/msgpack.js';
 import type { WantedBuckets } from './coverage.js';

@@ -1,5 +1,5 @@
 import type { Clock } from '../clock.js';
-import type { Space } from '../records/space.js';
+import type { Space } from '../records/model/space.js';
 import type { TarantoolNode } from '../tarantool/node.js';
 import { BucketReader, bucketSpace, type StoredBuckets } from './buckets.js';
 import { readStoredSpace, type StoredSpace } from './catalog.js';

@@ -1,5 +1,5 @@
 /* The order of Tarantool's indexes. SELECT has a start and no end, so the gateway has to compare keys. */
-import { compareExactly } from '../records/exact-number.js';
+import { compareExactly } from '../records/values/exact-number.js';
 import { Extension, instantOf, isExtension } from '../tarantool/extensions.js';
 import { decodeScalar, nil, type Scalar, type Tuple } from '../tarantool/msgpack.js';
 

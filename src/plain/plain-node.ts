@@ -1,4 +1,4 @@
-import { findSpace, type Space } from '../records/space.js';
+import { findSpace, type Space } from '../records/model/space.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { BucketStatus, DeclarationProblem } from '../tarantool/node-status.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';

@@ -1,4 +1,4 @@
-import { bucketFieldName, bucketTypes } from '../records/declared-sharding.js';
+import { bucketFieldName, bucketTypes } from '../records/declaration/declared-sharding.js';
 import { isPlacedBy } from './buckets.js';
 import type { StoredSpace } from './catalog.js';
 import type { Session } from './session.js';

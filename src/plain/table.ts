@@ -1,4 +1,4 @@
-import type { Space, SpaceField } from '../records/space.js';
+import type { Space, SpaceField } from '../records/model/space.js';
 import { readStoredSpace, type StoredField, type StoredIndex, type StoredSpace } from './catalog.js';
 import { isUnicodeCi, type Part } from './order.js';
 import { PrivilegeMissing, type Session } from './session.js';

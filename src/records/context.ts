@@ -1,9 +1,9 @@
 import type { CancelSignal } from '../replicaset/replica-set.js';
-import type { IdempotencyKeys } from './idempotency-keys.js';
-import type { ReadMode } from './read-mode.js';
-import type { Reader } from './reader.js';
-import type { Space } from './space.js';
-import type { RecordWriter } from './writer.js';
+import type { IdempotencyKeys } from './query/idempotency-keys.js';
+import type { ReadMode } from './query/read-mode.js';
+import type { Reader } from './store/reader.js';
+import type { Space } from './model/space.js';
+import type { RecordWriter } from './store/writer.js';
 
 /** The part of an operation's context that the resolvers of declared spaces use. */
 export interface RecordContext {

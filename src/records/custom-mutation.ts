@@ -1,14 +1,14 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from './context.js';
-import { parseId } from './ids.js';
-import { valuesIn } from './inputs.js';
-import { parsePageRequest, readPage } from './page.js';
-import { parseReadMode } from './read-mode.js';
-import { writeCallOf } from './mutations.js';
-import type { Row } from './row.js';
-import { findSpace } from './space.js';
-import { toStoredIn } from './values.js';
-import { maxUpdates, type ComputedCall } from './writer.js';
+import { parseId } from './model/ids.js';
+import { valuesIn } from './query/inputs.js';
+import { parsePageRequest, readPage } from './api/page.js';
+import { parseReadMode } from './query/read-mode.js';
+import { writeCallOf } from './api/mutations.js';
+import type { Row } from './model/row.js';
+import { findSpace } from './model/space.js';
+import { toStoredIn } from './model/values.js';
+import { maxUpdates, type ComputedCall } from './store/writer.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,10 +1,10 @@
 import { extendSchema, GraphQLSchema, isObjectType, parse } from 'graphql';
-import { fieldTypeOf } from './field-types.js';
-import { mutationsOf } from './mutations.js';
-import { resolversOf } from './resolvers.js';
-import { rowClassOf, type Row } from './row.js';
-import { findSpace, type Space } from './space.js';
-import { typeDefsOf } from './type-defs.js';
+import { fieldTypeOf } from './values/field-types.js';
+import { mutationsOf } from './api/mutations.js';
+import { resolversOf } from './api/resolvers.js';
+import { rowClassOf, type Row } from './model/row.js';
+import { findSpace, type Space } from './model/space.js';
+import { typeDefsOf } from './api/type-defs.js';
 
 /** The spaces of the schema that is being built, or was built last. */
 let currentSpaces: readonly Space[] = [];

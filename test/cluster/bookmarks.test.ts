@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { randomUUID } from 'node:crypto';
-import { encodeBookmark } from '../../src/records/bookmark.js';
+import { encodeBookmark } from '../../src/records/query/bookmark.js';
 import type { TarantoolNode } from '../../src/tarantool/node.js';
 import { useCluster, withSettings } from '../support/cluster.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { errorCodes } from '../../src/graphql/error-codes.js';
-import { recordErrorCodesOf } from '../../src/records/errors.js';
+import { errorCodes } from '../../src/graphql/errors/error-codes.js';
+import { recordErrorCodesOf } from '../../src/records/model/errors.js';
 import { type HostileOperation, hostileOperations } from '../support/hostile-operations.js';
 import { spaces } from '../support/spaces.js';
 import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-under-test.js';

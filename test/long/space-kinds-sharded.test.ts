@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { findSpace } from '../../src/records/space.js';
+import { findSpace } from '../../src/records/model/space.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { startShardNodes } from '../../tools/testkit/sharded-nodes.js';
 import { bucketCount, ShardedCluster, useShardedGateway } from '../support/sharded-cluster.js';

@@ -1,9 +1,9 @@
 import { systemClock } from '../../src/clock.js';
-import type { ReadCall } from '../../src/records/batcher.js';
-import { RecordReader } from '../../src/records/reader.js';
-import type { Row } from '../../src/records/row.js';
-import type { Space } from '../../src/records/space.js';
-import { RecordWriter, type WriteCall } from '../../src/records/writer.js';
+import type { ReadCall } from '../../src/records/store/batcher.js';
+import { RecordReader } from '../../src/records/store/reader.js';
+import type { Row } from '../../src/records/model/row.js';
+import type { Space } from '../../src/records/model/space.js';
+import { RecordWriter, type WriteCall } from '../../src/records/store/writer.js';
 import type { OpenReplicaSet } from '../../src/replicaset/open-replica-set.js';
 import type { TestCluster } from './cluster.js';
 

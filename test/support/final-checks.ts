@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Space } from '../../src/records/space.js';
+import type { Space } from '../../src/records/model/space.js';
 import { NodeError } from '../../src/tarantool/errors.js';
 import type { Reply } from '../../src/tarantool/reply.js';
 import { findLogErrors } from '../../tools/testkit/log-errors.js';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { systemClock } from '../../src/clock.js';
-import { MutationOutcomeUnknownError } from '../../src/records/errors.js';
-import type { WriteCall } from '../../src/records/writer.js';
+import { MutationOutcomeUnknownError } from '../../src/records/model/errors.js';
+import type { WriteCall } from '../../src/records/store/writer.js';
 import { ClusterUnavailableError } from '../../src/replicaset/errors.js';
 import type { OpenReplicaSet } from '../../src/replicaset/open-replica-set.js';
 import type { TestCluster } from './cluster.js';

@@ -1,4 +1,4 @@
-import type { ReadMode } from '../../src/records/read-mode.js';
+import type { ReadMode } from '../../src/records/query/read-mode.js';
 
 /** What a read without options asks for. */
 export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { permissionsWith } from '../../src/auth/field-permissions.js';
 import { readClusterConfig } from '../../src/config/cluster-config.js';
 import { packageRoot } from '../../src/package-root.js';
-import { parseDeclaration } from '../../src/records/declaration.js';
-import type { Space } from '../../src/records/space.js';
+import { parseDeclaration } from '../../src/records/declaration/declaration.js';
+import type { Space } from '../../src/records/model/space.js';
 
 /** The spaces that the default config.yaml declares. */
 export const { spaces } = await readClusterConfig(

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
-import { encodeList } from '../../src/records/cursor.js';
+import { encodeList } from '../../src/records/query/cursor.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
 import type { Adjust } from '../testkit/private-config.js';
 import {

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { WebSocket } from 'ws';
-import { decodeList } from '../../src/records/cursor.js';
+import { decodeList } from '../../src/records/query/cursor.js';
 import { probe } from './changes/probes.js';
 import type { ReceivedEvent, SubscriberOptions } from './subscribers.js';
 

@@ -1,7 +1,7 @@
 import { readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Plugin } from 'vite';
-import { pageScriptHashOf, pageScriptOf } from '../../src/http/page-script.js';
+import { pageScriptHashOf, pageScriptOf } from '../../src/http/pages/page-script.js';
 import { compressFolder, type Sizes } from './compress.js';
 import { addPlaygroundFiles } from './playground-files.js';
 import { sourceHashOf } from './source-hash.js';

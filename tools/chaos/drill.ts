@@ -6,7 +6,7 @@ import { timeoutSignal } from '../../src/clock.js';
 import { waitFor } from '../testkit/wait-for.js';
 import type { EmployeesApi } from '../testkit/employees-api.js';
 import type { ClientPool } from './client-pool.js';
-import { checkReplication } from './check-view.js';
+import { checkReplication } from './checks/check-view.js';
 import type { InjectedFault, Injector } from './injector.js';
 import { findKillBlocker } from './precheck.js';
 import type { Target } from './open-cluster.js';

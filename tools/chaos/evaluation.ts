@@ -1,17 +1,17 @@
 import { checkAdds } from '../testkit/check-adds.js';
 import type { Outcome } from '../testkit/history.js';
-import { type BatchRead, checkBatches } from './check-batches.js';
-import { checkCounters } from './check-counters.js';
-import { type FeedHistory, checkFeed } from './check-feed.js';
-import { checkReferences } from './check-references.js';
-import { checkSubscribers } from './check-subscribers.js';
+import { type BatchRead, checkBatches } from './checks/check-batches.js';
+import { checkCounters } from './checks/check-counters.js';
+import { type FeedHistory, checkFeed } from './checks/check-feed.js';
+import { checkReferences } from './checks/check-references.js';
+import { checkSubscribers } from './checks/check-subscribers.js';
 import type { Action } from './clients/client-context.js';
 import { counterPosition } from './clients/counters.js';
 import { registerPosition } from './clients/registers.js';
 import { writerPosition } from './clients/writers.js';
-import { describeViolation } from './explain-violation.js';
+import { describeViolation } from './checks/explain-violation.js';
 import type { FinalState, RowsByNode } from './final-state.js';
-import { type RegisterOperation, checkRegister } from './linearizability.js';
+import { type RegisterOperation, checkRegister } from './checks/linearizability.js';
 import type { Run } from './run.js';
 
 /** One guarantee, and what violates it. */

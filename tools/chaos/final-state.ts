@@ -5,7 +5,7 @@ import type { EmployeesApi, StoredEmployee, StoredReferences } from '../testkit/
 import type { GraphQLClient } from '../testkit/graphql-client.js';
 import type { History } from '../testkit/history.js';
 import { waitFor } from '../testkit/wait-for.js';
-import { type SeenTopology, checkView } from './check-view.js';
+import { type SeenTopology, checkView } from './checks/check-view.js';
 import type { Action } from './clients/client-context.js';
 import { counterPosition } from './clients/counters.js';
 import type { TargetCluster } from './running-cluster.js';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { decodeList } from '../../src/records/cursor.js';
+import { decodeList } from '../../src/records/query/cursor.js';
 
 /** A row as a client has selected it. Lists and events must select the same fields. */
 export interface SelectedRow {

@@ -3,7 +3,7 @@ import { type Algorithm, isSymmetric } from '../../auth/algorithms.js';
 import { readKeyFile } from '../../auth/create-authenticator.js';
 import { permissionsWith } from '../../auth/field-permissions.js';
 import { isLoopbackHost } from '../../auth/loopback.js';
-import { privatePermissionsOf } from '../../records/permissions.js';
+import { privatePermissionsOf } from '../../records/model/permissions.js';
 import {
   accessModeOf,
   defaultCredentials,

@@ -1,4 +1,4 @@
-import { findKeyConflict, sameConfigAdvice } from '../../records/sharded/sharding-conflict.js';
+import { findKeyConflict, sameConfigAdvice } from '../../records/store/sharded/sharding-conflict.js';
 import { type BucketReport, reportBuckets } from '../../shards/bucket-report.js';
 import type { BucketSet } from '../../shards/bucket-set.js';
 import type { Right } from '../../tarantool/node-diagnosis.js';

@@ -12,7 +12,7 @@ import {
   type SelectionSetNode,
   type ValueNode,
 } from 'graphql';
-import type { Space } from '../../records/space.js';
+import type { Space } from '../../records/model/space.js';
 import type { ValidOperation } from '../documents.js';
 import { collectFields, fragmentsOf, selectionsInside, type Fragments } from '../execution/collect-fields.js';
 import { metaFields } from '../execution/plan.js';

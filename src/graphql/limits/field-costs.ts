@@ -6,8 +6,8 @@ import {
   isUnionType,
   type GraphQLSchema,
 } from 'graphql';
-import { findSpace, type Space } from '../../records/space.js';
-import { filterCostOf } from '../../records/filter-cost.js';
+import { findSpace, type Space } from '../../records/model/space.js';
+import { filterCostOf } from '../../records/query/filter-cost.js';
 
 /** The fields of a project's own operations have it as `extensions.cost`. */
 interface FieldCost {

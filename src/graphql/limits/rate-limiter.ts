@@ -1,6 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import type { Clock } from '../../clock.js';
-import { GraphQLHttpError } from '../http-error.js';
+import { GraphQLHttpError } from '../errors/http-error.js';
 
 interface Bucket {
   readonly tokens: number;

@@ -1,5 +1,5 @@
 import { GraphQLError, OperationTypeNode, type ExecutionResult } from 'graphql';
-import { maxResponseBytes } from '../../records/read-call.js';
+import { maxResponseBytes } from '../../records/protocol/read-call.js';
 import type { PreparedOperation } from '../prepare-operation.js';
 
 /** Shorter texts are not counted: the cost of an operation limits their number. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { decodeList, encodeList } from '../../../src/records/cursor.js';
+import { decodeList, encodeList } from '../../../src/records/query/cursor.js';
 import { checkChangesByRow } from '../../../tools/testkit/check-changes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { follow, summaryOf, textsOf, waitForList, type LiveList } from '../../support/changes.js';

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { parseDeclaration } from '../../../src/records/declaration.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { adopt, withRelations } from '../../support/adopted.js';
 import { RealTarantool } from '../../support/real-tarantool.js';
 import { findTestTarantool } from '../../support/tarantool.js';

@@ -1,8 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { decodeList } from '../../../src/records/cursor.js';
-import { bucketOf } from '../../../src/records/sharded/bucket-of.js';
+import { decodeList } from '../../../src/records/query/cursor.js';
+import { bucketOf } from '../../../src/records/store/sharded/bucket-of.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startGateway } from '../../support/gateway.js';

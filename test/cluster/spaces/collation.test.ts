@@ -1,9 +1,9 @@
 import { assert, beforeAll, describe, expect, test } from 'vitest';
-import { parseDeclaration } from '../../../src/records/declaration.js';
-import { fieldTypeOf } from '../../../src/records/field-types.js';
-import { matcherOf } from '../../../src/records/filter.js';
-import { operators } from '../../../src/records/operators.js';
-import { Row } from '../../../src/records/row.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { fieldTypeOf } from '../../../src/records/values/field-types.js';
+import { matcherOf } from '../../../src/records/query/filter.js';
+import { operators } from '../../../src/records/values/operators.js';
+import { Row } from '../../../src/records/model/row.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { existing, fieldsOf, useExistingSpaces } from '../../support/existing-spaces.js';
 

@@ -6,11 +6,11 @@ import { promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
-import { isExactNumber } from '../../../src/records/exact-number.js';
-import { dateTime } from '../../../src/records/date-time.js';
-import type { TypeName } from '../../../src/records/field-types.js';
-import { normalText } from '../../../src/records/texts.js';
-import { hasType, keyOfValue, toNormal, toStored } from '../../../src/records/values.js';
+import { isExactNumber } from '../../../src/records/values/exact-number.js';
+import { dateTime } from '../../../src/records/values/date-time.js';
+import type { TypeName } from '../../../src/records/values/field-types.js';
+import { normalText } from '../../../src/records/values/texts.js';
+import { hasType, keyOfValue, toNormal, toStored } from '../../../src/records/model/values.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import { fieldWith } from '../../unit/records/declared.js';
 

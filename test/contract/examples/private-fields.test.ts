@@ -5,7 +5,7 @@ import { request } from '../../../examples/clients/fetch.js';
 import { list, liveEmployees } from '../../../examples/clients/live-list-apollo.js';
 import { followEmployees } from '../../../examples/clients/live-list.js';
 import { createSocketClient } from '../../../examples/clients/socket.js';
-import { parseDeclaration } from '../../../src/records/declaration.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { identityWith } from '../../support/identities.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';

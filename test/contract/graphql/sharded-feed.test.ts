@@ -4,11 +4,11 @@ import {
   CursorExpiredError,
   decodeChangesCursor,
   onlyPosition,
-} from '../../../src/records/changes/position.js';
-import { changeOf } from '../../../src/records/changes/row-change.js';
-import { ShardedFeed } from '../../../src/records/changes/sharded-feed.js';
-import { Row } from '../../../src/records/row.js';
-import { findSpace } from '../../../src/records/space.js';
+} from '../../../src/records/query/position.js';
+import { changeOf } from '../../../src/records/store/changes/row-change.js';
+import { ShardedFeed } from '../../../src/records/store/changes/sharded-feed.js';
+import { Row } from '../../../src/records/model/row.js';
+import { findSpace } from '../../../src/records/model/space.js';
 import { BucketRouter } from '../../../src/shards/bucket-router.js';
 import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';

@@ -2,7 +2,7 @@ import { buildSchema, isEnumType, isInputObjectType, isObjectType } from 'graphq
 import { expect, test } from 'vitest';
 import { fieldPermissionsOf } from '../../../src/auth/field-permissions.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { validateFieldPermissions } from '../../../src/graphql/permission-table.js';
+import { validateFieldPermissions } from '../../../src/graphql/authorization/permission-table.js';
 import { declare } from '../../support/spaces.js';
 
 const small = buildSchema('type Query { one: Int two: Int } enum Color { RED } input Mix { color: Color }');

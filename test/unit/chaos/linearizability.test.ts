@@ -4,8 +4,8 @@ import {
   type RegisterAction,
   type RegisterOperation,
   checkRegister,
-} from '../../../tools/chaos/linearizability.js';
-import { describeViolation } from '../../../tools/chaos/explain-violation.js';
+} from '../../../tools/chaos/checks/linearizability.js';
+import { describeViolation } from '../../../tools/chaos/checks/explain-violation.js';
 import type { Outcome } from '../../../tools/testkit/history.js';
 
 /**

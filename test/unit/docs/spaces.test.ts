@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { packageRoot } from '../../../src/package-root.js';
-import { parseDeclaration } from '../../../src/records/declaration.js';
-import { typeNames } from '../../../src/records/field-types.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { typeNames } from '../../../src/records/values/field-types.js';
 
 const read = (path: string): Promise<string> => readFile(join(packageRoot, path), 'utf8');
 const page = await read('docs/spaces.md');

@@ -10,8 +10,8 @@ import {
   RecordError,
   ScanTooLongError,
   ScanUnfinishedError,
-} from '../../../src/records/errors.js';
-import { formatError, internalCauseOf } from '../../../src/graphql/format-error.js';
+} from '../../../src/records/model/errors.js';
+import { formatError, internalCauseOf } from '../../../src/graphql/errors/format-error.js';
 import {
   ClusterUnavailableError,
   NodeOutdatedError,

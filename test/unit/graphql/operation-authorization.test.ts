@@ -5,8 +5,8 @@ import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import {
   createMaxRequiredPermissions,
   createOperationAuthorizer,
-} from '../../../src/graphql/operation-authorization.js';
-import { validateFieldPermissions } from '../../../src/graphql/permission-table.js';
+} from '../../../src/graphql/authorization/operation-authorization.js';
+import { validateFieldPermissions } from '../../../src/graphql/authorization/permission-table.js';
 import { identityWith } from '../../support/identities.js';
 import { declare, spaces } from '../../support/spaces.js';
 

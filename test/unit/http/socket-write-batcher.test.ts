@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { SocketWriteBatcher } from '../../../src/http/socket-write-batcher.js';
+import { SocketWriteBatcher } from '../../../src/http/sockets/socket-write-batcher.js';
 
 /** A connection, what was handed to the system by each of its calls, and a peer that reads only when it is let. */
 function setUp() {

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 import { deprecatedMetrics } from '../../../src/deprecated-names.js';
-import { errorCodes } from '../../../src/graphql/error-codes.js';
+import { errorCodes } from '../../../src/graphql/errors/error-codes.js';
 import type { Transport } from '../../../src/graphql/transport.js';
 import { createMetrics, type Metrics } from '../../../src/observability/metrics.js';
 import { packageRoot } from '../../../src/package-root.js';

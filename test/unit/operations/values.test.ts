@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { printSpaceTypes } from '../../../src/operations/space-types.js';
 import { checkNewRow, checkValues, idOf } from '../../../src/operations/inputs.js';
 import { fromPlainRow, toPlainRow } from '../../../src/operations/values.js';
-import { rowClassOf } from '../../../src/records/row.js';
-import { findSpace } from '../../../src/records/space.js';
+import { rowClassOf } from '../../../src/records/model/row.js';
+import { findSpace } from '../../../src/records/model/space.js';
 import { spaces } from '../../support/library.js';
 
 test('a value that does not fit throws only when it is read, in a function and in its result', () => {

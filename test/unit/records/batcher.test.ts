@@ -1,6 +1,11 @@
 import { beforeEach, expect, test } from 'vitest';
-import { Batcher, type Operation, type ReadCall, type PendingRead } from '../../../src/records/batcher.js';
-import type { ReadMode } from '../../../src/records/read-mode.js';
+import {
+  Batcher,
+  type Operation,
+  type ReadCall,
+  type PendingRead,
+} from '../../../src/records/store/batcher.js';
+import type { ReadMode } from '../../../src/records/query/read-mode.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';
 import { leaderMode, nodeMode, replicaMode } from '../../support/read-modes.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { IdempotencyKeys, parseIdempotencyKey } from '../../../src/records/idempotency-keys.js';
+import { IdempotencyKeys, parseIdempotencyKey } from '../../../src/records/query/idempotency-keys.js';
 
 test('the key of the input wins over the one of the operation', () => {
   const keys = new IdempotencyKeys('header');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseChanges, parseExpected, parseNewRow, parseNewRows } from '../../../src/records/inputs.js';
+import { parseChanges, parseExpected, parseNewRow, parseNewRows } from '../../../src/records/query/inputs.js';
 import { spaceWith } from './declared.js';
 
 const things = spaceWith(

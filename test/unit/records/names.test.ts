@@ -2,9 +2,9 @@ import { isObjectType } from 'graphql';
 import { expect, test } from 'vitest';
 import { fieldPermissionsOf } from '../../../src/auth/field-permissions.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { parseDeclaration } from '../../../src/records/declaration.js';
-import { builtInNames, graphqlNamesOf, namesOf, singularOf } from '../../../src/records/names.js';
-import { typeNames } from '../../../src/records/field-types.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { builtInNames, graphqlNamesOf, namesOf, singularOf } from '../../../src/records/model/names.js';
+import { typeNames } from '../../../src/records/values/field-types.js';
 import { likeVersion0_3, singulars } from '../../support/plurals.js';
 import { declare } from '../../support/spaces.js';
 

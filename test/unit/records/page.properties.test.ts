@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/page.js';
-import { RecordReader } from '../../../src/records/reader.js';
+import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/api/page.js';
+import { RecordReader } from '../../../src/records/store/reader.js';
 import { compareValues, FakeRecords, type Row } from '../../support/fake-records.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';

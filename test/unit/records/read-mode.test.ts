@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { encodeBookmark } from '../../../src/records/bookmark.js';
-import { parseReadMode } from '../../../src/records/read-mode.js';
+import { encodeBookmark } from '../../../src/records/query/bookmark.js';
+import { parseReadMode } from '../../../src/records/query/read-mode.js';
 
 const bookmark = { requestId: 'abc', appliedAt: 5 };
 const text = encodeBookmark(bookmark);

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { ScanTooLongError, ScanUnfinishedError } from '../../../src/records/errors.js';
-import type { RowFilter } from '../../../src/records/filter.js';
-import { RecordReader, type Scan } from '../../../src/records/reader.js';
+import { ScanTooLongError, ScanUnfinishedError } from '../../../src/records/model/errors.js';
+import type { RowFilter } from '../../../src/records/query/filter.js';
+import { RecordReader, type Scan } from '../../../src/records/store/reader.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeRecords } from '../../support/fake-records.js';

@@ -1,8 +1,12 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { decodeBookmark } from '../../../src/records/bookmark.js';
-import { IdempotencyKeyReusedError, IdsExhaustedError, RecordError } from '../../../src/records/errors.js';
-import { findSpace } from '../../../src/records/space.js';
-import { RecordWriter, type NewRow } from '../../../src/records/writer.js';
+import { decodeBookmark } from '../../../src/records/query/bookmark.js';
+import {
+  IdempotencyKeyReusedError,
+  IdsExhaustedError,
+  RecordError,
+} from '../../../src/records/model/errors.js';
+import { findSpace } from '../../../src/records/model/space.js';
+import { RecordWriter, type NewRow } from '../../../src/records/store/writer.js';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeRecords } from '../../support/fake-records.js';

@@ -1,5 +1,5 @@
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { describeSpaces } from '../../../src/records/description.js';
+import { describeSpaces } from '../../../src/records/api/description.js';
 import type { SpaceDescription } from '../../../web/spaces.js';
 import { declare } from '../../support/spaces.js';
 

@@ -1,7 +1,7 @@
 import { parse, validate } from 'graphql';
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { describeSpaces } from '../../../src/records/description.js';
+import { describeSpaces } from '../../../src/records/api/description.js';
 import { examplesFor } from '../../../web/examples.js';
 import { spaces as library } from '../../support/library.js';
 import { declare, spaces as shipped } from '../../support/spaces.js';

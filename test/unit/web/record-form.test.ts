@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { problemWithText } from '../../../src/records/texts.js';
+import { problemWithText } from '../../../src/records/values/texts.js';
 import type { Row } from '../../../web/console/api/records.js';
 import { ApiError } from '../../../web/console/api/response.js';
 import {

@@ -1,6 +1,6 @@
 import { parse, validate } from 'graphql';
 import { expect, test } from 'vitest';
-import { fieldScalars } from '../../../src/records/field-types.js';
+import { fieldScalars } from '../../../src/records/values/field-types.js';
 import {
   listOperation,
   removeManyOperation,

@@ -1,4 +1,4 @@
-import { type BatchRead, namesInBatch } from '../check-batches.js';
+import { type BatchRead, namesInBatch } from '../checks/check-batches.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
 import type { ClientContext } from './client-context.js';
 

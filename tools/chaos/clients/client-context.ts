@@ -1,7 +1,7 @@
 import type { EmployeesApi } from '../../testkit/employees-api.js';
 import type { History, Outcome } from '../../testkit/history.js';
-import type { DepartmentStep } from '../check-references.js';
-import type { RegisterAction } from '../linearizability.js';
+import type { DepartmentStep } from '../checks/check-references.js';
+import type { RegisterAction } from '../checks/linearizability.js';
 
 /** One operation of a client, in the terms of the check that evaluates it. */
 export type Action =

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Outcome } from '../../testkit/history.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
-import type { DepartmentStep } from '../check-references.js';
+import type { DepartmentStep } from '../checks/check-references.js';
 import { type ClientContext, retryUntilKnown } from './client-context.js';
 
 interface Member {

@@ -5,7 +5,7 @@ import type { List, SelectedRow } from '../../testkit/check-changes.js';
 import type { EmployeesApi } from '../../testkit/employees-api.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
 import { waitFor } from '../../testkit/wait-for.js';
-import type { FeedHistory, LiveList } from '../check-feed.js';
+import type { FeedHistory, LiveList } from '../checks/check-feed.js';
 import { retryUntilKnown } from './client-context.js';
 
 const employees: Selection = { one: 'employee', fields: 'id name position salary departmentId' };

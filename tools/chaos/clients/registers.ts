@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Outcome } from '../../testkit/history.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
-import type { RegisterAction } from '../linearizability.js';
+import type { RegisterAction } from '../checks/linearizability.js';
 import { type ClientContext, retryUntilKnown } from './client-context.js';
 
 /** An employee whose salary several clients read and write. */

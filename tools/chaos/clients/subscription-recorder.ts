@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { GraphQLClient } from '../../testkit/graphql-client.js';
-import type { ReceivedEvent, Subscriber } from '../check-subscribers.js';
+import type { ReceivedEvent, Subscriber } from '../checks/check-subscribers.js';
 
 const query = 'subscription { leadershipChanged { sequence kind term leader { name } } }';
 

@@ -2,7 +2,7 @@ import type { FieldDescription } from '../../spaces.js';
 import type { Value } from '../api/records.js';
 import { readNumber } from './number-text.js';
 
-/* The kinds of inputs. Each field type names one of them (src/records/field-types.ts). */
+/* The kinds of inputs. Each field type names one of them (src/records/values/field-types.ts). */
 
 interface InputKind {
   readonly control: 'choice' | 'lines' | 'number' | 'text' | 'time';

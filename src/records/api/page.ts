@@ -1,0 +1,229 @@
+import { BadInputError } from '../../errors.js';
+import type { Operation } from '../store/batcher.js';
+import { encodeChangesCursor } from '../query/position.js';
+import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from '../query/cursor.js';
+import { NotAvailableError } from '../../replicaset/errors.js';
+import { FilterTooExpensiveError } from '../model/errors.js';
+import { withEqual, type RowFilter } from '../query/filter.js';
+import { formatKey, keyOf, parseOrder, type Key, type Order, type OrderBy } from '../query/order.js';
+import { parseFilter } from '../query/parse-filter.js';
+import type { ReadMode } from '../query/read-mode.js';
+import type { Reader, Scan, ScanResult } from '../store/reader.js';
+import type { Row } from '../model/row.js';
+import type { Space, SpaceField } from '../model/space.js';
+import type { StoredValue } from '../values/stored-value.js';
+
+const defaultPageSize = 20;
+// 200 rows are about 20 kB of JSON, and take a node less than a millisecond.
+const maxPageSize = 200;
+
+/** The arguments of a list. */
+export interface PageArgs {
+  readonly first?: number | null;
+  readonly after?: string | null;
+  readonly last?: number | null;
+  readonly before?: string | null;
+  readonly filter?: object | null;
+  readonly orderBy?: OrderBy | null;
+}
+
+/** The validated arguments of a list. `after` and `before` refer to the order of the list. */
+export interface PageRequest {
+  readonly space: Space;
+  readonly scope: CursorScope;
+  readonly filter: RowFilter;
+  readonly descending: boolean;
+  /** The end of the list that the page is counted from. */
+  readonly from: 'start' | 'end';
+  readonly size: number;
+  readonly after: Key | null;
+  readonly before: Key | null;
+}
+
+/** Filters can lead to `spaces`. `refersTo` restricts the list to the rows that refer to one row. @throws BadInputError */
+export function parsePageRequest(
+  space: Space,
+  args: PageArgs,
+  {
+    spaces,
+    refersTo = null,
+  }: { readonly spaces?: readonly Space[]; readonly refersTo?: Reference | null } = {},
+): PageRequest {
+  const { first, last, after, before, orderBy } = args;
+  if (first != null && last != null) throw new BadInputError('last', 'must not be given together with first');
+  const given = parseFilter(space, args.filter, spaces);
+  const filter = refersTo === null ? given : withEqual(given, refersTo.field, refersTo.id);
+  const order = parseOrder(space, orderBy, filter);
+  // Conditions on the reference match all rows of a relation or none, so cursors do not depend on them.
+  const listed = refersTo === null ? given : { ...given, [refersTo.field.name]: { eq: refersTo.id } };
+  const scope = new LazyScope(order, listed);
+  return {
+    space,
+    scope,
+    filter,
+    descending: orderBy?.direction === 'DESC',
+    from: last == null ? 'start' : 'end',
+    size: last == null ? parsePageSize(first ?? defaultPageSize, 'first') : parsePageSize(last, 'last'),
+    after: after == null ? null : decodeCursor(after, scope, 'after'),
+    before: before == null ? null : decodeCursor(before, scope, 'before'),
+  };
+}
+
+interface Reference {
+  readonly field: SpaceField;
+  readonly id: StoredValue;
+}
+
+/** Computes the fingerprint on first use: most requests neither send nor select a cursor. */
+class LazyScope implements CursorScope {
+  readonly order: Order;
+  readonly #filter: RowFilter;
+  #fingerprint: string | null = null;
+
+  constructor(order: Order, filter: RowFilter) {
+    this.order = order;
+    this.#filter = filter;
+  }
+
+  get filterFingerprint(): string {
+    this.#fingerprint ??= fingerprintOf(this.#filter);
+    return this.#fingerprint;
+  }
+}
+
+function parsePageSize(size: number, field: 'first' | 'last'): number {
+  if (size < 1 || size > maxPageSize) throw new BadInputError(field, `must be from 1 to ${maxPageSize}`);
+  return size;
+}
+
+/** Reads a page, and one more row to learn whether another page follows. Rejects like the reader. */
+export async function readPage(
+  request: PageRequest,
+  reader: ListReader,
+  mode: ReadMode,
+  operation: Operation,
+): Promise<Page> {
+  const { space, from, size, after, before } = request;
+  const scan =
+    from === 'start'
+      ? scanOf(request, 'forwards', after, before, size + 1)
+      : scanOf(request, 'backwards', before, after, size + 1);
+  const { rows, answeredBy, position } = await reader.scan(space, scan, mode, operation);
+  const nodes = rows.length > size ? rows.slice(0, size) : rows;
+  return new Page({
+    request,
+    reader,
+    mode,
+    operation,
+    nodes: from === 'start' ? nodes : nodes.toReversed(),
+    hasMore: rows.length > size,
+    answeredBy,
+    position,
+  });
+}
+
+type ListReader = Pick<Reader, 'scan' | 'count'>;
+
+type Direction = 'forwards' | 'backwards';
+
+/** A scan of a list between two keys. */
+function scanOf(
+  { space, scope: { order }, filter, descending: isListDescending }: PageRequest,
+  direction: Direction,
+  after: Key | null,
+  before: Key | null,
+  limit: number,
+): Scan {
+  const descending = isListDescending === (direction === 'forwards');
+  const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
+    field: field.name,
+    descending: descending !== isReversed,
+  }));
+  return {
+    space: space.name,
+    order: order.field.name,
+    // oxlint-disable-next-line unicorn/no-thenable -- a list, which `await` does not call
+    ...(order.following && { then: order.following.map(({ name }) => name) }),
+    ...(thenBy && { then_by: thenBy }),
+    descending,
+    filter,
+    after,
+    before,
+    limit,
+  };
+}
+
+interface PageParts {
+  readonly request: PageRequest;
+  readonly reader: ListReader;
+  readonly mode: ReadMode;
+  readonly operation: Operation;
+  readonly nodes: readonly Row[];
+  /** True if more rows follow in the direction of the scan. */
+  readonly hasMore: boolean;
+  readonly answeredBy: string | null;
+  readonly position: ScanResult['position'];
+}
+
+/** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
+export class Page {
+  readonly nodes: readonly Row[];
+  readonly answeredBy: string | null;
+  readonly #parts: PageParts;
+
+  constructor(parts: PageParts) {
+    this.nodes = parts.nodes;
+    this.answeredBy = parts.answeredBy;
+    this.#parts = parts;
+  }
+
+  edges(): readonly { readonly node: Row; readonly cursor: string }[] {
+    return this.nodes.map((node) => ({ node, cursor: this.#cursorOf(node) }));
+  }
+
+  get pageInfo() {
+    const [head, tail] = [this.nodes[0], this.nodes.at(-1)];
+    const { request, hasMore } = this.#parts;
+    const isFromStart = request.from === 'start';
+    const known = async (): Promise<boolean> => hasMore;
+    return {
+      startCursor: head === undefined ? null : this.#cursorOf(head),
+      endCursor: tail === undefined ? null : this.#cursorOf(tail),
+      hasNextPage: isFromStart ? known : () => this.#hasRowsBeyond('forwards', tail),
+      hasPreviousPage: isFromStart ? () => this.#hasRowsBeyond('backwards', head) : known,
+    };
+  }
+
+  changesCursor(): string | null | Promise<string | null> {
+    const { request, position } = this.#parts;
+    if (typeof position !== 'function') return position && encodeChangesCursor(request.space, position);
+    return position().then((positions) => positions && encodeChangesCursor(request.space, positions));
+  }
+
+  totalCount(): Promise<number> {
+    const { request, reader, mode, operation } = this.#parts;
+    return reader.count(request.space, request.filter, mode, operation);
+  }
+
+  #cursorOf(row: Row): string {
+    const { scope } = this.#parts.request;
+    return encodeCursor(formatKey(keyOf(row, scope.order)), scope);
+  }
+
+  // Needs a read, because the row of the cursor may have been removed. For an empty page, the scan starts at the opposite cursor.
+  async #hasRowsBeyond(direction: Direction, edge: Row | undefined): Promise<boolean> {
+    const { request, reader, mode, operation } = this.#parts;
+    const { space, scope, after, before } = request;
+    const [bound, other] = direction === 'forwards' ? [before, after] : [after, before];
+    if (bound === null) return false;
+    const from = edge === undefined ? other : keyOf(edge, scope.order);
+    try {
+      const { rows } = await reader.scan(space, scanOf(request, direction, from, null, 1), mode, operation);
+      return rows.length > 0;
+    } catch (error) {
+      // A hash index cannot be read backwards, or the next match is too far away. There was a row when the cursor was made.
+      if (error instanceof NotAvailableError || error instanceof FilterTooExpensiveError) return true;
+      throw error;
+    }
+  }
+}

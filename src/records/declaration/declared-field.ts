@@ -1,0 +1,206 @@
+import {
+  checkKeys,
+  identifierRule,
+  isEntry,
+  isIdentifier,
+  type Report,
+  type Values,
+} from './declared-entries.js';
+import { problemsWithValues } from './declared-values.js';
+import { problemWithChoice } from '../values/enum-type.js';
+import { noLimits } from '../values/field-type.js';
+import { fieldTypes, isTypeName, storedTypeOf, typeNames } from '../values/field-types.js';
+import { avoiding, camelCase } from '../model/names.js';
+import { idLimits } from '../values/number-types.js';
+import type { SpaceField } from '../model/space.js';
+import { isStoredValue, type Limits, type StoredValue } from '../values/stored-value.js';
+import { toNormal } from '../model/values.js';
+
+/* The fields of a declaration. See declaration.ts. */
+
+const fieldKeys = {
+  collation: 'string',
+  default: 'any',
+  description: 'string',
+  index: 'boolean',
+  inverse: 'string',
+  is_nullable: 'boolean',
+  max: 'number',
+  min: 'number',
+  multiline: 'boolean',
+  name: 'any',
+  permission: 'string',
+  references: 'string',
+  type: 'any',
+  unique: 'boolean',
+  values: 'list',
+} as const;
+
+const serialKeys = { description: 'string', name: 'any', type: 'any' } as const;
+
+/** Without `permission`: ids and cursors have the values of a key. */
+const primaryKeyKeys = {
+  description: 'string',
+  index: 'boolean',
+  inverse: 'string',
+  max: 'number',
+  min: 'number',
+  name: 'any',
+  references: 'string',
+  type: 'any',
+  unique: 'boolean',
+  values: 'list',
+} as const;
+
+/** What fields need to know about their space, and about those that they refer to, before these are checked. */
+export interface Outline {
+  readonly isExisting: boolean;
+  /** The positions of the fields of the primary key. */
+  readonly key: readonly number[];
+  /** The type of the first of them. */
+  readonly keyType: unknown;
+  readonly isSerial: boolean;
+}
+
+export interface FieldPlace {
+  readonly index: number;
+  readonly path: string;
+  readonly space: Outline;
+  readonly outlineOf: (space: string) => Outline;
+}
+
+type FieldKeys = Values<typeof fieldKeys>;
+
+export function parseField(given: unknown, place: FieldPlace, report: Report): SpaceField | null {
+  const { index, path, space } = place;
+  if (!isEntry(given)) {
+    report(path, 'must be a map with name and type');
+    return null;
+  }
+  const ofKey = space.isSerial ? serialKeys : primaryKeyKeys;
+  const keys: FieldKeys = checkKeys(given, space.key.includes(index) ? ofKey : fieldKeys, path, report);
+  const { type, permission } = keys;
+  const name = isIdentifier(keys.name) ? keys.name : null;
+  report(`${path}.name`, name === null && identifierRule);
+  const typeProblem = problemWithType(keys, place);
+  report(`${path}.type`, typeProblem);
+  const isPermission = permission === undefined || /^[\w-]+:[\w-]+$/.test(permission);
+  report(`${path}.permission`, !isPermission && 'must have the form salaries:read');
+  // Checks of limits and values would report the same mistake again.
+  if (typeProblem !== null || !isTypeName(type)) return null;
+  const unlimited = fieldOf({ ...keys, name: name ?? '', type }, place);
+  const limits = parseLimits(keys, unlimited, path, report);
+  const field = { ...unlimited, ...limits, values: parseValues(keys, unlimited, `${path}.values`, report) };
+  report(`${path}.multiline`, field.isMultiline && type !== 'string' && 'is for strings only');
+  report(`${path}.collation`, keys.collation !== undefined && problemWithCollation(field));
+  report(`${path}.inverse`, keys.inverse !== undefined && problemWithInverse(field));
+  report(path, (field.isKey || field.isIndexed) && problemWithIndexOn(field));
+  const defaultValue = parseDefault(keys.default, field, `${path}.default`, report);
+  return name === null ? null : { ...field, default: defaultValue };
+}
+
+export const problemWithIndexOn = ({ type }: SpaceField): string | null =>
+  fieldTypes[type].isUnordered ? `a field of type ${type} cannot be in a key or an index` : null;
+
+function problemWithCollation({ type, references, collation }: SpaceField): string | null {
+  if (type !== 'string' || references !== null) return 'is for strings only, not for references';
+  return collation === null ? 'must be unicode_ci' : null;
+}
+
+function problemWithInverse({ references, inverse }: SpaceField): string | null {
+  if (references === null) return 'is for a field with references only';
+  return inverse === null ? identifierRule : null;
+}
+
+function parseValues(keys: FieldKeys, field: SpaceField, path: string, report: Report): SpaceField['values'] {
+  if (keys.values === undefined) return null;
+  const problems = problemsWithValues(keys.values, field, Object.keys(keys));
+  for (const [place, problem] of problems) report(path + place, problem);
+  return problems.length === 0 ? keys.values.map(String) : null;
+}
+
+function fieldOf(
+  keys: FieldKeys & Pick<SpaceField, 'name' | 'type'>,
+  { index, space, outlineOf }: FieldPlace,
+): SpaceField {
+  const { name, type, references = null, permission = null, description = null } = keys;
+  const isKey = space.key.includes(index);
+  const isWholeKey = isKey && space.key.length === 1;
+  return {
+    name,
+    graphqlName: isKey && space.isSerial ? 'id' : avoiding(camelCase(name), isWholeKey ? [] : ['id']),
+    index,
+    type,
+    isKey,
+    isSerial: references === null ? isKey && space.isSerial : outlineOf(references).isSerial,
+    isExisting: space.isExisting,
+    isNullable: keys.is_nullable === true,
+    isIndexed: space.key[0] === index || keys.index === true || keys.unique === true || references !== null,
+    isUnique: isWholeKey || keys.unique === true,
+    isMultiline: keys.multiline === true,
+    ...noLimits,
+    references,
+    inverse: isIdentifier(keys.inverse) ? keys.inverse : null,
+    collation: keys.collation === 'unicode_ci' ? keys.collation : null,
+    values: null,
+    enumName: null,
+    permission,
+    description,
+    default: null,
+  };
+}
+
+function problemWithType({ type, references }: FieldKeys, { outlineOf }: FieldPlace): string | null {
+  const wanted = references === undefined ? null : outlineOf(references).keyType;
+  if (isTypeName(wanted) && type !== wanted) return `must be ${wanted}, as the primary key that it refers to`;
+  if (isTypeName(type)) return null;
+  const meant = typeNames.find((name) => type !== undefined && fieldTypes[name].alias === type);
+  return meant === undefined
+    ? `must be one of ${typeNames.join(', ')}`
+    : `must be ${meant}, not ${String(type)}`;
+}
+
+function parseDefault(given: unknown, field: SpaceField, path: string, report: Report): StoredValue {
+  if (given == null) return null;
+  const problem = problemWith(given, field);
+  report(path, problem);
+  report(path, (field.isNullable || field.isUnique) && 'is not for a nullable or unique field');
+  return problem === null && isStoredValue(given) ? toNormal(given, field) : null;
+}
+
+/** The declared limits of a field, or the defaults of its type. */
+function parseLimits(keys: FieldKeys, field: SpaceField, path: string, report: Report): Limits {
+  const { limits, wide } = fieldTypes[field.type];
+  const given = [keys.min, keys.max].filter((limit) => limit !== undefined);
+  if (limits === undefined || field.isSerial || field.references !== null) {
+    report(path, given.length > 0 && 'min and max are for strings and numbers only, not for references');
+    return field.isSerial ? idLimits : noLimits;
+  }
+  const widest = { min: field.type === 'string' || field.type === 'unsigned' ? 0 : null, max: null };
+  const defaults = field.isExisting ? widest : limits.defaults;
+  const { min = defaults.min, max = defaults.max } = keys;
+  report(path, min !== null && max !== null && min > max && 'min is greater than max');
+  const [problem] = given.flatMap((limit) => limits.check?.(limit) ?? []);
+  report(path, problem !== undefined && `min and max ${problem}`);
+  if (wide === undefined) return { min, max };
+  // YAML rounds integers beyond 2^53, so such a limit stands for the whole range of the type.
+  return {
+    min: Number(min) < Number.MIN_SAFE_INTEGER ? null : min,
+    max: Number(max) > Number.MAX_SAFE_INTEGER ? null : max,
+  };
+}
+
+/** Returns why a default or a first row cannot have this value, or null. */
+export function problemWith(value: unknown, field: SpaceField): string | null {
+  if (value == null)
+    return field.isNullable || (field.isSerial && field.graphqlName === 'id')
+      ? null
+      : `must not be null: add a value for ${field.name}, or give that field a default or is_nullable`;
+  const { accepts, acceptsDeclared = accepts, example, limits, check } = storedTypeOf(field);
+  if (!isStoredValue(value) || !acceptsDeclared(value)) {
+    return `must be of type ${field.type}${example === undefined ? '' : `, such as "${example}"`}`;
+  }
+  if (field.values !== null) return problemWithChoice(value, field.values);
+  const problem = check?.(value, field) ?? null;
+  return problem !== null && limits?.of === 'value' ? 'is outside its limits' : problem;
+}

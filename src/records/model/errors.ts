@@ -1,0 +1,153 @@
+import { GraphQLError } from 'graphql';
+import type { InputError } from '../../errors.js';
+import type { Space, SpaceField } from './space.js';
+
+/** A write conflicts with the stored rows. Nothing was applied. */
+export class RecordError extends Error {
+  override readonly name = 'RecordError';
+  /** Such as `EMPLOYEE_EXISTS`. */
+  readonly code: string;
+  readonly id: string | null;
+  /** The input that caused the error, such as `input.employees[3].id`. */
+  readonly field: string;
+  /** This conflict, and the others of the same write. */
+  readonly errors: readonly InputError[];
+
+  constructor(
+    message: string,
+    { code, id, field, errors }: Pick<RecordError, 'code' | 'id' | 'field' | 'errors'>,
+  ) {
+    super(message);
+    this.code = code;
+    this.id = id;
+    this.field = field;
+    this.errors = errors;
+  }
+}
+
+/** Messages of `RecordError` by the suffix of its code. They follow the type and the id of the row. */
+export const recordErrorMessages = {
+  _EXISTS: 'exists already',
+  _NOT_FOUND: 'does not exist',
+  _CHANGED: 'is not as expected: another client has changed it',
+  _IN_USE: 'is in use: other rows refer to it',
+} as const;
+
+/** Every code that `RecordError` has for a space. */
+export const recordErrorCodesOf = ({ names }: Space): readonly string[] =>
+  Object.keys(recordErrorMessages).map((end) => names.code + end);
+
+/** The key was used with another operation or other arguments. Nothing was applied now. */
+export class IdempotencyKeyReusedError extends Error {
+  override readonly name = 'IdempotencyKeyReusedError';
+  readonly idempotencyKey: string;
+
+  constructor(idempotencyKey: string) {
+    super('This idempotency key was used for another request');
+    this.idempotencyKey = idempotencyKey;
+  }
+}
+
+/** No more ids can be generated. Nothing was applied. */
+export class IdsExhaustedError extends Error {
+  override readonly name = 'IdsExhaustedError';
+
+  constructor() {
+    super('The cluster has no id left to give: choose one yourself');
+  }
+}
+
+/** Nothing was applied. `groups` has the places of the rows in the request, from 0, for each shard. */
+export class SeveralShardsError extends GraphQLError {
+  constructor(groups: readonly (readonly number[])[], { isOwnOperation }: { isOwnOperation: boolean }) {
+    const fix = isOwnOperation
+      ? 'this operation must be split, or write rows with equal sharding keys'
+      : 'send one for each group, with a new key';
+    super(`One mutation cannot write rows of several shards: ${fix}`, {
+      extensions: { code: 'SEVERAL_SHARDS', groups },
+    });
+  }
+}
+
+/** A mutation was sent, but no node reported its outcome. A retry with the same key returns it. */
+export class MutationOutcomeUnknownError extends Error {
+  override readonly name = 'MutationOutcomeUnknownError';
+  readonly idempotencyKey: string;
+
+  constructor(idempotencyKey: string, options: { cause: unknown }) {
+    super('No node said whether the mutation took effect', options);
+    this.idempotencyKey = idempotencyKey;
+  }
+}
+
+/** The deadline passed before a scan was complete. */
+export class ScanUnfinishedError extends Error {
+  override readonly name = 'ScanUnfinishedError';
+
+  constructor() {
+    super(
+      'The deadline passed while rows were being examined: narrow the filter with eq, in, startsWith or a range',
+    );
+  }
+}
+
+/** A linearizable list or count needs to examine more rows than one call may. */
+export class ScanTooLongError extends Error {
+  override readonly name = 'ScanTooLongError';
+  readonly max: number;
+
+  constructor(max: number) {
+    super(
+      `With LINEARIZABLE at most ${max} rows are examined: narrow the filter with eq, in, startsWith or a range, or read with LEADER`,
+    );
+    this.max = max;
+  }
+}
+
+/** A list or count has spent its budget of rows. Takes `too_expensive` of a node, which has the names of config.yaml. */
+export class FilterTooExpensiveError extends GraphQLError {
+  constructor({
+    space,
+    fields: given,
+    can_index: canIndex,
+    is_order: isOrder,
+  }: Readonly<Record<string, unknown>>) {
+    const fields = Array.isArray(given) ? given.map(String) : [];
+    const names = fields.join(', ');
+    const index = isOrder === true ? `indexes: [[${names}]]` : `index: true for ${names}`;
+    const advice =
+      canIndex === true
+        ? `declare ${index} in config.yaml, or narrow the filter`
+        : `no index can serve it${names && ` on ${names}`}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
+    super(
+      `This ${isOrder === true ? 'order' : 'filter'} examines too many rows of ${String(space)}: ${advice}`,
+      {
+        extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
+      },
+    );
+  }
+}
+
+const byteRules = {
+  rowBytes: (max: string) => `A row may have ${max} at most`,
+  mutationBytes: (max: string) => `The rows of a mutation may have ${max} at most; nothing was applied`,
+  replyBytes: (max: string) => `The rows of a list that is read with LINEARIZABLE may have ${max} at most`,
+  responseBytes: (max: string) => `The rows that an operation reads may have ${max} at most: select fewer`,
+} as const;
+
+/** Rows are larger than a limit in bytes allows: docs/errors.md#limits. Nothing was applied. */
+export class BytesExceededError extends GraphQLError {
+  constructor(limit: keyof typeof byteRules, max: number) {
+    const text = max % 2 ** 20 === 0 ? `${max / 2 ** 20} MiB` : `${max} bytes`;
+    super(byteRules[limit](text), { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
+  }
+}
+
+/** Another program has stored a value that does not fit the declaration. */
+export class InvalidStoredValueError extends GraphQLError {
+  constructor({ graphqlName, type }: SpaceField, problem = `does not fit its declaration as ${type}`) {
+    super(`The stored value of ${graphqlName} ${problem}`, {
+      extensions: { code: 'INVALID_STORED_VALUE' },
+    });
+  }
+}

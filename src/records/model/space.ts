@@ -1,0 +1,139 @@
+import type { TypeName } from '../values/field-types.js';
+import { avoiding, snakeCase, type SpaceNames } from './names.js';
+import type { Limits, StoredValue } from '../values/stored-value.js';
+
+export interface SpaceField extends Required<Limits> {
+  /** In the declaration and in Tarantool. */
+  readonly name: string;
+  /** In GraphQL; `id` only if the field is the whole primary key. */
+  readonly graphqlName: string;
+  /** The position in a row, from 0. */
+  readonly index: number;
+  readonly type: TypeName;
+  readonly isNullable: boolean;
+  /** True if it is the primary key, or a part of it. */
+  readonly isKey: boolean;
+  /** True if it has the ids that the nodes generate, from 1 to 2^53 - 1: such a primary key, or a reference to one. */
+  readonly isSerial: boolean;
+  /** As of its space: stored values can have another type, and texts are not normalized. */
+  readonly isExisting: boolean;
+  /** True if it has an index of its own, or is the first of the primary key. */
+  readonly isIndexed: boolean;
+  readonly isUnique: boolean;
+  /** The name of the space that the field refers to. */
+  readonly references: string | null;
+  /** The declared name of the list on the other side of a reference. */
+  readonly inverse: string | null;
+  /** If set, texts are compared without case and accents. */
+  readonly collation: 'unicode_ci' | null;
+  /** The only texts that the field can have, as they are stored. */
+  readonly values: readonly string[] | null;
+  /** The GraphQL type of a field with `values`. */
+  readonly enumName: string | null;
+  readonly permission: string | null;
+  readonly description: string | null;
+  /** Null if the field has no default. */
+  readonly default: StoredValue;
+}
+
+export type Fields = readonly [SpaceField, ...SpaceField[]];
+
+/** A declared space. */
+export interface Space {
+  readonly name: string;
+  readonly names: SpaceNames;
+  readonly description: string | null;
+  /** True if another program owns it: it is never created or altered. */
+  readonly isExisting: boolean;
+  readonly isReadOnly: boolean;
+  /** False if writes are acknowledged before a majority of the nodes has them. */
+  readonly isSync: boolean;
+  readonly fields: Fields;
+  /** The primary key. */
+  readonly key: Fields;
+  /** The indexes over several fields, without those of `unique`. */
+  readonly indexes: readonly Fields[];
+  /** The unique keys over several fields. */
+  readonly unique: readonly Fields[];
+  /** The fields that decide on the bucket of a row. Null if the space is not sharded. */
+  readonly shardingKey: Fields | null;
+  /** Where an existing sharded space has the bucket of a row. The node fills it. */
+  readonly bucketField: SpaceField | null;
+  /** The fields that refer to this space. */
+  readonly referrers: readonly Referrer[];
+}
+
+/** A field of another space, or of the same, that refers to a space. */
+export interface Referrer {
+  readonly space: string;
+  readonly field: SpaceField;
+  /** The name of the list on the type that is referred to: `employees` of `Department`. */
+  readonly graphqlName: string;
+}
+
+/** @throws Error if no space has this name */
+export function findSpace(name: string, spaces: readonly Space[]): Space {
+  const found = spaces.find((space) => space.name === name);
+  if (found === undefined) throw new Error(`There is no space ${name}`);
+  return found;
+}
+
+/** True if GraphQL has the field only as `id`. */
+export const isId = ({ graphqlName }: SpaceField): boolean => graphqlName === 'id';
+
+/** True if the ids are numbers that the nodes generate. */
+export const hasSerialIds = ({ key: [first] }: Space): boolean => first.isSerial && isId(first);
+
+/** True if the bucket of a row is in a generated id. Otherwise it is a hash, as always in an existing space. */
+export const isShardedById = (shardingKey: Fields | null): boolean =>
+  shardingKey?.length === 1 && shardingKey[0].isSerial && !shardingKey[0].isExisting;
+
+/** The fields that a client can give for a new row. */
+export const inputFieldsOf = ({ fields, bucketField }: Space): readonly SpaceField[] =>
+  fields.filter((field) => field !== bucketField);
+
+/** The fields that an update can change: a row keeps its id and its bucket. */
+export const changeableFieldsOf = (space: Space): readonly SpaceField[] =>
+  inputFieldsOf(space).filter((field) => !field.isKey && !space.shardingKey?.includes(field));
+
+/** A space whose fields are all in its key has nothing to update. */
+export function mutationNamesOf(space: Space): readonly string[] {
+  const { type, types } = space.names;
+  const update = changeableFieldsOf(space).length > 0 ? [`update${type}`] : [];
+  return space.isReadOnly ? [] : [`add${type}`, `add${types}`, ...update, `remove${type}`];
+}
+
+/** Every set of fields whose values only one row can have. */
+export const uniqueKeysOf = ({ fields, key, unique }: Space): readonly Fields[] => [
+  ...(key.length > 1 ? [key] : []),
+  ...fields.filter(({ isUnique }) => isUnique).map((field): Fields => [field]),
+  ...unique,
+];
+
+/** True if a new row can omit this key field. Only the nodes know whether an existing space has a sequence. */
+export function canBeGenerated({ key, shardingKey }: Space, field: SpaceField): boolean {
+  if (!field.isKey || key.length > 1 || field.references !== null) return false;
+  const isInteger = field.type === 'unsigned' || field.type === 'integer';
+  // The sequences of two shards would give the same ids.
+  return field.isSerial || field.type === 'uuid' || (field.isExisting && isInteger && shardingKey === null);
+}
+
+/** True if a new row must have a value. */
+export const isRequired = (space: Space, field: SpaceField): boolean =>
+  !field.isNullable && field.default === null && field !== space.bucketField && !canBeGenerated(space, field);
+
+/** The value of `orderBy.field` for a field with an index. */
+export const orderNameOf = (field: SpaceField): string =>
+  isId(field) ? 'ID' : avoiding(snakeCase(field.name).toUpperCase(), ['ID']);
+
+/** The name of the relation that a reference makes: `department` for `department_id`. */
+export const relationNameOf = ({ graphqlName }: SpaceField): string => graphqlName.slice(0, -'Id'.length);
+
+/**
+ * True if the schema promises a row for this reference: the relation is then null only with an error. Whatever lets a
+ * reference dangle, or hides its row from some clients, must make this false.
+ */
+export const alwaysHasTarget = (space: Space, field: SpaceField, target: Space): boolean =>
+  !field.isNullable &&
+  field.permission === null &&
+  [space, target].every(({ isExisting, shardingKey }) => !isExisting && shardingKey === null);

@@ -1,0 +1,122 @@
+import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
+import { hasIdType } from './filter-keys.js';
+import { camelCase } from '../model/names.js';
+import { isFloat } from '../values/number-types.js';
+import { operators } from '../values/operators.js';
+import { fits, Row } from '../model/row.js';
+import type { Space, SpaceField } from '../model/space.js';
+import type { StoredValue } from '../values/stored-value.js';
+
+/** Operands by the name of their operator. */
+export type Conditions = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;
+
+/** Matches if a row of `space` matches. The field `by` is in that row if `is_list`, otherwise in the filtered one. */
+export interface Related {
+  readonly space: string;
+  readonly by: string;
+  readonly is_list: boolean;
+  readonly filter: RowFilter;
+}
+
+interface Combinations {
+  readonly $and?: readonly RowFilter[];
+  readonly $or?: readonly RowFilter[];
+  readonly $not?: RowFilter;
+  readonly $related?: readonly Related[];
+}
+
+/** A filter as it is sent to the nodes: conditions by field name, and other filters. All keys must match. */
+export type RowFilter = Readonly<Record<string, Conditions>> & Combinations;
+
+export const combined = (others: Combinations, fields: Record<string, Conditions> = {}): RowFilter =>
+  Object.assign(fields, others);
+
+export const namedOperators = operators.map((operator) => ({
+  ...operator,
+  graphqlName: camelCase(operator.name),
+}));
+
+/** Ids share a type in GraphQL, but only some have an order. */
+export const hasRanges = (field: SpaceField): boolean =>
+  (hasIdType(field) ? fieldTypes[field.type] : fieldTypeOf(field)).operators.includes('range');
+
+/** The operators that a field supports. */
+export const operatorsOf = (field: SpaceField): typeof namedOperators =>
+  namedOperators.filter(({ group }) => {
+    if (group === 'range') return hasRanges(field);
+    return group === 'null' ? field.isNullable : fieldTypeOf(field).operators.includes(group);
+  });
+
+/** Merges filters that must all match. Conditions move to the top where they can, because orders and plain mode look there. */
+export function allOf(filters: readonly RowFilter[]): RowFilter {
+  const merged: Record<string, Conditions> = {};
+  const $and: RowFilter[] = [];
+  for (const filter of filters) {
+    for (const [key, value] of Object.entries<Conditions>(filter)) {
+      const known = merged[key];
+      if (key === '$and') $and.push(...(filter.$and ?? []));
+      else if (known === undefined) merged[key] = value;
+      else if (key.startsWith('$') || Object.keys(value).some((name) => name in known))
+        $and.push({ [key]: value });
+      else merged[key] = { ...known, ...value };
+    }
+  }
+  return $and.length === 0 ? merged : combined({ $and }, merged);
+}
+
+/** True if the filter has an empty `in` or `or`: no node needs to be asked. */
+export function matchesNothing(filter: RowFilter): boolean {
+  if (filter.$or?.length === 0) return true;
+  return Object.values<Conditions>(filter).some(({ in: list }) => Array.isArray(list) && list.length === 0);
+}
+
+/** False for the filters of version 0.3.0, which may scan a whole space. */
+export function needsBudget({ fields }: Space, filter: RowFilter): boolean {
+  return Object.entries<Conditions>(filter).some(([key, { ne, gt, gte, lt, lte }]) => {
+    if (key.startsWith('$') || ne !== undefined) return true;
+    if ((gt ?? gte ?? lt ?? lte) === undefined) return false;
+    return fields.some((field) => field.name === key && (field.type === 'string' || hasIdType(field)));
+  });
+}
+
+/** Makes a function that tells whether a row matches, as records/filter.lua does. @throws TypeError for a relation */
+export function matcherOf(space: Space, filter: RowFilter): (row: Row) => boolean {
+  const { $and = [], $or, $not, $related } = filter;
+  if ($related !== undefined) throw new TypeError('A filter that needs other rows');
+  const ofFields = fieldsMatcherOf(space, filter);
+  const all = $and.map((part) => matcherOf(space, part));
+  const any = $or?.map((part) => matcherOf(space, part));
+  const excluded = $not && matcherOf(space, $not);
+  if (any !== undefined) all.push((row) => any.some((matches) => matches(row)));
+  if (excluded !== undefined) all.push((row) => !excluded(row));
+  return all.length === 0 ? ofFields : (row) => ofFields(row) && all.every((matches) => matches(row));
+}
+
+function fieldsMatcherOf({ fields }: Space, filter: RowFilter): (row: Row) => boolean {
+  const conditions = fields.flatMap((field) =>
+    operators.flatMap(({ name, group, test, isNegation = false }) => {
+      const operand = filter[field.name]?.[name];
+      return operand === undefined
+        ? []
+        : { field, group, isNegation, holds: test(operand, fieldTypeOf(field)) };
+    }),
+  );
+  return (row) =>
+    conditions.every(({ field, group, isNegation, holds }) => {
+      const value = Row.readOrDefault(row, field);
+      return group === 'null' || isComparable(value, field) ? holds(value) : isNegation;
+    });
+}
+
+/** Infinity has a place in the order, though clients cannot read it. NaN has none. */
+function isComparable(value: unknown, field: SpaceField): boolean {
+  if (typeof value === 'number' && isFloat(field.type)) return !Number.isNaN(value);
+  return field.isExisting ? fits(value, field) : value !== null;
+}
+
+/** Adds the condition that a field equals a value. All other conditions stay. */
+export function withEqual(filter: RowFilter, { name }: SpaceField, value: StoredValue): RowFilter {
+  const conditions = filter[name] ?? {};
+  const contradicts = (conditions['eq'] ?? value) !== value;
+  return { ...filter, [name]: { ...conditions, ...(contradicts ? { in: [] } : { eq: value }) } };
+}

@@ -1,0 +1,75 @@
+import { randomUUID } from 'node:crypto';
+import { BadInputError } from '../../errors.js';
+
+const maxKeyLength = 128;
+
+/** Visible ASCII, so that it survives an HTTP header. */
+export function isIdempotencyKey(value: unknown): value is string {
+  return typeof value === 'string' && value.length <= maxKeyLength && /^[\x21-\x7e]+$/.test(value);
+}
+
+export function parseIdempotencyKey(value: unknown, field: string): string {
+  if (isIdempotencyKey(value)) return value;
+  throw new BadInputError(field, `must be 1 to ${maxKeyLength} visible ASCII characters`);
+}
+
+/**
+ * The idempotency keys of the mutations in one operation. A mutation without its own key derives one from the operation's key: the
+ * first uses it unchanged, later ones append their response key. A retry of the operation therefore applies only the missing
+ * mutations, and returns the stored results of the others. All versions of the gateway must derive the same keys.
+ */
+export class IdempotencyKeys {
+  /** The response keys of the mutations that the leader has applied. */
+  readonly applied = new Set<string | number>();
+  /** From the client, or generated on first use. */
+  #operationKey: string | null;
+  #isOperationKeyUsed = false;
+
+  /** `header`: the value of `Idempotency-Key`. */
+  constructor(header: string | null) {
+    this.#operationKey = header;
+  }
+
+  /** The key for a retry of the whole operation. Null if every mutation so far had its own key. */
+  get repetitionKey(): string | null {
+    return this.#isOperationKeyUsed ? this.#operationKey : null;
+  }
+
+  /**
+   * Checks the key of the operation, to be called before any of its mutations.
+   * @param given `extensions.idempotencyKey` of the request, which wins over the header
+   * @param responseKeys the names or aliases of the mutations, in order
+   * @throws BadInputError
+   */
+  begin(given: unknown, responseKeys: readonly string[]): void {
+    const field = given == null ? 'Idempotency-Key' : 'extensions.idempotencyKey';
+    const sent = given ?? this.#operationKey;
+    const key = sent === null ? randomUUID() : parseIdempotencyKey(sent, field);
+    const longest = Math.max(0, ...responseKeys.slice(1).map(({ length }) => length));
+    const max = maxKeyLength - 1;
+    if (longest > 0 && key.length + longest > max) {
+      throw new BadInputError(
+        field,
+        `and the longest name or alias of a mutation must have at most ${max} characters together, not ${key.length} and ${longest}`,
+      );
+    }
+    this.#operationKey = key;
+  }
+
+  /**
+   * The key of the next mutation: its own, or one derived from the operation's key.
+   * Call it first in each mutation, so that a retried operation gets the same keys.
+   * @throws BadInputError
+   */
+  next(
+    given: string | null | undefined,
+    responseKey: string | number,
+    field = 'input.idempotencyKey',
+  ): string {
+    if (given != null) return parseIdempotencyKey(given, field);
+    const key = (this.#operationKey ??= randomUUID());
+    if (this.#isOperationKeyUsed) return `${key}:${responseKey}`;
+    this.#isOperationKeyUsed = true;
+    return key;
+  }
+}

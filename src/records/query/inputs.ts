@@ -1,0 +1,156 @@
+import { GraphQLID } from 'graphql';
+import { BadInputError, parseBoth, parseEach } from '../../errors.js';
+import { fieldTypeOf } from '../values/field-types.js';
+import { keyOfId, parseId } from '../model/ids.js';
+import {
+  changeableFieldsOf,
+  isRequired,
+  uniqueKeysOf,
+  type Fields,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
+import type { StoredValue } from '../values/stored-value.js';
+import { keyMakerOf, parseOperand, parseValue, toStoredIn } from '../model/values.js';
+import type { FieldValues, NewRow, RowRemoval, RowUpdate } from '../store/writer.js';
+
+/** An input object: its fields are those of the declaration. */
+export type Input = Readonly<Record<string, unknown>>;
+
+// The rows are one transaction. A larger one would delay other requests.
+export const maxRowsPerRequest = 100;
+
+/** The valid values of a new row. An invalid one leaves a hole. */
+type PartialRow = StoredValue[];
+
+/** `path` names the input in errors. @throws BadInputError with all errors, like the other functions here */
+export const parseNewRow = (space: Space, input: Input, path: string): NewRow =>
+  fillRow(space, input, { values: [], path });
+
+function fillRow(space: Space, input: Input, row: { values: PartialRow; path: string }): NewRow {
+  parseEach(space.fields, (field, index) => {
+    const value = field === space.bucketField ? null : (input[field.graphqlName] ?? null);
+    // The node chooses the id and the bucket, and stores the default.
+    const isOmitted = value === null && !isRequired(space, field);
+    row.values[index] = isOmitted ? null : parseValue(value, field, `${row.path}.${field.graphqlName}`);
+  });
+  return row;
+}
+
+export function parseNewRows(space: Space, inputs: unknown, path: string): readonly NewRow[] {
+  const rows = itemsOf(space, inputs, path).map((item) => ({ ...item, values: [] }));
+  return parseBoth(
+    () => parseEach(rows, (row) => fillRow(space, row.input, row)),
+    () => parseEach(uniqueKeysOf(space), (fields) => assertDifferent(rows, fields)),
+  )[0];
+}
+
+function itemsOf({ names }: Space, inputs: unknown, path: string): readonly { input: Input; path: string }[] {
+  const list = Array.isArray(inputs) ? inputs : [];
+  if (list.length === 0 || list.length > maxRowsPerRequest)
+    throw new BadInputError(path, `must hold 1 to ${maxRowsPerRequest} ${names.many}, not ${list.length}`);
+  return list.map((input, index) => ({ input: Object(input), path: `${path}[${index}]` }));
+}
+
+/** Rejects duplicates within a request. The node's error would name a row that was rolled back. */
+function assertDifferent(rows: readonly NewRow[], fields: Fields): void {
+  const orOthers = fields
+    .slice(1)
+    .map(({ graphqlName }) => `, or ${graphqlName} must`)
+    .join('');
+  const keyOf = keyMakerOf(fields);
+  const paths = new Map<string, string>();
+  parseEach(rows, ({ values, path }) => {
+    const key = fields.every(({ index }) => index in values) ? keyOf(values) : null;
+    if (key === null) return;
+    const own = `${path}.${fields[0].graphqlName}`;
+    const other = paths.get(key);
+    if (other !== undefined) throw duplicate(own, other + orOthers);
+    paths.set(key, own);
+  });
+}
+
+const duplicate = (field: string, other: string): BadInputError =>
+  new BadInputError(field, `must differ from ${other}`, [
+    { field, code: 'INVALID', reason: 'is already in the list' },
+  ]);
+
+const idIn = (space: Space, { id }: Input, path: string) => parseId(space, String(id), `${path}.id`);
+
+export function parseRemoval(space: Space, input: Input, path: string): RowRemoval {
+  const [id, expected] = parseBoth(
+    () => idIn(space, input, path),
+    () => parseExpected(space, input['expected'], path),
+  );
+  return { id, expected };
+}
+
+export function parseUpdate(space: Space, input: Input, path: string): RowUpdate {
+  const [{ id, expected }, changes] = parseBoth(
+    () => parseRemoval(space, input, path),
+    () => parseChanges(space, input, path),
+  );
+  return { id, changes, expected };
+}
+
+/** The items of a mutation that updates or removes rows: each row once. */
+export function parseItems<T>(
+  space: Space,
+  inputs: unknown,
+  parse: (input: Input, path: string) => T,
+): readonly T[] {
+  const paths = new Map<string | number, string>();
+  const assertFirst = (input: Input, path: string): void => {
+    const key = keyOfId(space, idIn(space, input, path));
+    const other = paths.get(key);
+    if (other !== undefined) throw duplicate(`${path}.id`, `${other}.id`);
+    paths.set(key, path);
+  };
+  return parseEach(
+    itemsOf(space, inputs, `input.${space.names.many}`),
+    ({ input, path }) =>
+      parseBoth(
+        () => assertFirst(input, path),
+        () => parse(input, path),
+      )[1],
+  );
+}
+
+/** The changes of an update: at least one field. */
+export function parseChanges(space: Space, input: Input, path = 'input'): FieldValues {
+  const changes = valuesIn(space, input, (value, field) =>
+    parseValue(value, field, `${path}.${field.graphqlName}`),
+  );
+  if (Object.keys(changes).length > 0) return changes;
+  const names = changeableFieldsOf(space).map(({ graphqlName }) => graphqlName);
+  // Created only here: the first ListFormat takes 20 ms. British English has no comma before "and".
+  const list = new Intl.ListFormat('en-GB').format(names);
+  throw new BadInputError(path, `must have at least one of ${list}`);
+}
+
+/** Limits are not checked: a stored value can be older than its limit. */
+export function parseExpected(space: Space, given: unknown, path = 'input'): FieldValues {
+  return valuesIn(space, Object(given ?? {}), (value, field) => {
+    // Null is ignored for a field that is not nullable.
+    if (value === null) return field.isNullable ? null : undefined;
+    const isIdText = !field.isSerial && fieldTypeOf(field).scalar === GraphQLID;
+    return isIdText || field.type === 'datetime'
+      ? parseOperand(value, field, `${path}.expected.${field.graphqlName}`)
+      : toStoredIn(field, value);
+  });
+}
+
+/** The fields that an input object gives, by their names in the declaration. */
+export function valuesIn(
+  { fields }: Space,
+  input: Input,
+  parse: (value: unknown, field: SpaceField) => StoredValue | undefined,
+): FieldValues {
+  const values: Record<string, StoredValue> = {};
+  parseEach(fields, (field) => {
+    const given = input[field.graphqlName];
+    const value = given === undefined || field.isKey ? undefined : parse(given, field);
+    if (value !== undefined) values[field.name] = value;
+  });
+  return values;
+}

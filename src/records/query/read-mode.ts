@@ -1,0 +1,61 @@
+import { BadInputError } from '../../errors.js';
+import type { ReadTarget } from '../../replicaset/replica-set.js';
+import { decodeBookmark, type Bookmark } from './bookmark.js';
+
+/** The argument `read` of a query. */
+export interface ReadOptions {
+  readonly consistency?: 'LEADER' | 'LINEARIZABLE' | 'REPLICA' | null;
+  readonly node?: string | null;
+  readonly bookmark?: string | null;
+}
+
+/** What a node checks before it replies: see records/consistency.lua. */
+export type Assurance = 'leader' | 'linearizable' | 'any';
+
+/** Which node serves a read, and how fresh it must be. */
+export interface ReadMode {
+  readonly target: ReadTarget;
+  readonly assurance: Assurance;
+  /** A write that the result must include. Null for the leader, which has all acknowledged writes. */
+  readonly bookmark: Bookmark | null;
+}
+
+export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };
+const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
+
+/** The replica set checks the name of the node later. @throws BadInputError */
+export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
+  const consistency = read?.consistency ?? 'LEADER';
+  const bookmark = read?.bookmark == null ? null : decodeBookmark(read.bookmark, 'read.bookmark');
+  if (read?.node != null) {
+    if (consistency === 'LINEARIZABLE') {
+      throw new BadInputError('read.node', 'must not be given together with consistency LINEARIZABLE');
+    }
+    return { target: { kind: 'node', name: read.node }, assurance: 'any', bookmark };
+  }
+  switch (consistency) {
+    case 'LEADER':
+      return leaderMode;
+    case 'LINEARIZABLE':
+      return linearizableMode;
+    case 'REPLICA':
+      return { target: { kind: 'replica' }, assurance: 'any', bookmark };
+    default:
+      return consistency satisfies never;
+  }
+}
+
+/** A key for batching: only reads in the same mode can share a call. */
+export function keyOfReadMode({ target, assurance, bookmark }: ReadMode): string {
+  // The fast path for most reads.
+  if (target.kind === 'leader' && bookmark === null) return assurance;
+  const node = target.kind === 'node' ? target.name : null;
+  return JSON.stringify([
+    target.kind,
+    node,
+    assurance,
+    bookmark?.requestId,
+    bookmark?.appliedAt,
+    bookmark?.shard,
+  ]);
+}

@@ -1,0 +1,50 @@
+import { bucketOfText } from '../../../shards/hash.js';
+import type { RowFilter } from '../../query/filter.js';
+import type { Id } from '../../model/ids.js';
+import { isShardedById, type Fields, type Space, type SpaceField } from '../../model/space.js';
+import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
+
+/** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in sharding/buckets.lua. */
+export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
+  // A filter can have a negative id, which no bucket has.
+  if (isShardedById(key)) return (Math.abs(Number(values[0])) % bucketCount) + 1;
+  const parts = key.map((field, index) => luaTextOf(values[index] ?? null, field));
+  return bucketOfText(parts.join(''), bucketCount);
+}
+
+/** Null if the space is not sharded, or its id lacks a part of the sharding key. */
+export function bucketOfId({ key, shardingKey }: Space, id: Id, bucketCount: number): number | null {
+  if (shardingKey === null || !shardingKey.every(({ isKey }) => isKey)) return null;
+  const parts = typeof id === 'object' && id !== null ? id : [id];
+  const values = shardingKey.map(({ name }) => parts[key.findIndex((part) => part.name === name)] ?? null);
+  return bucketOf(shardingKey, values, bucketCount);
+}
+
+/** Null unless the filter has `eq` on each field of the sharding key. */
+export function bucketOfFilter(
+  { shardingKey }: Space,
+  filter: RowFilter,
+  bucketCount: number,
+): number | null {
+  const values = shardingKey?.map(({ name }) => filter[name]?.['eq']) ?? [];
+  if (shardingKey === null || !values.every(isStoredValue)) return null;
+  return bucketOf(shardingKey, values, bucketCount);
+}
+
+/** What Lua's `tostring` makes of a field of a tuple. */
+export function luaTextOf(value: StoredValue, { type }: Pick<SpaceField, 'type'>): string {
+  if (type === 'string') return String(value);
+  if (type === 'uuid') return String(value).toLowerCase();
+  const number = Number(value);
+  if (typeof value === 'number' && !(Number.isInteger(value) && Math.abs(value) <= 2 ** 53))
+    return floatText(value);
+  // From here on, Tarantool decodes integers as cdata.
+  return Math.abs(number) >= 1e14 ? `${value}${number < 0 ? 'LL' : 'ULL'}` : String(number);
+}
+
+/** The format `%.14g`. */
+function floatText(value: number): string {
+  const rounded = Number(value.toPrecision(14));
+  if (Math.abs(rounded) >= 1e-4 && Math.abs(rounded) < 1e14) return String(rounded);
+  return rounded.toExponential().replace(/(?<=e[+-])\d$/, '0$&');
+}

@@ -1,0 +1,68 @@
+import { compareBytes } from '../../values/collation.js';
+import { fieldTypes } from '../../values/field-types.js';
+import { isFloat } from '../../values/number-types.js';
+import type { Scan } from '../reader.js';
+import { Row } from '../../model/row.js';
+import type { Space, SpaceField } from '../../model/space.js';
+import { hasType } from '../../model/values.js';
+
+export type SortKey = readonly unknown[];
+
+type Compare = (a: unknown, b: unknown) => number;
+
+/** Null if only a node knows the order. The versions of ICU in Node.js and in Tarantool differ in a few characters. */
+function comparisonOf({ type, collation }: SpaceField): Compare | null {
+  if (collation !== null) return null;
+  if (type === 'uuid' || type === 'boolean') return (a, b) => compareBytes(String(a), String(b));
+  return fieldTypes[type].operators.includes('range') ? fieldTypes[type].compare : null;
+}
+
+/** The order of a scan, as in records/plans.lua and records/sorting.lua. */
+export class MergeOrder {
+  readonly #parts: readonly { field: SpaceField; sign: number; compare: Compare | null }[];
+
+  constructor({ fields, key }: Space, scan: Scan) {
+    const following = scan.then_by?.map(({ field }) => field) ?? scan.then ?? [];
+    const names = scan.order === key[0].name && following.length === 0 ? [] : [scan.order, ...following];
+    const ordered = names.flatMap((name) => fields.filter((field) => field.name === name));
+    this.#parts = [...ordered, ...key].map((field, at) => ({
+      field,
+      sign: (scan.then_by?.[at - 1] ?? scan).descending ? -1 : 1,
+      compare: comparisonOf(field),
+    }));
+  }
+
+  keyOf(row: Row): SortKey {
+    return this.parseKey(this.#parts.map(({ field }) => Row.raw(row, field)));
+  }
+
+  /** For a key as a node has sent it. */
+  parseKey(values: unknown): SortKey {
+    if (!Array.isArray(values)) throw new TypeError('A key that is no list');
+    return this.#parts.map(({ field }, at): unknown => {
+      const value: unknown = values[at] ?? field.default;
+      if (typeof value !== 'bigint') return value;
+      return field.type === 'number' && !field.isExisting && !field.isKey ? Number(value) : String(value);
+    });
+  }
+
+  /** An existing space can have values of another type, and any space NaN. */
+  canCompare(key: SortKey): boolean {
+    return this.#parts.every(
+      ({ field, compare }, at) =>
+        compare !== null &&
+        (key[at] === null || (!field.isExisting && !isFloat(field.type)) || hasType(key[at], field.type)),
+    );
+  }
+
+  /** Nulls are the smallest values. */
+  compare(a: SortKey, b: SortKey): number {
+    for (const [at, { sign, compare }] of this.#parts.entries()) {
+      const [x, y] = [a[at], b[at]];
+      if (x === y) continue;
+      const difference = x === null ? -1 : y === null ? 1 : (compare?.(x, y) ?? 0);
+      if (difference !== 0) return sign * difference;
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,111 @@
+import type { LocalAction, LocalNode } from '../../api/local-nodes.js';
+import type { NodeState } from '../../api/operations.js';
+import { formatTime, formatUptime } from '../../state/format.js';
+import type { ShardSnapshot } from '../../state/live-state.js';
+import { roleOf } from '../../state/messages.js';
+import { Button } from '../button.js';
+
+interface Actions {
+  /** The node with an action in progress. */
+  readonly busy: string | null;
+  readonly onMakeLeader: (to: string) => void;
+  readonly onAct: (name: string, action: LocalAction) => void;
+}
+
+interface Props extends Actions {
+  readonly snapshot: ShardSnapshot;
+  readonly isReadOnly: boolean;
+  readonly localNodes: readonly LocalNode[] | null;
+}
+
+export function NodeTable({ snapshot: { topology, at }, localNodes, isReadOnly, ...actions }: Props) {
+  return (
+    <div class="scroll">
+      <table class="nodes">
+        <caption class="visually-hidden">Nodes</caption>
+        <thead>
+          <tr>
+            <th scope="col">Node</th>
+            <th scope="col">State</th>
+            <th scope="col">Version</th>
+            <th scope="col">Uptime</th>
+            <th scope="col">
+              <span class="visually-hidden">Actions</span>
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {topology.nodes.map((node) => {
+            const local = localNodes?.find(({ name }) => name === node.name) ?? null;
+            const canLead = !isReadOnly && topology.leader !== null && node.reachable && !node.writable;
+            return <Row key={node.name} node={node} now={at} local={local} canLead={canLead} {...actions} />;
+          })}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+interface RowProps extends Actions {
+  readonly node: NodeState;
+  readonly local: LocalNode | null;
+  readonly now: string;
+  readonly canLead: boolean;
+}
+
+function Row({ node, now, local, canLead, busy, onMakeLeader, onAct }: RowProps) {
+  const { name, uri, version, uptimeSeconds, writable } = node;
+  const kind = writable ? 'leader' : node.role.toLowerCase();
+  return (
+    <tr class={kind} data-testid={`node-${name}`}>
+      <th scope="row">
+        {name} <span class="muted">{uri}</span>
+      </th>
+      <td>
+        <span class="role">{roleOf(node)}</span>{' '}
+        <span class="muted">{local?.state === 'frozen' ? 'frozen' : detailOf(node, now)}</span>
+      </td>
+      <td class="version">{version?.split('-')[0] ?? '–'}</td>
+      <td class="uptime">{uptimeSeconds === null ? '–' : formatUptime(uptimeSeconds)}</td>
+      <td class="actions">
+        {canLead && (
+          <Button kind="small" isDisabled={busy !== null} onPress={() => onMakeLeader(name)}>
+            Make leader<span class="visually-hidden"> {name}</span>
+          </Button>
+        )}
+        {local !== null &&
+          actionsOf[local.state].map(([action, label]) => (
+            <Button
+              key={action}
+              kind={action === 'kill' ? 'small danger' : 'small'}
+              isDisabled={busy !== null}
+              onPress={() => onAct(name, action)}
+            >
+              {label}
+              <span class="visually-hidden"> {name}</span>
+            </Button>
+          ))}
+      </td>
+    </tr>
+  );
+}
+
+const actionsOf: Readonly<Record<LocalNode['state'], readonly (readonly [LocalAction, string])[]>> = {
+  running: [
+    ['freeze', 'Freeze'],
+    ['kill', 'Kill'],
+  ],
+  frozen: [
+    ['resume', 'Resume'],
+    ['kill', 'Kill'],
+  ],
+  ended: [['start', 'Start']],
+};
+
+function detailOf({ reachable, readOnlyReason, lastSeenAt, writable }: NodeState, now: string): string {
+  if (!reachable) {
+    return lastSeenAt === null ? 'never reached' : `last seen ${formatTime(lastSeenAt, now)}`;
+  }
+  if (writable) return 'writable';
+  return readOnlyReason === null ? '' : `read-only: ${readOnlyReason}`;
+}

@@ -1,0 +1,58 @@
+import type { TopologyState } from '../../api/operations.js';
+import { formatCount } from '../../state/format.js';
+import type { LiveState } from '../../state/live-state.js';
+import { detailsOf, replicaSetStatusOf } from '../../state/messages.js';
+import { describeBuckets, progressOf } from '../../state/shards.js';
+
+interface Props {
+  readonly live: LiveState;
+  /** The shard that the panels below show. */
+  readonly chosen: string;
+  readonly onChoose: (shard: string | null) => void;
+}
+
+export function ShardsPanel(props: Props) {
+  const topologies = props.live.snapshot?.topologies ?? [];
+  return (
+    <section class="panel shards" aria-labelledby="shards-title">
+      <h2 id="shards-title">Shards</h2>
+      <Progress topologies={topologies} />
+      <div class="shard-cards" role="radiogroup" aria-label="The shard to show in detail">
+        {topologies.map((topology) => (
+          <ShardCard key={topology.shard} topology={topology} {...props} />
+        ))}
+      </div>
+    </section>
+  );
+}
+
+function Progress({ topologies }: { topologies: readonly TopologyState[] }) {
+  const progress = progressOf(topologies);
+  if (progress === null) return null;
+  const { placed, total, isMoving } = progress;
+  return (
+    <label class="moving muted" data-testid="moving">
+      {isMoving && placed < total && 'Moving data: '}
+      {formatCount(placed)} of {formatCount(total)} buckets in place
+      {placed < total && <progress value={placed} max={total} />}
+    </label>
+  );
+}
+
+function ShardCard({ topology, live, chosen, onChoose }: Props & { topology: TopologyState }) {
+  const { shard, buckets } = topology;
+  const { tone, headline } = replicaSetStatusOf(topology, live.link);
+  return (
+    <label class={`shard ${tone}`} data-testid={`shard-${shard}`}>
+      <strong>
+        <input type="radio" name="shard" checked={shard === chosen} onChange={() => onChoose(shard)} />
+        {shard}
+        {buckets?.isHome && ' (home)'}
+      </strong>
+      <span class="shard-status">{headline}</span>
+      <span class="muted">{detailsOf([topology])}</span>
+      <span class="muted">{buckets === null ? 'Buckets unknown' : describeBuckets(buckets)}</span>
+      {buckets?.preparing != null && <span class="preparing">Preparing: {buckets.preparing}</span>}
+    </label>
+  );
+}

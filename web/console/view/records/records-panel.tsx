@@ -1,0 +1,159 @@
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
+import { ChangeWatcher } from '../../api/change-watcher.js';
+import type { Written } from '../../api/records.js';
+import { formatAddress, inSpace } from '../../state/address.js';
+import { formatCount } from '../../state/format.js';
+import type { LiveState } from '../../state/live-state.js';
+import { Button } from '../button.js';
+import { Choice } from '../choice.js';
+import { FeedStatus } from './feed-status.js';
+import { closeDialog, navigate, useAddress } from '../navigation.js';
+import { OpenRow } from './open-row.js';
+import { RecordList } from './record-list.js';
+import { RemoveDialog } from './remove-dialog.js';
+import { useRecords } from './use-records.js';
+import { useSelection } from './use-selection.js';
+
+interface Props {
+  /** At least one. */
+  readonly spaces: readonly [SpaceDescription, ...SpaceDescription[]];
+  readonly live: LiveState;
+}
+
+/** The rows of one space at a time. */
+export function RecordsPanel({ spaces, live }: Props) {
+  const chosen = useAddress();
+  const space = spaces.find(({ many }) => many === chosen.space) ?? spaces[0];
+  // The filter and the open row of an unknown space must not be applied to another one.
+  const address = chosen.space === space.many ? chosen : inSpace(chosen, space.many);
+  const [status, setStatus] = useState('');
+  useLayoutEffect(() => {
+    if (address === chosen) return;
+    if (chosen.space !== '') setStatus(`The space ${chosen.space} does not exist, or needs a permission.`);
+    navigate(address, 'same');
+  }, [chosen.space, space.many]);
+
+  const [bookmark, setBookmark] = useState<string | null>(null);
+  const [reloads, setReloads] = useState(0);
+  const reload = () => setReloads((before) => before + 1);
+  const records = useRecords({ spaces, space, address, bookmark, revision: reloads }, useWatcher(live));
+  const selection = useSelection(address, records.page?.nodes ?? []);
+  const isRemoving = selection.removing.length > 0;
+  const close = isRemoving ? () => selection.setRemoving([]) : closeDialog;
+
+  function finish(message: string, written?: Written): void {
+    if (written !== undefined) setBookmark(written.bookmark);
+    setStatus(message);
+    selection.select([]);
+    reload();
+    close();
+  }
+
+  const isOpen = !space.isReadOnly && (address.edit !== '' || address.remove !== '');
+  // Screen readers announce the next status only if it is a change.
+  useLayoutEffect(() => {
+    if (isOpen || isRemoving) setStatus('');
+  }, [isOpen, isRemoving]);
+  // A link to certain rows opens at these rows, once they and the cluster above them have their height.
+  const mustScroll = useRef(formatAddress(address) !== formatAddress(inSpace(address, space.many)));
+  useLayoutEffect(() => {
+    if (!mustScroll.current || records.isLoading || live.link === 'connecting') return;
+    mustScroll.current = false;
+    document.getElementById('records-title')?.closest('section')?.scrollIntoView();
+  });
+
+  return (
+    <section class="panel data" aria-labelledby="records-title">
+      {spaces.length > 1 && (
+        <fieldset class="source spaces">
+          <legend>Show</legend>
+          <div class="choices">
+            {spaces.map(({ many }) => (
+              <Choice
+                key={many}
+                name="space"
+                label={titleOf(many)}
+                chosen={many === space.many}
+                onChoose={() => navigate(inSpace(address, many))}
+              />
+            ))}
+          </div>
+        </fieldset>
+      )}
+      <div class="title-row">
+        <h2 id="records-title" tabIndex={-1}>
+          {titleOf(space.many)}
+        </h2>
+        <span
+          class="muted count"
+          role="status"
+          aria-live={records.isUpdate ? 'off' : 'polite'}
+          data-testid="count"
+        >
+          {records.page?.totalCount !== undefined && countOf(space, records.page.totalCount)}
+        </span>
+        <FeedStatus live={live} records={records} />
+        <p class="muted success" role="status">
+          {status}
+        </p>
+        {space.isReadOnly ? (
+          <span class="muted">Read-only</span>
+        ) : (
+          <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
+            Add {wordsOf(space.one)}
+          </Button>
+        )}
+      </div>
+      <RecordList
+        spaces={spaces}
+        selection={selection}
+        space={space}
+        address={address}
+        records={records}
+        live={live}
+        onReload={reload}
+      />
+      {isRemoving && (
+        <RemoveDialog
+          space={space}
+          rows={selection.removing}
+          live={live}
+          onFinish={finish}
+          onCancel={close}
+        />
+      )}
+      {isOpen && (
+        <OpenRow
+          key={`${space.many} ${address.edit} ${address.remove}`}
+          space={space}
+          address={address}
+          records={records}
+          live={live}
+          onFinish={finish}
+        />
+      )}
+    </section>
+  );
+}
+
+/** The watcher is also woken by an election and a reconnect: another node can answer then. */
+function useWatcher({ link, snapshot }: LiveState): ChangeWatcher {
+  const [watcher] = useState(() => new ChangeWatcher());
+  useEffect(() => {
+    const unmounted = new AbortController();
+    watcher.start(unmounted.signal);
+    return () => unmounted.abort();
+  }, []);
+  const leaders =
+    link === 'live' ? snapshot?.topologies.flatMap(({ leader }) => leader?.name ?? []).join() : '';
+  const isFirst = useRef(true);
+  useEffect(() => {
+    if (leaders !== '' && !isFirst.current) watcher.wake();
+    if (link !== 'connecting') isFirst.current = false;
+  }, [leaders, link]);
+  return watcher;
+}
+
+const countOf = ({ one, many }: SpaceDescription, count: number): string =>
+  `${formatCount(count)} ${wordsOf(count === 1 ? one : many)}`;
