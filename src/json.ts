@@ -10,3 +10,6 @@ export function parseJson(text: string): unknown {
     return undefined;
   }
 }
+
+/** The same as an object whose keys can be tried. Any other value has none. */
+export const asObject = (value: unknown): Readonly<Record<string, unknown>> => (isObject(value) ? value : {});

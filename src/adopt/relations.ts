@@ -1,6 +1,7 @@
 /* Proposes `references`: from the foreign keys of Tarantool, and for other fields from their names. */
 import type { ForeignKey, StoredSpace } from '../plain/catalog.js';
-import { singularOf, snakeCase } from '../records/model/names.js';
+import { snakeCase } from '../records/model/names.js';
+import { singularOf } from '../records/model/plurals.js';
 import type { Value } from '../tarantool/msgpack.js';
 import { type FieldEntry, problemOf, type Proposal } from './proposal.js';
 

@@ -1,18 +1,12 @@
 import { topologiesQueryOf } from '../records/model/names.js';
-import {
-  permissionsOfSpaces,
-  requiredPermissionsOf,
-  type RequiredPermissions,
-} from '../records/model/permissions.js';
+import { permissionsOfSpaces } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 
-/**
- * The permissions that each part of the schema requires, by coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. Every field
- * of Query, Mutation and Subscription is here, and everything below them that is more private. Without one of its permissions, an
- * operation with such a root field, input or value is rejected, and any other such field is null, with an error.
- */
-export const fieldPermissionsOf = (spaces: readonly Space[]): RequiredPermissions => ({
-  ...requiredPermissionsOf(spaces),
+/** By coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. An input field with an explicit null is `Input.field: null`. */
+export type RequiredPermissions = Readonly<Record<string, readonly string[]>>;
+
+/** Of the root fields that belong to no space. */
+export const clusterPermissionsOf = (spaces: readonly Space[]): RequiredPermissions => ({
   'Query.topology': ['cluster:read'],
   [`Query.${topologiesQueryOf(spaces)}`]: ['cluster:read'],
   'Query.leadershipHistory': ['cluster:read'],

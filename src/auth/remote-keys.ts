@@ -7,6 +7,7 @@ import {
   type RemoteJWKSet,
 } from 'jose';
 import type { Clock } from '../clock.js';
+import { asObject } from '../json.js';
 import { AuthenticationUnavailableError } from './errors.js';
 import type { Log } from '../observability/log.js';
 import { selectKeys } from './static-keys.js';
@@ -151,7 +152,7 @@ const fetchLimited: FetchImplementation = async (url, options) => {
 /** Removes keys that cannot be used: jose would reject a set with a malformed one. Returns any other text as it is. */
 function withUsableKeys(text: string): { readonly text: string; readonly skipped: readonly string[] } {
   try {
-    const { keys, ...rest } = Object(JSON.parse(text));
+    const { keys, ...rest } = asObject(JSON.parse(text));
     if (Array.isArray(keys)) {
       const { usable, skipped } = selectKeys(keys);
       return { text: JSON.stringify({ ...rest, keys: usable }), skipped };

@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { readClusterConfig } from '../config/cluster-config.js';
 import { findProjectConfig } from '../config/project-config.js';
 import { OperatorError, messageOf } from '../errors.js';
+import { asObject } from '../json.js';
 import { writeSpaceTypes } from '../operations/space-types.js';
 import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
 
@@ -43,7 +44,7 @@ async function create(path: string, text: string): Promise<boolean> {
     say(`Wrote ${path}`);
     return true;
   } catch (cause) {
-    const { code, syscall }: NodeJS.ErrnoException = Object(cause);
+    const { code, syscall } = asObject(cause);
     if (code !== 'EEXIST' || syscall !== 'open')
       throw new OperatorError(`Cannot write ${path}`, [messageOf(cause)], { cause });
     say(`Kept  ${path}`);

@@ -81,8 +81,8 @@ async function waitForFirstResponse(url: string, { spaces, shards, signal }: Fir
       body: JSON.stringify({ query }),
       signal,
     });
-    const { data, errors = [] }: { data?: unknown; errors?: readonly SpaceError[] } = Object(
-      await response.json(),
+    const { data, errors = [] }: { data?: unknown; errors?: readonly SpaceError[] } = JSON.parse(
+      await response.text(),
     );
     // Without data, the gateway has refused the query: it needs a token, or trusts only some documents.
     if (data === undefined ? viewsOf(shards).every(hasSchema) : errors.every(isExplained)) return;

@@ -21,10 +21,9 @@ import { DeclarationProblem, ShardBuckets } from '../leadership/topology.type.js
 import type { OwnOperation } from '../operations/declaration.js';
 import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
-import { addBatchMutations } from '../records/api/batch-mutations.js';
-import { addChanges } from '../records/api/changes.js';
+import { addFeatures } from '../records/api/feature.js';
 import { avoiding, topologiesQueryOf } from '../records/model/names.js';
-import { addSpaces, rowTypesOf } from '../records/schema.js';
+import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import type { Space } from '../records/model/space.js';
 import type { FieldAuthContext } from './authorization/field-authorization.js';
 import { resolvers as ownResolvers } from './resolvers.js';
@@ -67,7 +66,8 @@ export function buildGatewaySchema(
     resolvers: [LeadershipResolver, ...others],
     orphanedTypes: rowTypesOf(spaces),
   });
-  return addChanges(addBatchMutations(addOperations(addSpaces(schema, spaces), operations), spaces), spaces);
+  const withOperations = addOperations(addFeatures(schema, spaces, firstFeatures), operations);
+  return addFeatures(withOperations, spaces, laterFeatures);
 }
 
 /** Version 0.3 did not have these types, so a project can have their names. */

@@ -1,15 +1,9 @@
+import { permissionsWith } from '../auth/field-permissions.js';
 import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
 import type { OwnOperationContext } from '../operations/resolver.js';
-import { ChangeFeed } from '../records/store/changes/feed.js';
-import type { ChangesContext } from '../records/api/changes.js';
-import { ShardedFeed } from '../records/store/changes/sharded-feed.js';
-import { privatePermissionsOf } from '../records/model/permissions.js';
-import { RecordReader } from '../records/store/reader.js';
-import { ShardedWrites } from '../records/store/sharded/sharded-writes.js';
-import { ShardedReader } from '../records/store/sharded/sharded-reader.js';
 import type { Space } from '../records/model/space.js';
-import { RecordWriter } from '../records/store/writer.js';
+import { createStores } from '../records/store/store.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
@@ -26,8 +20,6 @@ export interface GatewayContext
   extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
   readonly shards: Shards;
-  readonly changes: ChangesContext['changes'];
-  readonly resumeAfter?: NonNullable<ChangesContext['resumeAfter']> | null;
 }
 
 /** What a transport knows of an operation before it is parsed. */
@@ -59,23 +51,11 @@ export function createContextFactory(
   isReplaced: () => Promise<boolean>,
 ): (source: OperationSource) => GatewayContext {
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
-  const { replicaSet } = firstShard(shards);
-
-  const buckets = createBucketRouter(shards, clock);
-  const reader =
-    buckets === null ? new RecordReader(replicaSet, clock) : new ShardedReader(buckets, spaces, clock);
-
-  const writer = new RecordWriter(
-    replicaSet,
-    clock,
-    buckets && new ShardedWrites(buckets, { spaces, reader }),
+  const router = createBucketRouter(shards, clock);
+  const openStore = createStores(
+    { spaces, router, clock, home: router?.home ?? firstShard(shards).replicaSet },
+    { permissions: permissionsWith(spaces), isReplaced },
   );
-
-  const changes = {
-    home: new ChangeFeed({ replicaSet: buckets?.home ?? replicaSet, clock, isReplaced }),
-    sharded: buckets && new ShardedFeed(buckets, clock, isReplaced),
-  };
-  const privatePermissions = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
   const leadership = createLeadershipFeed(shards, clock);
 
   return ({
@@ -92,6 +72,7 @@ export function createContextFactory(
     // Without a spread, which V8 does not optimize: this runs for every operation.
     const tracker =
       begun ?? new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
+    const deadlineAt = tracker.startedAt + requestTimeoutMs;
     return {
       tracker,
       identity,
@@ -99,18 +80,14 @@ export function createContextFactory(
       deniedFields: new DeniedFields(),
       transport,
       byGet,
-      deadlineAt: tracker.startedAt + requestTimeoutMs,
+      deadlineAt,
       signal,
       shards,
       spaces,
-      reader,
-      writer,
-      changes,
+      store: openStore(identity, { deadlineAt, signal }),
       readModes: new Map(),
       leadership,
       idempotencyKeys: new IdempotencyKeys(idempotencyKey),
-      // A replay reveals whether its values equal the first ones, so only the owner can replay what it may not read.
-      repeatableBy: privatePermissions.every((each) => identity.permissions.has(each)) ? null : subject,
     };
   };
 }

@@ -8,9 +8,8 @@ import type {
 import type { Logger } from 'pino';
 import type { ClassType } from 'type-graphql';
 import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js';
-import { fieldPermissionsOf, permissionsWith } from '../auth/field-permissions.js';
+import { clusterPermissionsOf } from '../auth/field-permissions.js';
 import type { OwnOperation } from '../operations/declaration.js';
-import { operationPermissionsOf } from '../operations/schema.js';
 import {
   createContextFactory,
   type ContextOptions,
@@ -20,7 +19,7 @@ import {
 import { createErrorHandler, type ErrorHandler, type FailedOperation } from './errors/error-handler.js';
 import { buildGatewaySchema } from './build-schema.js';
 import { formatError } from './errors/format-error.js';
-import { authorizedFieldsOf, validateFieldPermissions } from './authorization/permission-table.js';
+import { authorizedFieldsOf, fieldPermissionsOf } from './authorization/permission-table.js';
 import {
   createPrepare,
   type Prepare,
@@ -62,12 +61,10 @@ export class Pipeline {
   constructor(options: PipelineOptions) {
     const { spaces, resolvers = ownResolvers, operations = [], served = async () => this } = options;
     const schema = buildGatewaySchema(spaces, resolvers, operations);
-    const required = {
-      ...operationPermissionsOf(operations),
-      ...fieldPermissionsOf(spaces),
+    const permissions = fieldPermissionsOf(schema, {
+      ...clusterPermissionsOf(spaces),
       ...authorizedFieldsOf(resolvers),
-    };
-    const permissions = validateFieldPermissions(required, schema);
+    });
     addFieldAuthorization(schema, permissions);
     this.#options = options;
     this.schema = schema;
@@ -75,7 +72,7 @@ export class Pipeline {
     this.createContext = createContextFactory(options, async () => (await served()) !== this);
     this.handleErrors = createErrorHandler(schema, { ...options, permissions });
     this.prepare = createPrepare(schema, { ...options, permissions, handleErrors: this.handleErrors });
-    this.#subscribe = createSubscribe(permissionsWith(spaces), this.#format.bind(this), options);
+    this.#subscribe = createSubscribe(this.#format.bind(this), options);
     this.subscribe = async (prepared) => {
       const results = await this.#subscribe(prepared);
       if (!(Symbol.asyncIterator in results)) return results;

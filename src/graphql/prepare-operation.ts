@@ -7,7 +7,6 @@ import {
 } from 'graphql';
 import type { Identity } from '../auth/identity.js';
 import { asError } from '../errors.js';
-import type { Space } from '../records/model/space.js';
 import type { GatewayContext } from './context.js';
 import { type ValidOperation, createDocumentCache, type DocumentOptions } from './documents.js';
 import type { ErrorHandler } from './errors/error-handler.js';
@@ -46,7 +45,6 @@ const costPerToken = 1_000;
 const introspectedPerToken = 4_000;
 
 export interface PrepareOptions extends DocumentOptions {
-  readonly spaces: readonly Space[];
   /** Whether Apollo Server parses and validates each document again for its plugins, which the rate limit must count. */
   readonly hasPlugins?: boolean;
   /** Null for no rate limit. */
@@ -119,9 +117,9 @@ export function createPrepare(
 
 function createCostCheck(
   schema: GraphQLSchema,
-  { spaces, limits, rateLimiter, plan }: PrepareOptions & { readonly plan: ReturnType<typeof createPlanner> },
+  { limits, rateLimiter, plan }: PrepareOptions & { readonly plan: ReturnType<typeof createPlanner> },
 ): (measured: ValidOperation, identity: Identity) => GraphQLError | null {
-  const costOf = createCostEstimator(schema, spaces);
+  const costOf = createCostEstimator(schema);
   const introspectionOf = createIntrospectionMeter(schema, { plan, costOf, leastMax: limits.cost });
   return (measured, { subject }) => {
     const introspection = introspectionOf(measured);

@@ -41,11 +41,10 @@ const maxSharedLength = 32 * 2 ** 20;
 const neverAborted: CancelSignal = { aborted: false, addEventListener() {}, removeEventListener() {} };
 
 /**
- * Executes subscriptions. Identical ones (document, operation, variables and permissions) share the execution and the JSON of
+ * Executes subscriptions. Identical ones (document, operation, variables and key of the store) share the execution and the JSON of
  * each event; the transport adds the id of the operation.
  */
 export function createSubscribe(
-  allPermissions: readonly string[],
   format: (result: ExecutionResult, operation: FailedOperation) => FormattedExecutionResult,
   { clock, requestTimeoutMs }: Pick<ContextOptions, 'clock' | 'requestTimeoutMs'>,
 ): Subscribe {
@@ -69,12 +68,9 @@ export function createSubscribe(
 
   async function executeEvent(event: unknown, prepared: PreparedOperation): Promise<SharedResult> {
     const { contextValue, document, variableValues: variables } = prepared;
-    const context = {
-      ...contextValue,
-      deniedFields: new DeniedFields(),
-      deadlineAt: clock.now() + requestTimeoutMs,
-      signal: neverAborted,
-    };
+    const operation = { deadlineAt: clock.now() + requestTimeoutMs, signal: neverAborted };
+    const store = contextValue.store.during(operation);
+    const context = { ...contextValue, ...operation, store, deniedFields: new DeniedFields() };
     const result = await executePrepared({ ...prepared, rootValue: event, contextValue: context });
     const formatted = format(result, { tracker: contextValue.tracker, document, variables });
     const json = JSON.stringify(formatted);
@@ -92,7 +88,7 @@ export function createSubscribe(
     const next = async (): Promise<IteratorResult<string, undefined>> => {
       const { done, value } = await events.next();
       if (done === true) return end;
-      key ??= keyOf(prepared, value, allPermissions);
+      key ??= keyOf(prepared, value);
       const { json, errors } = await resultOf(value, prepared, key);
       tracker.reportResult(errors);
       return { done: false, value: json };
@@ -130,15 +126,14 @@ export function resuming(first: ClosableGenerator<string>, resume: Resume): Clos
 }
 
 /** Equal for subscriptions of one document that have the same results. */
-function keyOf(prepared: PreparedOperation, event: unknown, permissions: readonly string[]): string {
+function keyOf(prepared: PreparedOperation, event: unknown): string {
   const { operationName = null, variableValues = null, contextValue } = prepared;
-  const granted = permissions.filter((permission) => contextValue.identity.permissions.has(permission));
   // Cursor and filter differ between subscribers, but only select the events. Other resolvers can use their arguments.
   const variables =
     event instanceof RowChange
       ? Object.entries(variableValues ?? {}).filter(([name]) => variablesBelowRoot(prepared).has(name))
       : variableValues;
-  return JSON.stringify([operationName, variables, granted]);
+  return JSON.stringify([operationName, variables, contextValue.store.key]);
 }
 
 const knownVariables = new WeakMap<object, ReadonlySet<string>>();

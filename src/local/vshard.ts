@@ -4,6 +4,7 @@ import { findReplicaSets } from '../config/instances.js';
 import { asMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../errors.js';
+import { asObject } from '../json.js';
 import type { NodeCommand } from './node-command.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
 
@@ -35,7 +36,7 @@ export async function checkVshard(
   // The log of the node explains other failures.
   const isMissing = await promisify(execFile)(path, args, { cwd, env: environment, timeout: 5_000 }).then(
     () => false,
-    (error: unknown) => Object(error).code === missingCode,
+    (error: unknown) => asObject(error)['code'] === missingCode,
   );
   if (!isMissing) return;
   if (engine === 'tarantool3') {

@@ -1,6 +1,8 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { GraphQLError } from 'graphql';
 import { BadInputError } from '../errors.js';
+import { callCost } from '../records/api/feature.js';
+import { countCost } from '../records/api/lists.js';
 import type { RecordContext } from '../records/context.js';
 import { filterCostOf } from '../records/query/filter-cost.js';
 import type { Id } from '../records/model/ids.js';
@@ -8,11 +10,11 @@ import { parseExpected, parseNewRow, valuesIn, type Input } from '../records/que
 import { keyOf, ordersBy, type OrderBy } from '../records/query/order.js';
 import { parsePageRequest, readPage } from '../records/api/page.js';
 import { parseFilter } from '../records/query/parse-filter.js';
-import { parseReadMode } from '../records/query/read-mode.js';
-import type { InputAt } from '../records/protocol/rejection.js';
+import { leaderMode } from '../records/query/read-mode.js';
+import { rowById } from '../records/query/read.js';
 import { hasSerialIds, orderNameOf, type Space } from '../records/model/space.js';
 import { parseValue } from '../records/model/values.js';
-import { maxUpdates, type RowWrite } from '../records/store/writer.js';
+import { maxSteps, type InputAt, type Step } from '../records/query/write.js';
 import { maxRows, type OwnOperation } from './declaration.js';
 import { InputPaths, type GivenRow } from './input-paths.js';
 import { assertKeys, checkFilter, checkNewRow, checkValues, idOf, withAllArguments } from './inputs.js';
@@ -36,22 +38,20 @@ interface WriteOptions {
   readonly expected?: Input;
 }
 
-const leader = parseReadMode(null);
-
 /** The reads and writes of one call of a function. */
 export class UnitOfWork {
   /** The `Database` of api.ts. */
   readonly db: object;
   readonly #operation: OwnOperation;
   readonly #paths: InputPaths;
-  readonly #writes: RowWrite[] = [];
+  readonly #writes: Step[] = [];
   /** For each of the writes. */
   readonly #given: GivenRow[] = [];
   #spent = 0;
   #readsInFlight = 0;
 
   constructor(operation: OwnOperation, args: Input, context: RecordContext) {
-    const drawId = context.writer.createIdDrawer({ spaces: operation.writes, writes: this.#writes });
+    const drawId = context.store.createIdDrawer({ spaces: operation.writes, steps: this.#writes });
     const methodsOf = (space: Space) =>
       withAllArguments(space, {
         ...readsOf(space, context, { read: this.#read.bind(this), paths: this.#paths }),
@@ -74,7 +74,7 @@ export class UnitOfWork {
   };
 
   /** The writes. @throws TypeError if more can follow, as after `forEach(async …)`: only a part would be applied */
-  finish(): readonly RowWrite[] {
+  finish(): readonly Step[] {
     const { place, name } = this.#operation;
     if (this.#readsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its reads`);
     return this.#writes;
@@ -92,13 +92,13 @@ export class UnitOfWork {
     return result;
   }
 
-  #queue(row: GivenRow, parse: () => RowWrite): void {
+  #queue(row: GivenRow, parse: () => Step): void {
     const write = this.#paths.parse(row, parse);
     const { name, writes: spaces } = this.#operation;
     if (!spaces.some((space) => space.name === write.space.name))
       throw new TypeError(`${name} must be a mutation that has ${write.space.name} in writes`);
-    if (this.#writes.length === maxUpdates)
-      throw new BadInputError(name, `would change more than ${maxUpdates} rows`);
+    if (this.#writes.length === maxSteps)
+      throw new BadInputError(name, `would change more than ${maxSteps} rows`);
     this.#writes.push(write);
     this.#given.push(row);
   }
@@ -109,24 +109,24 @@ function readsOf(
   context: RecordContext,
   { read, paths }: { read: <T>(cost: number, start: () => Promise<T>) => Promise<T>; paths: InputPaths },
 ) {
-  const { spaces } = context;
+  const { spaces, store } = context;
   return {
     get: (id: unknown) =>
       read(1, async () => {
         const key = paths.parse({ space, values: { id } }, () => idOf(space, id));
-        const row = await context.reader.find(space, key, leader, context);
+        const row = await store.read(rowById(space, key, leaderMode));
         return row && toPlainRow(space, row);
       }),
     find: (options: FindOptions = {}) =>
-      read(10 + filterCostOf(options.filter, space, spaces), () => find(space, options, context)),
+      read(callCost + filterCostOf(options.filter, space, spaces), () => find(space, options, context)),
     count: (filter: Input = {}) =>
-      read(100 + filterCostOf(filter, space, spaces), () =>
-        context.reader.count(
+      read(countCost + filterCostOf(filter, space, spaces), () =>
+        store.read({
+          kind: 'count',
           space,
-          parseFilter(space, checkFilter(space, filter, spaces), spaces),
-          leader,
-          context,
-        ),
+          filter: parseFilter(space, checkFilter(space, filter, spaces), spaces),
+          mode: leaderMode,
+        }),
       ),
   };
 }
@@ -142,7 +142,7 @@ async function find(space: Space, options: FindOptions, context: RecordContext):
   };
   const request = parsePageRequest(space, args, { spaces });
   const key = after == null ? null : keyOf(fromPlainRow(space, after), request.scope.order);
-  const page = await readPage({ ...request, after: key }, context.reader, leader, context);
+  const page = await readPage({ ...request, after: key }, context.store, leaderMode);
   // A part of the rows would look like all of them.
   if (first == null && (await page.pageInfo.hasNextPage()))
     throw limitExceeded(`More than ${maxRows} ${space.names.many} match`, 'foundRows', maxRows);
@@ -162,31 +162,26 @@ function findOrderName(space: Space, name: string): string {
   throw new TypeError(`${space.name} has no index on ${name}`);
 }
 
-function writesOf(space: Space, queue: (values: Input, parse: () => RowWrite) => void) {
+function writesOf(space: Space, queue: (values: Input, parse: () => Step) => void) {
   const { one } = space.names;
   const expectedIn = (options: WriteOptions, id: Id) => {
     assertKeys(options, ['expected'], 'option of a write');
     return parseExpected(space, checkValues(space, options.expected ?? {}, id), one);
   };
   return {
-    add: (row: Input) =>
-      queue({ ...row }, () => ({
-        space,
-        operation: 'add',
-        row: parseNewRow(space, checkNewRow(space, row), one),
-      })),
+    add: (row: Input) => queue({ ...row }, () => parseNewRow(space, checkNewRow(space, row), one)),
     update: (given: unknown, values: Input, options: WriteOptions = {}) =>
       queue({ ...values, id: given }, () => {
         const id = idOf(space, given);
         const changes = valuesIn(space, checkValues(space, values, id), (value, field) =>
           parseValue(value, field, `${one}.${field.graphqlName}`),
         );
-        return { space, operation: 'update', update: { id, changes, expected: expectedIn(options, id) } };
+        return { kind: 'update', space, path: one, id, changes, expected: expectedIn(options, id) };
       }),
     remove: (given: unknown, options: WriteOptions = {}) =>
       queue({ id: given }, () => {
         const id = idOf(space, given);
-        return { space, operation: 'remove', id, expected: expectedIn(options, id) };
+        return { kind: 'remove', space, path: one, id, expected: expectedIn(options, id) };
       }),
   };
 }

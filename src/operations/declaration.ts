@@ -121,7 +121,8 @@ export function parseOperation(
     root,
     origin,
     place,
-    writes,
+    // A step is sent once for each entry of its space.
+    writes: [...new Set(writes)],
     permissions: permission ?? reachOf(writes, spaces),
   };
 }

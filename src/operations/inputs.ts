@@ -1,4 +1,5 @@
 import { BadInputError } from '../errors.js';
+import { asObject } from '../json.js';
 import { fieldTypeOf } from '../records/values/field-types.js';
 import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter-keys.js';
 import { operatorsOf } from '../records/query/filter.js';
@@ -117,7 +118,8 @@ function partsOf(value: unknown, { kind, name }: FilterKey): readonly Input[] {
   const isList = kind === 'and' || kind === 'or';
   if (typeof value !== 'object' || value === null || Array.isArray(value) !== isList)
     throw new TypeError(`${name} must be ${isList ? 'a list of filters' : 'a filter'}`);
-  return [Object(value)].flat();
+  // `checkFilter` refuses a part that is no object.
+  return Array.isArray(value) ? value : [asObject(value)];
 }
 
 function checkConditions(conditions: unknown, field: SpaceField): void {

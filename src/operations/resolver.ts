@@ -5,8 +5,9 @@ import { parseBoth } from '../errors.js';
 import type { RecordContext } from '../records/context.js';
 import { IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/model/errors.js';
 import type { Input } from '../records/query/inputs.js';
-import { writeCallOf } from '../records/api/mutations.js';
-import type { RowWrite, WriteCall } from '../records/store/writer.js';
+import { beginMutation, type MutationCall } from '../records/api/mutation.js';
+import { rowClassOf } from '../records/model/row.js';
+import type { Step } from '../records/query/write.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -52,7 +53,7 @@ export function resolverOf(
   const path = `${place}: the result of ${name}`;
   return async (_source, given, context, info) => {
     const [call, args] = parseBoth(
-      () => (root === 'Mutation' ? writeCallOf(given, context, info) : null),
+      () => (root === 'Mutation' ? beginMutation(given, context, info) : null),
       () => parseArguments(operation.args, given),
     );
     const work = new UnitOfWork(operation, args, context);
@@ -75,7 +76,7 @@ async function run(
   operation: OwnOperation,
   { args, work }: Attempt,
   context: OwnOperationContext,
-): Promise<{ value: unknown; writes: readonly RowWrite[] }> {
+): Promise<{ value: unknown; writes: readonly Step[] }> {
   const { subject, permissions } = context.identity;
   const caller: Caller = { subject, has: (permission) => permissions.has(permission) };
   // A copy, because the arguments identify a retry.
@@ -93,25 +94,29 @@ async function run(
  */
 async function mutate(
   operation: OwnOperation,
-  { work, ...call }: WriteCall & Attempt,
+  { args, work, idempotencyKey, apply }: MutationCall & Attempt,
   context: OwnOperationContext,
 ): Promise<unknown> {
-  const { name: mutation, writes: spaces } = operation;
-  const attempt = await run(operation, { args: call.args, work }, context).catch((error: unknown) => {
+  const { name, writes: spaces } = operation;
+  const attempt = await run(operation, { args, work }, context).catch((error: unknown) => {
     if (interruptions.some((kind) => error instanceof kind)) throw error;
     return { writes: null, error };
   });
-  const { result: rows, bookmark } = await context.writer.transact(spaces, attempt.writes, {
-    ...call,
-    mutation,
+  const { rows, bookmark } = await apply({
+    origin: { kind: 'operation', name, args, hasFailed: attempt.writes === null },
+    spaces,
+    steps: attempt.writes ?? [],
     inputAt: work.inputAt,
   });
   if (rows === null)
-    throw attempt.writes === null ? attempt.error : new IdempotencyKeyReusedError(call.idempotencyKey);
+    throw attempt.writes === null ? attempt.error : new IdempotencyKeyReusedError(idempotencyKey);
   const written = Object.fromEntries(
-    spaces.map((space, index) => [space.name, rows[index]?.map((row) => toPlainRow(space, row))]),
+    spaces.map((space) => [
+      space.name,
+      rows.filter((row) => row instanceof rowClassOf(space)).map((row) => toPlainRow(space, row)),
+    ]),
   );
-  return beforeDeadline(() => operation.result?.(written, { args: call.args, bookmark }), operation, context);
+  return beforeDeadline(() => operation.result?.(written, { args, bookmark }), operation, context);
 }
 
 /** Calls a function of the project. Rejects with its error, or with UnfinishedError. */

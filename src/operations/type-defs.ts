@@ -1,6 +1,6 @@
-import { fieldPermissionsOf } from '../auth/field-permissions.js';
-import { builtInNamesWith, graphqlNamesOf, namesOfScalar } from '../records/model/names.js';
-import type { Space } from '../records/model/space.js';
+import { clusterPermissionsOf } from '../auth/field-permissions.js';
+import { fixedNamesOf, Names, namesOfScalar } from '../records/model/names.js';
+import { mutationNamesOf, type Space } from '../records/model/space.js';
 import type { OwnOperation, Shape, Shapes } from './declaration.js';
 
 /** All types in the arguments and the result, at every depth. */
@@ -50,41 +50,36 @@ export const typeDefsOf = (operations: readonly OwnOperation[], exists: (type: s
     ...operations.map(printOperation),
   ].join('\n');
 
-/** An operation can use the enum of a field, by declaring the same name and values. */
-const enumOwnersOf = (space: Space) =>
-  space.fields.flatMap(({ index, enumName, values }) => {
-    if (enumName === null || values === null) return [];
-    const place = `spaces.${space.name}.fields[${index}].values`;
-    return namesOfScalar({ name: enumName }).map(
-      (name) => [name, { place, meaning: name === enumName ? values.join() : '' }] as const,
-    );
-  });
-
 /** A problem for each name of an operation or a type that has two meanings. */
 export function findNameConflicts(operations: readonly OwnOperation[], spaces: readonly Space[]): string[] {
-  const taken = [
-    ...builtInNamesWith(spaces.flatMap(({ fields }) => fields)),
+  const names = new Names([
+    ...fixedNamesOf(spaces),
+    ...spaces.flatMap(mutationNamesOf).map((name) => `Mutation.${name}`),
+    ...Object.keys(clusterPermissionsOf(spaces)),
     ...operations.flatMap(shapesOf).flatMap((shape) => (shape.kind === 'scalar' ? shape.name : [])),
-    ...Object.keys(fieldPermissionsOf(spaces)),
-    ...spaces.flatMap(({ names }) => graphqlNamesOf(names)),
-  ];
-  const owners = new Map([
-    ...taken.map((name) => [name, { place: 'the gateway', meaning: '' }] as const),
-    ...spaces.flatMap(enumOwnersOf),
   ]);
+  for (const space of spaces) claimEnums(space, names);
   const problems: string[] = [];
-  const claim = (name: string, meaning: string, place: string): void => {
-    const owner = owners.get(name) ?? { place, meaning };
-    owners.set(name, owner);
-    if (owner.meaning !== meaning) problems.push(`${place}: ${name} is already defined by ${owner.place}`);
-  };
-  for (const [index, operation] of operations.entries()) {
+  for (const operation of operations) {
     const { root, name, place } = operation;
-    claim(`${root}.${name}`, String(index), place);
+    const claim = (wanted: string, meaning?: string): void => {
+      const owner = names.claim(wanted, { place, meaning });
+      if (owner !== null) problems.push(`${place}: ${wanted} is already defined by ${owner}`);
+    };
+    claim(`${root}.${name}`);
     for (const shape of shapesOf(operation)) {
-      if (shape.kind === 'enum') claim(shape.name, shape.names.join(), place);
-      if ('fields' in shape) claim(shape.name, JSON.stringify(shape), place);
+      if (shape.kind === 'enum') claim(shape.name, shape.names.join());
+      if ('fields' in shape) claim(shape.name, JSON.stringify(shape));
     }
   }
   return problems;
+}
+
+/** An operation can use the enum of a field, by declaring the same name and values. */
+function claimEnums(space: Space, names: Names): void {
+  for (const { index, enumName, values } of space.fields) {
+    const place = `spaces.${space.name}.fields[${index}].values`;
+    for (const name of enumName === null ? [] : namesOfScalar({ name: enumName }))
+      names.claim(name, { place, meaning: name === enumName ? values?.join() : undefined });
+  }
 }

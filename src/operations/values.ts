@@ -1,5 +1,6 @@
 import { GraphQLID } from 'graphql';
 import { BadInputError, parseEach } from '../errors.js';
+import { asObject } from '../json.js';
 import { InvalidStoredValueError } from '../records/model/errors.js';
 import { fieldScalars, fieldTypeOf } from '../records/values/field-types.js';
 import { parseSerialId, toIdPart } from '../records/model/ids.js';
@@ -66,7 +67,7 @@ export const parseArguments = (fields: Shapes, given: Input, prefix = ''): Input
 function parseArgument(shape: Shape, value: unknown, path: string): unknown {
   if (value == null) return null;
   if (shape.kind === 'nullable') return parseArgument(shape.of, value, path);
-  if (shape.kind === 'input') return parseArguments(shape.fields, Object(value), `${path}.`);
+  if (shape.kind === 'input') return parseArguments(shape.fields, asObject(value), `${path}.`);
   if (shape.kind === 'list' && Array.isArray(value)) {
     if (value.length > shape.max)
       throw new BadInputError(path, `must hold ${shape.max} values at most, not ${value.length}`);
@@ -80,7 +81,7 @@ function parseArgument(shape: Shape, value: unknown, path: string): unknown {
 export function parseResult(shape: Shape, value: unknown, path: string): unknown {
   if (shape.kind === 'nullable') return value == null ? null : parseResult(shape.of, value, path);
   if (value == null) throw new TypeError(`${path} is missing`);
-  const object: Input = Object(value);
+  const object = asObject(value);
   if ('fields' in shape)
     return mapFields(shape.fields, (field, name) => parseResult(field, object[name], `${path}.${name}`));
   if (shape.kind === 'list') {

@@ -1,10 +1,15 @@
 /* The functions of the role that read, as docs/architecture.md describes them. They reject like a session. */
-import type { RowFilter } from '../records/query/filter.js';
-import type { Key } from '../records/query/order.js';
-import type { Scan } from '../records/store/reader.js';
+import type { ChangesRequest } from '../records/protocol/changes.js';
+import type {
+  Freshness,
+  ListRequest,
+  Replies,
+  RowsRequest,
+  Scan,
+  Target,
+} from '../records/protocol/reads.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { Tuple } from '../tarantool/msgpack.js';
-import type { WantedBuckets } from './coverage.js';
 import { countRows, readList } from './lists.js';
 import { isCollated, sortKeys } from './merging.js';
 import { addRole, Refusal } from './session.js';
@@ -12,17 +17,9 @@ import type { TableReader } from './table-reader.js';
 import { equalIteratorOf } from './table.js';
 import { toKeyPart, toRow } from './wire.js';
 
-interface Target {
-  readonly space: string;
-  readonly buckets?: WantedBuckets;
-}
-
 export type OpenReader = (target: Target) => Promise<TableReader>;
 
-interface Rows {
-  readonly rows: readonly unknown[];
-  readonly bytes: number;
-}
+type Rows = Replies['records.get'] & { readonly bytes: number };
 
 /** Requests of one call in flight. The node also serves its own application, with 768 at a time by default. */
 const maxLookups = 32;
@@ -36,13 +33,10 @@ const rowsOf = (reader: TableReader, tuples: readonly Tuple[]): Rows => ({
   bytes: tuples.flat().reduce((sum, field) => sum + (field?.length ?? 0), 0),
 });
 
-async function get(
-  { ids, ...target }: Target & { ids?: readonly unknown[] },
-  open: OpenReader,
-): Promise<Rows> {
-  if (ids === undefined) throw new Refusal(`The nodes do not record changes: ${addRole}`);
-  const reader = await open(target);
-  const keys = ids
+async function get(request: RowsRequest | ChangesRequest, open: OpenReader): Promise<Rows> {
+  if (!('ids' in request)) throw new Refusal(`The nodes do not record changes: ${addRole}`);
+  const reader = await open(request);
+  const keys = request.ids
     .map((id) => reader.table.space.key.map((field, at) => toKeyPart([id].flat()[at], field)))
     .filter((key) => !key.includes(undefined));
   const iterator = equalIteratorOf(reader.table, reader.table.primary);
@@ -56,7 +50,7 @@ async function get(
 }
 
 /** With `merge`, the keys of the pages of several shards, it reads no rows. */
-async function readPage(scan: Scan & { merge?: readonly (readonly Key[])[] }, open: OpenReader) {
+async function readPage(scan: Scan, open: OpenReader) {
   const reader = await open(scan);
   const { table, buckets } = reader;
   if (scan.merge) return { ...rowsOf(reader, []), merged: sortKeys(table, scan, scan.merge.flat()) };
@@ -65,7 +59,7 @@ async function readPage(scan: Scan & { merge?: readonly (readonly Key[])[] }, op
 }
 
 /** Omits the last pages if the first are large. */
-async function pages(scans: readonly Scan[], open: OpenReader): Promise<{ pages: readonly Rows[] }> {
+async function pages(scans: readonly Scan[], open: OpenReader): Promise<Replies['records.pages']> {
   const read: Rows[] = [];
   while (read.length < scans.length && read.reduce((sum, { bytes }) => sum + bytes, 0) < maxFrameLength)
     read.push(
@@ -76,17 +70,22 @@ async function pages(scans: readonly Scan[], open: OpenReader): Promise<{ pages:
   return { pages: read };
 }
 
-async function count(
-  { filter, ...target }: Target & { filter: RowFilter },
-  open: OpenReader,
-): Promise<{ count: number }> {
-  const reader = await open(target);
-  return { ...coverageOf(reader), count: await countRows(reader, filter) };
+async function count(request: ListRequest, open: OpenReader): Promise<Replies['records.count']> {
+  const reader = await open(request);
+  return { ...coverageOf(reader), count: await countRows(reader, request.filter) };
 }
 
-/** By name. Their arguments come from this process, so they are not validated. */
-export const readFunctions: Readonly<Record<string, typeof get | typeof pages | typeof count>> = {
-  'records.get': get,
-  'records.pages': pages,
-  'records.count': count,
-};
+/** The name of a function, and its arguments. No reply stops early here, so each `after` is a key of this gateway. */
+type ReadCall =
+  | readonly ['records.get', RowsRequest | ChangesRequest, Freshness?]
+  | readonly ['records.pages', readonly Scan[], Freshness]
+  | readonly ['records.count', ListRequest, Freshness];
+
+/** The name is enough: the arguments come from the protocol of this process. */
+export const isReadCall = (call: readonly unknown[]): call is ReadCall =>
+  call[0] === 'records.get' || call[0] === 'records.pages' || call[0] === 'records.count';
+
+export function answer([fn, request]: ReadCall, open: OpenReader): Promise<object> {
+  if (fn === 'records.get') return get(request, open);
+  return fn === 'records.pages' ? pages(request, open) : count(request, open);
+}

@@ -1,6 +1,6 @@
 /* Pages and counts. An index selects the candidates, and the gateway tests each against the filter. */
 import { matcherOf, type RowFilter } from '../records/query/filter.js';
-import type { Scan } from '../records/store/reader.js';
+import type { Scan } from '../records/protocol/reads.js';
 import type { Key } from '../records/query/order.js';
 import { rowClassOf } from '../records/model/row.js';
 import type { Space, SpaceField } from '../records/model/space.js';
@@ -90,25 +90,37 @@ async function* candidatesOf(reader: TableReader, given: Scan): AsyncGenerator<T
   const scan = { ...given, filter: await withSpellings(reader, given.filter) };
   const narrowest = narrowestOf(table, scan.filter);
   if (narrowest.length === 0) return;
-  const fields = orderFieldsOf(table.space, scan);
   const ordered = orderedRangesOf(table, scan);
   // An index has the order only within each spelling.
   const isSplit = ordered === undefined && orderedRangesOf(table, given) !== undefined;
-  if (isSplit || (scan.then_by && !(ordered && canUseIndex(table, scan)))) {
-    yield* await readSorted(reader, narrowest, scan);
-    return;
-  }
+  const needsSorting = isSplit || (scan.then_by && !(ordered && canUseIndex(table, scan)));
+  if (needsSorting) yield* await readSorted(reader, narrowest, scan);
+  else if (ordered !== undefined) yield* readInOrder(reader, { ordered, narrowest }, scan);
+  else if (orderFieldsOf(table.space, scan) !== table.space.key) throw needsTree(table.space, scan);
+  else if (narrownessOf(narrowest) > 0) yield* readInOrder(reader, { ordered, narrowest }, scan);
+  else yield* scanHash(reader, scan);
+}
+
+/** The primary index is a hash, which has an order of its own, and another on each shard. */
+function scanHash(reader: TableReader, scan: Scan): AsyncGenerator<Tuple> {
+  const { space, primary } = reader.table;
+  if (scan.descending || scan.before !== null || reader.buckets !== null) throw needsTree(space, scan);
+  const range = { index: primary, prefix: [] };
+  const after = scan.after && positionOf(scan.after, { fields: space.key, range });
+  return scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
+}
+
+/** Sorts the rows of the narrowest ranges if they are few, and scans the ordered ones otherwise. */
+async function* readInOrder(
+  reader: TableReader,
+  { ordered, narrowest }: { ordered: Ranges | undefined; narrowest: Ranges },
+  scan: Scan,
+): AsyncGenerator<Tuple> {
+  const { table } = reader;
   const [range = { index: table.primary, prefix: [] }] = ordered ?? [];
   const [after = null, before = null] = [scan.after, scan.before].map(
-    (key) => key && positionOf(key, { fields, range }),
+    (key) => key && positionOf(key, { fields: orderFieldsOf(table.space, scan), range }),
   );
-  if (ordered === undefined && fields !== table.space.key) throw needsTree(table.space, scan);
-  if (ordered === undefined && narrownessOf(narrowest) === 0) {
-    // The primary index is a hash, which has an order of its own, and another on each shard.
-    if (scan.descending || before !== null || reader.buckets !== null) throw needsTree(table.space, scan);
-    yield* scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
-    return;
-  }
   const compare = comparatorOf(orderOf(table, range.index), scan);
   const isWider = ordered === undefined || narrownessOf(ordered) < narrownessOf(narrowest);
   const few = isWider ? await readFew(reader, narrowest) : null;

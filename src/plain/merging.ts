@@ -1,6 +1,6 @@
 /* What the gateway needs to merge the pages of several shards, as in sharding/merging.lua. */
 import type { Key } from '../records/query/order.js';
-import type { Scan } from '../records/store/reader.js';
+import type { Scan } from '../records/protocol/reads.js';
 import { namedFieldsOf, orderedRangesOf, orderFieldsOf, positionOf } from './lists.js';
 import { comparatorOf, isBinary } from './order.js';
 import { orderOf, type Table } from './table.js';
@@ -13,7 +13,7 @@ export function isCollated({ space, indexes }: Table, scan: Scan): boolean {
 }
 
 /** The places of the keys, in the order of the scan. */
-export function sortKeys(table: Table, scan: Scan, keys: readonly Key[]): readonly number[] {
+export function sortKeys(table: Table, scan: Scan, keys: readonly Key[]): number[] {
   const ordered = orderedRangesOf(table, scan);
   const [range = { index: table.primary, prefix: [] }] = ordered ?? [];
   const compare =

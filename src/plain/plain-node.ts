@@ -4,7 +4,7 @@ import type { BucketStatus, DeclarationProblem } from '../tarantool/node-status.
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import { Coverage } from './coverage.js';
-import { readFunctions } from './functions.js';
+import { answer, isReadCall } from './functions.js';
 import { NodeCatalog, type Read } from './node-catalog.js';
 import { addRole, type NodeInfo, Refusal, Session, TooLarge } from './session.js';
 import { TableReader } from './table-reader.js';
@@ -71,7 +71,7 @@ class PlainNode extends TarantoolNode {
     try {
       return {
         status: 'ok',
-        ...(await (fn === 'replicaset.status' ? this.#status(session) : this.#read(fn, args, session))),
+        ...(await (fn === 'replicaset.status' ? this.#status(session) : this.#read([fn, ...args], session))),
       };
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -80,10 +80,9 @@ class PlainNode extends TarantoolNode {
     }
   }
 
-  async #read(fn: string, [request, freshness]: readonly unknown[], session: Session): Promise<object> {
-    const read = readFunctions[fn];
-    if (read === undefined) throw new Refusal(`The gateway can only read this cluster: ${addRole}`);
-    const { consistency, bookmark }: { consistency?: string; bookmark?: object } = Object(freshness);
+  async #read(call: readonly unknown[], session: Session): Promise<object> {
+    if (!isReadCall(call)) throw new Refusal(`The gateway can only read this cluster: ${addRole}`);
+    const { consistency, bookmark } = call[2] ?? {};
     if (consistency === 'linearizable' || bookmark !== undefined)
       throw new Refusal(`The nodes serve neither LINEARIZABLE nor bookmarks: ${addRole}`);
     const node = await session.info();
@@ -92,7 +91,7 @@ class PlainNode extends TarantoolNode {
     const coverage = new Coverage(async () =>
       orRefusal('A space', await this.#catalog.buckets({ session, node })),
     );
-    const result = await read(Object(request), async ({ space: name, buckets: wanted }) => {
+    const result = await answer(call, async ({ space: name, buckets: wanted }) => {
       const space = findSpace(name, this.#options.spaces);
       const table = orRefusal(`The space ${name}`, await this.#catalog.table(space, { session, node }));
       const buckets = wanted === undefined ? null : await coverage.add(wanted);

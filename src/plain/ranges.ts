@@ -77,9 +77,9 @@ function boundsOf({ part, field, given }: Conditions): Pick<Range, 'low' | 'high
       high: { value: end, isExclusive: true },
     };
   }
-  const bound = (name: string): Bound | undefined => {
+  const bound = (name: 'gt' | 'gte' | 'lt' | 'lte'): Bound | undefined => {
     const value = given[name] === undefined ? undefined : toKeyPart(given[name], field);
-    return value && { value, isExclusive: !name.endsWith('e') };
+    return value && { value, isExclusive: name === 'gt' || name === 'lt' };
   };
   const notNull =
     part.isNullable && Object.keys(given).some((name) => name !== 'ne')

@@ -1,9 +1,9 @@
 import type { CancelSignal } from '../replicaset/replica-set.js';
-import type { IdempotencyKeys } from './query/idempotency-keys.js';
-import type { ReadMode } from './query/read-mode.js';
-import type { Reader } from './store/reader.js';
 import type { Space } from './model/space.js';
-import type { RecordWriter } from './store/writer.js';
+import type { IdempotencyKeys } from './query/idempotency-keys.js';
+import type { Position, Positions } from './query/position.js';
+import type { ReadMode } from './query/read-mode.js';
+import type { Store } from './store/store.js';
 
 /** The part of an operation's context that the resolvers of declared spaces use. */
 export interface RecordContext {
@@ -13,11 +13,10 @@ export interface RecordContext {
   readonly signal: CancelSignal;
   /** All declared spaces. */
   readonly spaces: readonly Space[];
-  readonly reader: Reader;
-  readonly writer: RecordWriter;
+  readonly store: Store;
   readonly idempotencyKeys: IdempotencyKeys;
-  /** See `WriteCall`. */
-  readonly repeatableBy: string | null;
   /** By the response key of each root field whose rows have relations. */
   readonly readModes: Map<string | number, ReadMode>;
+  /** Replaces `after` for a subscription that has begun with an earlier declaration. */
+  readonly resumeAfter?: Position | Positions | null;
 }

@@ -3,12 +3,12 @@ import type { RecordContext } from './context.js';
 import { parseId } from './model/ids.js';
 import { valuesIn } from './query/inputs.js';
 import { parsePageRequest, readPage } from './api/page.js';
-import { parseReadMode } from './query/read-mode.js';
-import { writeCallOf } from './api/mutations.js';
+import { leaderMode } from './query/read-mode.js';
+import { beginMutation, type MutationCall } from './api/mutation.js';
 import type { Row } from './model/row.js';
 import { findSpace } from './model/space.js';
 import { toStoredIn } from './model/values.js';
-import { maxUpdates, type ComputedCall } from './store/writer.js';
+import { maxSteps, type Origin, type Step } from './query/write.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -18,25 +18,23 @@ type Fields = Readonly<Record<string, unknown>>;
  */
 export class CustomMutation {
   readonly #context: RecordContext;
-  readonly #call: ComputedCall;
+  readonly #call: MutationCall;
+  readonly #origin: Extract<Origin, { kind: 'resolver' }>;
 
   /** `args` are all arguments of the mutation. Reusing a key with different arguments fails with IDEMPOTENCY_KEY_REUSED. */
   constructor(args: Fields, context: RecordContext, info: GraphQLResolveInfo) {
     const { idempotencyKey, ...others } = args;
     this.#context = context;
-    this.#call = {
-      ...writeCallOf({ idempotencyKey }, context, info),
-      mutation: info.fieldName,
-      args: others,
-    };
+    this.#call = beginMutation({ idempotencyKey }, context, info);
+    this.#origin = { kind: 'resolver', name: info.fieldName, args: others };
   }
 
   /** Reads matching rows from the leader: up to 101, so that `updateAll` rejects an incomplete list. `T` has the declared fields. */
-  async find<T>(space: string, filter: Fields): Promise<readonly (T & Row)[]> {
-    const { spaces, reader } = this.#context;
-    const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxUpdates + 1 }, { spaces });
-    const { nodes } = await readPage(request, reader, parseReadMode(null), this.#context);
-    return nodes.map((row): T & Row => Object(row));
+  find<T>(space: string, filter: Fields): Promise<readonly (T & Row)[]>;
+  async find(space: string, filter: Fields): Promise<readonly Row[]> {
+    const { spaces, store } = this.#context;
+    const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxSteps + 1 }, { spaces });
+    return (await readPage(request, store, leaderMode)).nodes;
   }
 
   /**
@@ -47,15 +45,17 @@ export class CustomMutation {
     space: string,
     updates: readonly (Fields & { readonly id: number | string; readonly expected?: Fields })[],
   ): Promise<readonly Row[]> {
-    const { spaces, writer } = this.#context;
-    const declared = findSpace(space, spaces);
-    // Only the nodes check the values: a retry must get the first result, even if its values are invalid.
+    const [declared, origin] = [findSpace(space, this.#context.spaces), this.#origin];
+    // Only the nodes check the values and their number: a retry must get the first result, even if its own are invalid.
     const toValues = (given: Fields) => valuesIn(declared, given, (value, field) => toStoredIn(field, value));
-    const rows = updates.map(({ id, expected = {}, ...changes }) => ({
+    const steps = updates.slice(0, maxSteps + 1).map(({ id, expected = {}, ...changes }): Step => ({
+      kind: 'update',
+      space: declared,
+      path: origin.name,
       id: typeof id === 'number' ? id : parseId(declared, id, 'id'),
       changes: toValues(changes),
       expected: toValues(expected),
     }));
-    return (await writer.updateAll(declared, rows, this.#call)).result;
+    return (await this.#call.apply({ origin, spaces: [declared], steps })).rows ?? [];
   }
 }

@@ -1,4 +1,5 @@
 import type { Clock } from '../clock.js';
+import { asObject } from '../json.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -96,7 +97,7 @@ export class BucketRouter {
       const deadlineAt = this.#clock.now() + refreshTimeoutMs;
       const options = { target: { kind: 'leader' }, deadlineAt, isBackground: true } as const;
       const { buckets } = await shard.replicaSet.read('replicaset.status', [], options);
-      this.map.learn(shard, Object(buckets).readable);
+      this.map.learn(shard, asObject(buckets)['readable']);
     } catch {
       // The polls of the replica set report what is wrong with it.
     } finally {

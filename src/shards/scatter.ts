@@ -13,9 +13,12 @@ export interface Question {
   readonly needsLeader: boolean;
 }
 
-type Result = Readonly<Record<string, unknown>>;
+interface Result {
+  /** The ranges that it covers. */
+  readonly buckets?: string | undefined;
+}
 
-export interface Answer<T = Result> {
+export interface Answer<T> {
   readonly shard: Shard;
   /** Those that the result covers. */
   readonly buckets: BucketSet;
@@ -25,12 +28,11 @@ export interface Answer<T = Result> {
 }
 
 /** One read of many buckets. Methods reject like `ask`, or like `BucketRouter.retry`. */
-export class Scatter<T extends Result = Result> {
+export class Scatter<T extends Result> {
   readonly #router: BucketRouter;
   readonly #options: WriteOptions;
   readonly #ask: (question: Question) => Promise<T>;
 
-  /** A result of `ask` has `buckets`: the ranges that it covers. */
   constructor(router: BucketRouter, options: WriteOptions, ask: (question: Question) => Promise<T>) {
     this.#router = router;
     this.#options = options;
@@ -85,13 +87,13 @@ export class Scatter<T extends Result = Result> {
     const answers = questions.map(async (question) => {
       const { shard } = question;
       const result = await this.#ask(question).catch(this.#router.ignoreIfRemoved(shard));
-      if (result === undefined || result['buckets'] === '') return [];
-      const buckets = this.#router.map.parse(result['buckets']);
+      if (result === undefined || result.buckets === '') return [];
+      const buckets = this.#router.map.parse(result.buckets);
       return [{ shard, buckets, isWholeShard: question.buckets === true, result }];
     });
     return (await Promise.all(answers)).flat();
   }
 }
 
-const uncovered = (wanted: BucketSet, answers: readonly Answer[]): BucketSet =>
+const uncovered = (wanted: BucketSet, answers: readonly Answer<unknown>[]): BucketSet =>
   answers.reduce((rest, { buckets }) => rest.difference(buckets), wanted);

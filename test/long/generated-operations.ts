@@ -75,8 +75,8 @@ const maxInputDepth = 5;
 
 const mutationsOf = (space: Space): readonly string[] => [
   ...mutationNamesOf(space),
-  space.names.updateMany,
-  space.names.removeMany,
+  `update${space.names.types}`,
+  `remove${space.names.types}`,
 ];
 
 /** A mutation of a space, with two sets of arguments for it. */

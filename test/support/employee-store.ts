@@ -1,11 +1,17 @@
 import { systemClock } from '../../src/clock.js';
-import type { ReadCall } from '../../src/records/store/batcher.js';
-import { RecordReader } from '../../src/records/store/reader.js';
 import type { Row } from '../../src/records/model/row.js';
 import type { Space } from '../../src/records/model/space.js';
-import { RecordWriter, type WriteCall } from '../../src/records/store/writer.js';
+import type { ReadCall } from '../../src/records/protocol/reads.js';
+import { rowById } from '../../src/records/query/read.js';
+import type { Step } from '../../src/records/query/write.js';
 import type { OpenReplicaSet } from '../../src/replicaset/open-replica-set.js';
 import type { TestCluster } from './cluster.js';
+import { storesOn } from './store.js';
+
+export interface WriteCall {
+  readonly idempotencyKey: string;
+  readonly deadlineAt: number;
+}
 
 /** An employee after a write, with the bookmark of the write. */
 export interface WrittenEmployee {
@@ -17,43 +23,46 @@ export interface WrittenEmployee {
 /** Employees of a test cluster, read and written as a gateway does. */
 export class EmployeeStore {
   readonly #space: Space;
-  readonly #reader: RecordReader;
-  readonly #writer: RecordWriter;
+  readonly #open: ReturnType<typeof storesOn>;
 
   constructor({ definition: { spaces } }: TestCluster, replicaSet: OpenReplicaSet) {
     const employees = spaces.find(({ name }) => name === 'employees');
     if (employees === undefined) throw new Error('The cluster has no space employees');
     this.#space = employees;
-    this.#reader = new RecordReader(replicaSet, systemClock);
-    this.#writer = new RecordWriter(replicaSet, systemClock);
+    this.#open = storesOn(replicaSet, systemClock);
   }
 
-  async add(name: string, salary: number, call: WriteCall): Promise<WrittenEmployee> {
-    const rows = [{ values: [null, name, 'Worker', salary], path: 'input' }];
-    const { result, bookmark } = await this.#writer.add(this.#space, rows, call);
-    return written(result[0], bookmark);
+  add(name: string, salary: number, call: WriteCall): Promise<WrittenEmployee> {
+    return this.#write(
+      { kind: 'add', space: this.#space, path: 'input', values: [null, name, 'Worker', salary] },
+      call,
+    );
   }
 
-  async setSalary(id: number, salary: number, call: WriteCall): Promise<WrittenEmployee> {
-    const update = { id, changes: { salary }, expected: {} };
-    const { result, bookmark } = await this.#writer.update(this.#space, update, call);
-    return written(result, bookmark);
+  setSalary(id: number, salary: number, call: WriteCall): Promise<WrittenEmployee> {
+    return this.#write(
+      { kind: 'update', space: this.#space, path: 'input', id, changes: { salary }, expected: {} },
+      call,
+    );
   }
 
-  async remove(id: number, call: WriteCall): Promise<void> {
-    await this.#writer.remove(this.#space, { id, expected: {} }, call);
+  remove(id: number, call: WriteCall): Promise<WrittenEmployee> {
+    return this.#write({ kind: 'remove', space: this.#space, path: 'input', id, expected: {} }, call);
   }
 
   /** Null if there is no such employee. */
   async salaryOf(id: number, { mode, ...operation }: ReadCall): Promise<number | null> {
-    const row = await this.#reader.find(this.#space, id, mode, operation);
+    const row = await this.#open(operation).read(rowById(this.#space, id, mode));
     return row && salaryIn(row);
   }
-}
 
-function written(row: Row | undefined, bookmark: string): WrittenEmployee {
-  if (row === undefined) throw new Error('The write returned no row');
-  return { id: Number(row.id), salary: salaryIn(row), bookmark };
+  async #write(step: Step, { idempotencyKey, deadlineAt }: WriteCall): Promise<WrittenEmployee> {
+    const write = { origin: { kind: 'row' }, spaces: [this.#space], steps: [step] } as const;
+    const { rows, bookmark } = await this.#open({ deadlineAt }).write(write, idempotencyKey);
+    const row = rows?.[0];
+    if (row === undefined) throw new Error('The write returned no row');
+    return { id: Number(row.id), salary: salaryIn(row), bookmark };
+  }
 }
 
 const salaryIn = (row: Row): number => Object(row).salary;

@@ -2,11 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { systemClock } from '../../src/clock.js';
 import { MutationOutcomeUnknownError } from '../../src/records/model/errors.js';
-import type { WriteCall } from '../../src/records/store/writer.js';
 import { ClusterUnavailableError } from '../../src/replicaset/errors.js';
 import type { OpenReplicaSet } from '../../src/replicaset/open-replica-set.js';
 import type { TestCluster } from './cluster.js';
-import { EmployeeStore } from './employee-store.js';
+import { EmployeeStore, type WriteCall } from './employee-store.js';
 import { Ledger, type State, type Told } from './ledger.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { openTestReplicaSet } from './replica-set.js';
@@ -89,7 +88,6 @@ export class Load {
   ): Promise<Told> {
     const told = await write({
       idempotencyKey: randomUUID(),
-      repeatableBy: null,
       deadlineAt: systemClock.now() + deadlineMs,
     }).then(() => 'acknowledged' as const, whatWasTold);
     this.ledger.record(name, { ...change, told });

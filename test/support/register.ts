@@ -125,6 +125,6 @@ export class Register {
   }
 
   #writeCall() {
-    return { idempotencyKey: randomUUID(), repeatableBy: null, deadlineAt: systemClock.now() + deadlineMs };
+    return { idempotencyKey: randomUUID(), deadlineAt: systemClock.now() + deadlineMs };
   }
 }

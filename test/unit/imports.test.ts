@@ -3,8 +3,16 @@ import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '../../src/package-root.js';
 
-/** From the top down: each imports only what stands below it. Cycles between files are found by the linter. */
+/** From the top down: each imports only what stands below it. A file belongs to the longest entry that it begins with. */
 const order = [
+  'web/console',
+  'web/console/view',
+  'web/console/api',
+  'web/console/state',
+  'web/console/graphql',
+  'web/graphiql',
+  'web/playground',
+  'web',
   'src/cli',
   'src/adopt',
   'src/local',
@@ -16,53 +24,97 @@ const order = [
   'src/auth',
   'src/plain',
   'src/records',
+  'src/records/api',
+  'src/records/context.ts',
+  'src/records/store',
+  'src/records/protocol',
+  'src/records/declaration',
+  'src/records/query',
+  'src/records/model',
+  'src/records/values',
   'src/leadership',
   'src/shards',
   'src/replicaset',
   'src/tarantool',
   'src/observability',
-  'src/*.ts',
+  'src',
 ];
 
 /** Where a library may be used; its types may be imported anywhere. */
 const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])[] = [
   [/^(tarantool-driver|msgpackr)$/, ['src/tarantool']],
-  [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http']],
+  [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
   [/^@apollo\//, ['src/graphql', 'src/http']],
   [/^jiti$/, ['src/operations']],
   [/^jose$/, ['src/auth']],
-  [/^type-graphql$/, ['src/records', 'src/leadership', 'src/graphql']],
+  [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],
   [/^(pino|prom-client|@opentelemetry\/.*)$/, ['src/observability', 'src/gateway.ts']],
-  [/^(vite|rolldown)$/, []],
+  [/^(vite|rolldown)$/, ['web/console/vite.config.ts']],
 ];
 
 const importStatement = /(?:import|export)( type)?\s[^;']*?from '([^']+)'|import\(?\s*'([^']+)'/g;
 
-const partOf = (path: string): string =>
-  order.find((part) => path === part || path.startsWith(`${part}/`)) ??
-  (posix.dirname(path) === 'src' ? 'src/*.ts' : 'outside of src');
+const filesIn = (folder: string): readonly string[] =>
+  readdirSync(packageRoot + folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => /\.tsx?$/.test(name))
+    .map((name) => `${folder}/${name}`);
 
-function explainViolation(file: string, imported: string, isType: boolean): string | null {
-  const part = partOf(file);
-  if (!imported.startsWith('.')) {
-    const [, allowed] = libraries.find(([library]) => library.test(imported)) ?? [];
-    if (isType || allowed === undefined || allowed.includes(part)) return null;
-    return `only ${allowed.join(' and ') || 'tools/build'} may use this library`;
+const texts = new Map(
+  ['src', 'web'].flatMap(filesIn).map((file) => [file, readFileSync(packageRoot + file, 'utf8')]),
+);
+
+/** `target` is a file, or a library. */
+const imports = [...texts].flatMap(([file, text]) =>
+  Array.from(text.matchAll(importStatement), ([, type, from, bare]) => {
+    const name = from ?? bare ?? '';
+    const path = posix.join(posix.dirname(file), name).replace(/\.js$/, '.ts');
+    const target = name.startsWith('.') ? (texts.has(`${path}x`) ? `${path}x` : path) : name;
+    return { file, target, isType: type !== undefined };
+  }),
+);
+
+const isIn = (path: string, part: string): boolean => path === part || path.startsWith(`${part}/`);
+
+const levelOf = (file: string): number =>
+  order.indexOf(order.filter((part) => isIn(file, part)).toSorted((a, b) => b.length - a.length)[0] ?? '');
+
+test('imports follow the order of the folders', () => {
+  const own = imports.filter(({ target }) => /^(src|web|tools|test)\/.*\.tsx?$/.test(target));
+  expect(own.filter(({ file, target }) => levelOf(target) < levelOf(file))).toEqual([]);
+});
+
+test('no files import each other, not even their types', () => {
+  // What remains after removing the files that import nothing, again and again, is a cycle and the files above it.
+  let left = imports;
+  for (let before = Infinity; left.length < before;) {
+    const importing = new Set(left.map(({ file }) => file));
+    [before, left] = [left.length, left.filter(({ target }) => importing.has(target))];
   }
-  const target = partOf(posix.join(posix.dirname(file), imported).replace(/\.js$/, '.ts'));
-  return order.indexOf(target) >= order.indexOf(part) ? null : `${target} is not below ${part}`;
-}
+  expect(left).toEqual([]);
+});
 
-test('every import of src follows the order of the folders and the table of libraries', () => {
-  const files = readdirSync(`${packageRoot}src`, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.ts'))
-    .map((name) => `src/${name}`);
-  const violations = files.flatMap((file) =>
-    [...readFileSync(`${packageRoot}${file}`, 'utf8').matchAll(importStatement)].flatMap((match) => {
-      const imported = match[2] ?? match[3] ?? '';
-      const reason = explainViolation(file, imported, match[1] !== undefined);
-      return reason === null ? [] : [`${file} imports ${imported}: ${reason}`];
-    }),
-  );
-  expect(violations).toEqual([]);
+test('each library is known only to its folders', () => {
+  const isForbidden = ({ file, target, isType }: (typeof imports)[number]): boolean =>
+    !isType &&
+    libraries.some(([library, parts]) => library.test(target) && !parts.some((part) => isIn(file, part)));
+  expect(imports.filter(isForbidden)).toEqual([]);
+});
+
+test('resolvers and own operations reach rows only through a Store', () => {
+  const resolvers = imports.filter(({ file }) => /^src\/(operations\/|records\/(api\/|[^/]+$))/.test(file));
+  const below = /^src\/(records\/(store|protocol)|shards|tarantool|replicaset(?!\/errors))\//;
+  expect(resolvers.filter(({ target, isType }) => below.test(target) && !isType)).toEqual([]);
+  const callers = [...texts].filter(([, text]) => /\.(read|write)\(\s*(fn|'records\.)/.test(text));
+  const allowed = /^src\/(records\/(store|protocol)|shards|replicaset)\//;
+  expect(callers.map(([file]) => file).filter((file) => !allowed.test(file))).toEqual([]);
+});
+
+test('no source casts a value with Object()', () => {
+  expect([...texts].filter(([, text]) => /(?<![\w.])Object\(/.test(text)).map(([file]) => file)).toEqual([]);
+});
+
+test('no folder has more than about 20 files', () => {
+  const folders = ['src', 'web', 'tools', 'test'].flatMap(filesIn).map((file) => posix.dirname(file));
+  const crowded = new Set(folders.filter((folder) => folders.filter((each) => each === folder).length > 22));
+  expect([...crowded]).toEqual([]);
 });

@@ -1,40 +1,37 @@
-import { isEnumType, isInputObjectType, isObjectType, type GraphQLSchema } from 'graphql';
+import type { GraphQLSchema } from 'graphql';
 import { getMetadataStorage, type ClassType } from 'type-graphql';
-import type { RequiredPermissions } from '../../records/model/permissions.js';
+import type { RequiredPermissions } from '../../auth/field-permissions.js';
+import { extensionsIn, findMember } from '../../records/api/feature.js';
 
-/** Required permissions by schema coordinate: auth/field-permissions.ts. */
+/**
+ * Required permissions by coordinate. Every root field is here, and everything below them that is more private. Without one of its
+ * permissions, an operation with such a root field, input or value is rejected, and any other such field is null, with an error.
+ */
 export type FieldPermissions = ReadonlyMap<string, readonly string[]>;
 
-/** @throws Error if a root field has no permission, or if a coordinate is not in the schema */
-export function validateFieldPermissions(
-  table: RequiredPermissions,
-  schema: GraphQLSchema,
-): FieldPermissions {
-  const fieldPermissions = new Map([...Object.entries(table), ...copiedPermissions(table, schema)]);
+/**
+ * Those that the members of the schema have, and `others`.
+ * @throws Error if a root field has no permission, or if a coordinate is not in the schema
+ */
+export function fieldPermissionsOf(schema: GraphQLSchema, others: RequiredPermissions): FieldPermissions {
+  const roots = rootFieldsOf(schema);
+  const table = new Map<string, readonly string[]>();
+  for (const [coordinate, { requires, nullRequires = [] }] of extensionsIn(schema)) {
+    if (requires !== undefined && (requires.length > 0 || roots.includes(coordinate)))
+      table.set(coordinate, [...new Set(requires)]);
+    if (nullRequires.length > 0) table.set(`${coordinate}: null`, nullRequires);
+  }
+  for (const [coordinate, permissions] of Object.entries(others)) table.set(coordinate, permissions);
   const problems = [
-    ...rootFieldsOf(schema)
-      .filter((coordinate) => !fieldPermissions.has(coordinate))
+    ...roots
+      .filter((coordinate) => !table.has(coordinate))
       .map((coordinate) => `${coordinate} has no permission`),
-    ...[...fieldPermissions.keys()]
-      .filter((coordinate) => !isInSchema(coordinate, schema))
+    ...Object.keys(others)
+      .filter((coordinate) => findMember(schema, coordinate) === undefined)
       .map((coordinate) => `${coordinate} is not in the schema`),
   ];
   if (problems.length > 0) throw new Error(`Invalid field permissions: ${problems.join(', ')}`);
-  return fieldPermissions;
-}
-
-/** A field with `extensions.permissionsOf` requires the same as that coordinate. */
-function* copiedPermissions(
-  table: RequiredPermissions,
-  schema: GraphQLSchema,
-): Iterable<[string, readonly string[]]> {
-  for (const type of Object.values(schema.getTypeMap())) {
-    if (!isObjectType(type) && !isInputObjectType(type)) continue;
-    for (const { name, extensions } of Object.values(type.getFields())) {
-      const permissions = table[extensions.permissionsOf ?? ''];
-      if (permissions !== undefined) yield [`${type.name}.${name}`, permissions];
-    }
-  }
+  return table;
 }
 
 /** The permissions that `@Authorized` requires of the root fields of these resolvers. */
@@ -55,11 +52,4 @@ function rootFieldsOf(schema: GraphQLSchema): string[] {
   return [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()].flatMap((type) =>
     type == null ? [] : Object.keys(type.getFields()).map((field) => `${type.name}.${field}`),
   );
-}
-
-function isInSchema(coordinate: string, schema: GraphQLSchema): boolean {
-  const [typeName = '', member = ''] = coordinate.replace(/: null$/, '').split('.');
-  const type = schema.getType(typeName);
-  if (isEnumType(type)) return type.getValue(member) !== undefined;
-  return (isObjectType(type) || isInputObjectType(type)) && Object.hasOwn(type.getFields(), member);
 }

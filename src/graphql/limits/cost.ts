@@ -12,11 +12,11 @@ import {
   type SelectionSetNode,
   type ValueNode,
 } from 'graphql';
-import type { Space } from '../../records/model/space.js';
+import type { Items } from '../../records/api/feature.js';
 import type { ValidOperation } from '../documents.js';
 import { collectFields, fragmentsOf, selectionsInside, type Fragments } from '../execution/collect-fields.js';
 import { metaFields } from '../execution/plan.js';
-import { fieldCostsOf, type FieldCosts, type Items } from './field-costs.js';
+import { fieldCostsOf, type FieldCosts } from './field-costs.js';
 
 type Variables = Readonly<Record<string, unknown>>;
 
@@ -25,11 +25,8 @@ type Variables = Readonly<Record<string, unknown>>;
  * (field-costs.ts). A list multiplies the cost of its items by the requested size. The cost of a subscription is that of one
  * event. Skipped fields count too.
  */
-export function createCostEstimator(
-  schema: GraphQLSchema,
-  spaces: readonly Space[],
-): (operation: ValidOperation) => number {
-  const costs = fieldCostsOf(schema, spaces);
+export function createCostEstimator(schema: GraphQLSchema): (operation: ValidOperation) => number {
+  const costs = fieldCostsOf(schema);
   const cache = new WeakMap<OperationDefinitionNode, Amount>();
   return ({ document, operation, variables }) => {
     let amount = cache.get(operation);

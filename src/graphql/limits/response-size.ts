@@ -1,5 +1,5 @@
 import { GraphQLError, OperationTypeNode, type ExecutionResult } from 'graphql';
-import { maxResponseBytes } from '../../records/protocol/read-call.js';
+import { maxResponseBytes } from '../../records/store/operation.js';
 import type { PreparedOperation } from '../prepare-operation.js';
 
 /** Shorter texts are not counted: the cost of an operation limits their number. */
@@ -11,7 +11,7 @@ export function limitResponse(
   { plan, contextValue }: Pick<PreparedOperation, 'plan' | 'contextValue'>,
 ): ExecutionResult {
   const isQuery = plan?.operation.operation === OperationTypeNode.QUERY;
-  if (isQuery && !contextValue.reader.hasReadMuch(contextValue)) return result;
+  if (isQuery && !contextValue.store.hasReadMuch) return result;
   return exceedsResponse(result.data) ? { errors: [responseTooLarge()], data: null } : result;
 }
 

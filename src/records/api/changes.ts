@@ -1,77 +1,47 @@
-import { assertObjectType, extendSchema, parse, type GraphQLSchema } from 'graphql';
-import { avoiding } from '../model/names.js';
-import { parseFilter } from '../query/parse-filter.js';
+import type { RecordContext } from '../context.js';
+import { readOf } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
-import type { ChangeFeed } from '../store/changes/feed.js';
-import { decodeChangesCursor, onlyPosition, type Position, type Positions } from '../query/position.js';
-import { changeOf, type RowChange } from '../store/changes/row-change.js';
-import { rowMatcherOf } from '../store/changes/row-matcher.js';
-import type { ShardedFeed } from '../store/changes/sharded-feed.js';
-
-/** The part of an operation's context that subscriptions to changes use. */
-export interface ChangesContext {
-  readonly changes: { readonly home: ChangeFeed; readonly sharded: ShardedFeed | null };
-  /** Replaces `after` for a subscription that has begun with an earlier declaration. */
-  readonly resumeAfter?: Position | Positions | null;
-  readonly identity: { readonly permissions: ReadonlySet<string> };
-}
+import { filterCostOf } from '../query/filter-cost.js';
+import { parseFilter } from '../query/parse-filter.js';
+import { decodeChangesCursor } from '../query/position.js';
+import type { RowChange } from '../store/changes/row-change.js';
+import type { Feature, Member } from './feature.js';
 
 interface ChangesArgs {
   readonly after?: string | null;
   readonly filter?: object | null;
 }
 
-/** Adds a subscription for each space. Types and subscriptions that the schema has already keep their names. */
-export function addChanges(schema: GraphQLSchema, declared: readonly Space[]): GraphQLSchema {
-  const taken = Object.keys(schema.getTypeMap());
-  const typeOf = ({ names }: Space): string => avoiding(`${names.type}Change`, taken);
-  const kind = avoiding('ChangeKind', taken);
-  const spaces = declared.filter(
-    ({ names }) => fieldsOf(schema, 'Subscription')[names.changed] === undefined,
-  );
-  const types = [
-    defineKind(kind),
-    ...spaces.map((space) => defineChange(space, { name: typeOf(space), kind })),
-  ];
-  const extended = extendSchema(schema, parse(types.join('\n'), { noLocation: true }), {
-    assumeValidSDL: true,
-  });
-  for (const space of spaces) {
-    const { changed, changedRow } = space.names;
-    Object.assign(fieldsOf(extended, 'Subscription')[changed] ?? {}, {
-      subscribe: (_source: unknown, args: ChangesArgs, context: ChangesContext) =>
-        subscribe(space, args, context),
-      resolve: (change: RowChange) => change,
-    });
-    Object.assign(fieldsOf(extended, typeOf(space))[changedRow] ?? {}, {
-      resolve: ({ row }: RowChange) => row,
-    });
-  }
-  return extended;
-}
-
-const fieldsOf = (schema: GraphQLSchema, type: string) => assertObjectType(schema.getType(type)).getFields();
-
-function subscribe(space: Space, { after, filter }: ChangesArgs, context: ChangesContext) {
-  const { changes, identity, resumeAfter } = context;
-  const { matches, prepare } = rowMatcherOf(space, parseFilter(space, filter, null));
-  const visible = {
-    space,
-    fields: space.fields.filter(
-      ({ permission }) => permission === null || identity.permissions.has(permission),
-    ),
-    matches,
+/** `employeeChanged`. */
+export const changes: Feature = (space, { spaces, names }) => {
+  const { type, changed, changedRow } = space.names;
+  const coordinate = `Subscription.${changed}`;
+  const limits: Member = {
+    requires: [readOf(space.name)],
+    cost: { filter: (given) => filterCostOf(given, space, spaces) },
   };
-  const position = resumeAfter ?? (after == null ? null : decodeChangesCursor(space, after));
-  return changes.sharded !== null && space.shardingKey !== null
-    ? changes.sharded.subscribe(space, position, (entry, all) => changeOf(entry, visible, all), prepare)
-    : changes.home.subscribe(
-        space,
-        position && onlyPosition(position),
-        (entry) => changeOf(entry, visible),
-        prepare,
-      );
-}
+  // A resolver class of the project has this name, and serves it.
+  if (names.has(coordinate)) return { typeDefs: '', members: { [coordinate]: limits } };
+  const name = names.allocate(`${type}Change`);
+  const kind = names.allocate('ChangeKind', { meaning: 'the kind of a change' });
+  return {
+    shared: { [kind]: defineKind(kind) },
+    typeDefs: defineChange(space, { name, kind }),
+    members: {
+      [coordinate]: {
+        ...limits,
+        subscribe: (_source, { after, filter }: ChangesArgs, { store, resumeAfter }: RecordContext) =>
+          store.follow(
+            space,
+            parseFilter(space, filter, null),
+            resumeAfter ?? (after == null ? null : decodeChangesCursor(space, after)),
+          ),
+        resolve: (change: RowChange) => change,
+      },
+      [`${name}.${changedRow}`]: { resolve: ({ row }: RowChange) => row },
+    },
+  };
+};
 
 const defineKind = (name: string): string => `
 enum ${name} {

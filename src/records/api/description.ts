@@ -5,7 +5,8 @@ import { fieldTypeOf } from '../values/field-types.js';
 import { filterKeysOf } from '../query/filter-keys.js';
 import { operatorsOf } from '../query/filter.js';
 import { conditionOf, ordersBy } from '../query/order.js';
-import { requiredPermissionsOf } from '../model/permissions.js';
+import type { Permissions } from '../model/permissions.js';
+import { findMember } from './feature.js';
 import { isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
@@ -84,7 +85,7 @@ const filterKeyOf = (space: Space, kind: 'and' | 'or'): string =>
 /** Only the schema has these names: they give way to those of a project. */
 function describeRemoveMany(schema: GraphQLSchema, { names }: Space): SpaceDescription['removeMany'] {
   const mutation = Object.values(schema.getMutationType()?.getFields() ?? {}).find(
-    ({ extensions }) => extensions['permissionsOf'] === `Mutation.remove${names.type}`,
+    ({ extensions }) => extensions.wantedName === `remove${names.types}`,
   );
   return { name: mutation?.name ?? '', input: getNamedType(mutation?.args[0]?.type)?.name ?? '' };
 }
@@ -92,11 +93,12 @@ function describeRemoveMany(schema: GraphQLSchema, { names }: Space): SpaceDescr
 /** Describes the spaces that a client with these permissions may read. */
 export function describeSpaces(
   { spaces, schema }: { readonly spaces: readonly Space[]; readonly schema: GraphQLSchema },
-  permissions: { has(permission: string): boolean },
+  permissions: Permissions,
 ): readonly SpaceDescription[] {
-  const required = requiredPermissionsOf(spaces);
   const isAllowed = (coordinate: string): boolean =>
-    (required[coordinate] ?? []).every((permission) => permissions.has(permission));
+    (findMember(schema, coordinate)?.extensions.requires ?? []).every((permission) =>
+      permissions.has(permission),
+    );
   const spaceOf = (name: string | null): Space | undefined => spaces.find((space) => space.name === name);
   const isReadable = ({ names }: Space, { graphqlName }: SpaceField): boolean =>
     isAllowed(`${names.type}.${graphqlName}`);

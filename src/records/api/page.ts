@@ -1,5 +1,4 @@
 import { BadInputError } from '../../errors.js';
-import type { Operation } from '../store/batcher.js';
 import { encodeChangesCursor } from '../query/position.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from '../query/cursor.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
@@ -8,14 +7,14 @@ import { withEqual, type RowFilter } from '../query/filter.js';
 import { formatKey, keyOf, parseOrder, type Key, type Order, type OrderBy } from '../query/order.js';
 import { parseFilter } from '../query/parse-filter.js';
 import type { ReadMode } from '../query/read-mode.js';
-import type { Reader, Scan, ScanResult } from '../store/reader.js';
+import type { Read, Readable, Results } from '../query/read.js';
 import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 
-const defaultPageSize = 20;
+export const defaultPageSize = 20;
 // 200 rows are about 20 kB of JSON, and take a node less than a millisecond.
-const maxPageSize = 200;
+export const maxPageSize = 200;
 
 /** The arguments of a list. */
 export interface PageArgs {
@@ -96,25 +95,19 @@ function parsePageSize(size: number, field: 'first' | 'last'): number {
   return size;
 }
 
-/** Reads a page, and one more row to learn whether another page follows. Rejects like the reader. */
-export async function readPage(
-  request: PageRequest,
-  reader: ListReader,
-  mode: ReadMode,
-  operation: Operation,
-): Promise<Page> {
-  const { space, from, size, after, before } = request;
-  const scan =
+/** Reads a page, and one more row to learn whether another page follows. Rejects like the store. */
+export async function readPage(request: PageRequest, store: Readable, mode: ReadMode): Promise<Page> {
+  const { from, size, after, before } = request;
+  const read =
     from === 'start'
-      ? scanOf(request, 'forwards', after, before, size + 1)
-      : scanOf(request, 'backwards', before, after, size + 1);
-  const { rows, answeredBy, position } = await reader.scan(space, scan, mode, operation);
+      ? readOf(request, { mode, direction: 'forwards', after, before, limit: size + 1 })
+      : readOf(request, { mode, direction: 'backwards', after: before, before: after, limit: size + 1 });
+  const { rows, answeredBy, position } = await store.read(read);
   const nodes = rows.length > size ? rows.slice(0, size) : rows;
   return new Page({
     request,
-    reader,
+    store,
     mode,
-    operation,
     nodes: from === 'start' ? nodes : nodes.toReversed(),
     hasMore: rows.length > size,
     answeredBy,
@@ -122,47 +115,37 @@ export async function readPage(
   });
 }
 
-type ListReader = Pick<Reader, 'scan' | 'count'>;
-
 type Direction = 'forwards' | 'backwards';
 
-/** A scan of a list between two keys. */
-function scanOf(
-  { space, scope: { order }, filter, descending: isListDescending }: PageRequest,
-  direction: Direction,
-  after: Key | null,
-  before: Key | null,
-  limit: number,
-): Scan {
-  const descending = isListDescending === (direction === 'forwards');
-  const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
-    field: field.name,
-    descending: descending !== isReversed,
-  }));
-  return {
-    space: space.name,
-    order: order.field.name,
-    // oxlint-disable-next-line unicorn/no-thenable -- a list, which `await` does not call
-    ...(order.following && { then: order.following.map(({ name }) => name) }),
-    ...(thenBy && { then_by: thenBy }),
-    descending,
-    filter,
+/** A read of a list between two keys. */
+const readOf = (
+  { space, scope: { order }, filter, descending }: PageRequest,
+  {
+    mode,
+    direction,
     after,
     before,
     limit,
-  };
-}
+  }: Pick<Read<'page'>, 'mode' | 'after' | 'before' | 'limit'> & { readonly direction: Direction },
+): Read<'page'> => ({
+  kind: 'page',
+  space,
+  filter,
+  mode,
+  order,
+  descending: descending === (direction === 'forwards'),
+  after,
+  before,
+  limit,
+});
 
-interface PageParts {
+interface PageParts extends Omit<Results['page'], 'rows'> {
   readonly request: PageRequest;
-  readonly reader: ListReader;
+  readonly store: Readable;
   readonly mode: ReadMode;
-  readonly operation: Operation;
   readonly nodes: readonly Row[];
-  /** True if more rows follow in the direction of the scan. */
+  /** True if more rows follow in the direction of the read. */
   readonly hasMore: boolean;
-  readonly answeredBy: string | null;
-  readonly position: ScanResult['position'];
 }
 
 /** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
@@ -201,8 +184,8 @@ export class Page {
   }
 
   totalCount(): Promise<number> {
-    const { request, reader, mode, operation } = this.#parts;
-    return reader.count(request.space, request.filter, mode, operation);
+    const { request, store, mode } = this.#parts;
+    return store.read({ kind: 'count', space: request.space, filter: request.filter, mode });
   }
 
   #cursorOf(row: Row): string {
@@ -212,13 +195,15 @@ export class Page {
 
   // Needs a read, because the row of the cursor may have been removed. For an empty page, the scan starts at the opposite cursor.
   async #hasRowsBeyond(direction: Direction, edge: Row | undefined): Promise<boolean> {
-    const { request, reader, mode, operation } = this.#parts;
-    const { space, scope, after, before } = request;
+    const { request, store, mode } = this.#parts;
+    const { scope, after, before } = request;
     const [bound, other] = direction === 'forwards' ? [before, after] : [after, before];
     if (bound === null) return false;
     const from = edge === undefined ? other : keyOf(edge, scope.order);
     try {
-      const { rows } = await reader.scan(space, scanOf(request, direction, from, null, 1), mode, operation);
+      const { rows } = await store.read(
+        readOf(request, { mode, direction, after: from, before: null, limit: 1 }),
+      );
       return rows.length > 0;
     } catch (error) {
       // A hash index cannot be read backwards, or the next match is too far away. There was a row when the cursor was made.

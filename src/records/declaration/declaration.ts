@@ -1,3 +1,4 @@
+import { asObject } from '../../json.js';
 import { isEntry, type Entry, type Report } from './declared-entries.js';
 import { parseSpace } from './declared-space.js';
 import { nameEnums } from './declared-values.js';
@@ -6,13 +7,13 @@ import {
   avoiding,
   builtInNamesWith,
   camelCase,
-  formerSingularOf,
   graphqlNamesOf,
-  hasDoubtfulSingular,
+  Names,
   capitalize,
   namesOf,
   snakeCase,
 } from '../model/names.js';
+import { formerSingularOf, hasDoubtfulSingular } from '../model/plurals.js';
 import { relationNameOf, type Referrer, type Space, type SpaceField } from '../model/space.js';
 
 /*
@@ -60,14 +61,14 @@ export function parseDeclaration(given: unknown): Declaration {
     count > maxFieldsInAll && `must have up to ${maxFieldsInAll} fields together, not ${count}`,
   );
   const declared = parsed.map(({ space }) => space);
-  const named = declared.map((space) => withFreeSingular(space, Object(given[space.name]), declared));
+  const named = declared.map((space) => withFreeSingular(space, asObject(given[space.name]), declared));
   const spaces = addReferrers(nameEnums(named), names, report);
   for (const { space, rows } of parsed) checkFirstRows(space, rows, report);
   const warnings = spaces.flatMap(({ name, names: { one } }, at) =>
     named[at] === declared[at] &&
     (one === camelCase(name) ||
       !hasDoubtfulSingular(snakeCase(name)) ||
-      Object(given[name]).singular !== undefined)
+      asObject(given[name])['singular'] !== undefined)
       ? []
       : `spaces.${name}: GraphQL calls one of its rows ${JSON.stringify(one)}; set singular to a better name${named[at] === declared[at] ? `, such as ${JSON.stringify(snakeCase(name))}` : ''}, or to this one`,
   );
@@ -96,13 +97,12 @@ function addReferrers(spaces: readonly Space[], names: readonly string[], report
   const referrers = new Map<string, Referrer[]>(names.map((name) => [name, []]));
   const reserved = names.flatMap((name) => reservedFields.map((field) => `${name}.${field}`));
   const builtIn = builtInNamesWith(spaces.flatMap(({ fields }) => fields));
-  const owners = new Map([...builtIn, ...reserved].map((name) => [name, 'the gateway']));
+  const taken = new Names([...builtIn, ...reserved]);
   /** Returns whether the name was free. */
   const take = (name: string, path: string): boolean => {
-    const owner = owners.get(name);
-    if (owner === undefined) owners.set(name, path);
-    else report(path, `the name ${name} in GraphQL is taken by ${owner}; use another name`);
-    return owner === undefined;
+    const owner = taken.claim(name, { place: path });
+    report(path, owner && `the name ${name} in GraphQL is taken by ${owner}; use another name`);
+    return owner === null;
   };
   for (const space of spaces) graphqlNamesOf(space.names).every((name) => take(name, `spaces.${space.name}`));
   for (const space of spaces) {

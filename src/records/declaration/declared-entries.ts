@@ -24,7 +24,8 @@ export const isIdentifier = (name: unknown): name is string =>
   typeof name === 'string' && name.length <= 60 && /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/i.test(name);
 
 /** Reports unknown keys and values of a wrong type, and returns the rest. */
-export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, report: Report): Values<K> {
+export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, report: Report): Values<K>;
+export function checkKeys(given: Entry, known: Keys, path: string, report: Report): Entry {
   const valid = Object.keys(given)
     .toSorted()
     .filter((key) => {
@@ -39,5 +40,5 @@ export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, 
       report(`${path}.${key}`, !isValid && rule);
       return isValid;
     });
-  return Object(Object.fromEntries(valid.map((key) => [key, given[key]])));
+  return Object.fromEntries(valid.map((key) => [key, given[key]]));
 }

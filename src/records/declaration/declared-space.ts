@@ -1,3 +1,4 @@
+import { asObject } from '../../json.js';
 import {
   checkKeys,
   identifierRule,
@@ -9,14 +10,8 @@ import {
 import { parseField, problemWith, problemWithIndexOn, type Outline } from './declared-field.js';
 import { parseSharding } from './declared-sharding.js';
 import type { FirstRows } from './first-rows.js';
-import {
-  hasCertainSingular,
-  namesOf,
-  pluralOf,
-  singularOf,
-  snakeCase,
-  type SpaceNames,
-} from '../model/names.js';
+import { namesOf, snakeCase, type SpaceNames } from '../model/names.js';
+import { hasCertainSingular, pluralOf, singularOf } from '../model/plurals.js';
 import type { Fields, Space, SpaceField } from '../model/space.js';
 
 /* One space of a declaration. See declaration.ts. */
@@ -55,7 +50,7 @@ const hasFields = (fields: readonly SpaceField[]): fields is Fields => fields.le
 /** The positions of the named fields. Null unless `names` is a list of different fields of the space. */
 function positionsOf(names: unknown, { fields }: Entry): readonly number[] | null {
   const positions = listOf(names).map((name) =>
-    listOf(fields).findIndex((field) => Object(field).name === name),
+    listOf(fields).findIndex((field) => asObject(field)['name'] === name),
   );
   const isValid =
     positions.length > 0 && !positions.includes(-1) && new Set(positions).size === positions.length;
@@ -67,7 +62,7 @@ const fieldsAt = (positions: readonly number[], fields: readonly SpaceField[]): 
 
 function outlineOf(given: Entry): Outline {
   const key = positionsOf(given['key'], given) ?? [0];
-  const keyType: unknown = Object(listOf(given['fields'])[key[0] ?? 0]).type;
+  const keyType = asObject(listOf(given['fields'])[key[0] ?? 0])['type'];
   const isExisting = given['existing'] === true;
   const isSerial = !isExisting && key.length === 1 && key[0] === 0 && keyType === 'unsigned';
   return { isExisting, key, keyType, isSerial };
@@ -76,7 +71,7 @@ function outlineOf(given: Entry): Outline {
 /** `all` has the entries of all spaces. Null if the space has no valid names or no valid field. */
 export function parseSpace(name: string, all: Entry, report: Report): ParsedSpace | null {
   const [path, given] = [`spaces.${name}`, all[name]];
-  const nameProblem = problemWithSpaceName(name, Object(given));
+  const nameProblem = problemWithSpaceName(name, asObject(given));
   report(path, nameProblem);
   if (!isEntry(given)) {
     report(path, 'must be a map with fields');
@@ -127,7 +122,7 @@ function parseFields(
     report(`${path}.fields`, `must be a list of 1 to ${maxFields} fields`);
     return [];
   }
-  const outlines = { space: outlineOf(given), outlineOf: (name: string) => outlineOf(Object(all[name])) };
+  const outlines = { space: outlineOf(given), outlineOf: (name: string) => outlineOf(asObject(all[name])) };
   return list.flatMap(
     (field, index) =>
       parseField(field, { ...outlines, index, path: `${path}.fields[${index}]` }, report) ?? [],

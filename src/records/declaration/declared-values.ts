@@ -1,5 +1,5 @@
 import { nameOfValue } from '../values/enum-type.js';
-import { fixedNamesOf, namesOfScalar, pascalCase } from '../model/names.js';
+import { fixedNamesOf, Names, namesOfScalar, pascalCase } from '../model/names.js';
 import { isId, type Fields, type Space, type SpaceField } from '../model/space.js';
 
 /* The `values` of a field in a declaration. The nodes check them in records/declared_values.lua. */
@@ -43,20 +43,15 @@ function problemWithValue(value: unknown): string | null {
 
 /** Gives each enum its name, such as `TaskStatus`. It gives way to other types, and so do its filters. */
 export function nameEnums(spaces: readonly Space[]): readonly Space[] {
-  const taken = new Set([
+  const names = new Names([
     ...fixedNamesOf(spaces),
-    ...spaces.map(({ names }) => `${names.type}Change`),
+    ...spaces.map((space) => `${space.names.type}Change`),
     'ChangeKind',
     'DeclarationProblem',
     'ShardBuckets',
     'TopologySnapshot',
   ]);
-  const take = (name: string): string => {
-    const needed = namesOfScalar({ name });
-    if (needed.some((each) => taken.has(each))) return take(`${name}_`);
-    for (const each of needed) taken.add(each);
-    return name;
-  };
+  const take = (wanted: string) => names.allocate(wanted, { needs: (name) => namesOfScalar({ name }) });
   return spaces.map((space) =>
     mapFields(space, (field) =>
       field.values === null ? field : { ...field, enumName: take(space.names.type + pascalCase(field.name)) },

@@ -108,23 +108,24 @@ export class ScanTooLongError extends Error {
 export class FilterTooExpensiveError extends GraphQLError {
   constructor({
     space,
-    fields: given,
+    fields,
     can_index: canIndex,
     is_order: isOrder,
-  }: Readonly<Record<string, unknown>>) {
-    const fields = Array.isArray(given) ? given.map(String) : [];
+  }: {
+    readonly space: string;
+    readonly fields: readonly string[];
+    readonly can_index?: boolean | null | undefined;
+    readonly is_order?: boolean | null | undefined;
+  }) {
     const names = fields.join(', ');
     const index = isOrder === true ? `indexes: [[${names}]]` : `index: true for ${names}`;
     const advice =
       canIndex === true
         ? `declare ${index} in config.yaml, or narrow the filter`
         : `no index can serve it${names && ` on ${names}`}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
-    super(
-      `This ${isOrder === true ? 'order' : 'filter'} examines too many rows of ${String(space)}: ${advice}`,
-      {
-        extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
-      },
-    );
+    super(`This ${isOrder === true ? 'order' : 'filter'} examines too many rows of ${space}: ${advice}`, {
+      extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
+    });
   }
 }
 

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import { BadInputError, type InputError } from '../../errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { replyTooLarge } from '../../tarantool/connection.js';
@@ -12,60 +13,81 @@ import {
 } from '../model/errors.js';
 import { formatId } from '../model/ids.js';
 import { avoiding, camelCase, pascalCase } from '../model/names.js';
-import { privatePermissionsOf } from '../model/permissions.js';
+import { privatePermissionsOf, readOf, type Permissions } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
+import { isComputed, maxSteps, newRowOf, type InputAt, type Write } from '../query/write.js';
+import { parseFields } from './replies.js';
 
-type Rejection = Extract<Reply, { status: 'rejected' }>;
+const problemFields = z.object({
+  code: z.string(),
+  /** The names of the fields of a reference or a unique key. */
+  field: z.preprocess((given) => [given ?? []].flat(), z.array(z.string())),
+  id: z.unknown().optional(),
+  message: z.string().nullish().catch(null),
+  /** Of the step. */
+  place: z.number().nullish(),
+});
+const rejectionFields = problemFields.extend({
+  /** Older nodes send none. */
+  others: z.array(problemFields).default([]),
+  max: z.coerce.number().default(0),
+  bucket: z.number().default(0),
+  row_buckets: z.array(z.number().nullable()).default([]),
+});
+type Rejection = z.output<typeof problemFields>;
 
-/** Names the input of a field, or with null that of the whole row, by the place of the row in the write. */
-export type InputAt = (place: number, field: string | null) => string;
+/** For a reply of `records.write` with the status `rejected`. @throws TypeError for a malformed one */
+export const parseRejection = (reply: Reply) => parseFields(rejectionFields, reply, 'records.write');
 
-interface RejectedWrite {
-  /** A `batch` is computed by a mutation. The client has given the rows of all others. */
-  readonly operation: string;
-  /** Those that any attempt can change. */
-  readonly spaces: readonly Space[];
-  readonly writes: readonly { readonly space: Space; readonly operation: string }[];
+interface RejectedWrite extends Write {
   readonly idempotencyKey: string;
-  readonly inputAt: InputAt;
-  readonly maxUpdates: number;
-  readonly permissions: Pick<ReadonlySet<string>, 'has'> | undefined;
+  readonly permissions: Permissions;
 }
 
 /** The error of a write that a node has rejected. */
-export function errorOf(rejection: Rejection, write: RejectedWrite): Error {
-  const { code, max } = rejection;
-  const { idempotencyKey, maxUpdates } = write;
-  const path = write.inputAt(Number(rejection['place'] ?? 0), null);
-  if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(idempotencyKey);
+export function errorOf(reply: Reply, write: RejectedWrite): Error {
+  const rejection = parseRejection(reply);
+  const { code, max, place, others } = rejection;
+  const path = inputOf(write)(place ?? 0, null);
+  if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(write.idempotencyKey);
   if (code === 'IDS_EXHAUSTED') return new IdsExhaustedError();
-  if (code === 'ROW_TOO_LARGE') return new BytesExceededError('rowBytes', Number(max));
-  if (code === replyTooLarge) return new BytesExceededError('mutationBytes', Number(max));
-  if (code === 'TOO_MANY_WRITES') return new BadInputError(path, `would change more than ${maxUpdates} rows`);
+  if (code === 'ROW_TOO_LARGE') return new BytesExceededError('rowBytes', max);
+  if (code === replyTooLarge) return new BytesExceededError('mutationBytes', max);
+  if (code === 'TOO_MANY_WRITES') return new BadInputError(path, `would change more than ${maxSteps} rows`);
   if (code === 'NOT_AVAILABLE') return new NotAvailableError(rejection);
-  if (code !== 'INVALID_WRITE') return recordErrorOf(rejection, write);
-  return new BadInputError(path, refusalOf(rejection, write), inputErrorsOf(rejection, write));
+  // A batch ends at its first rejected step, whose place only the first problem has.
+  const errors = [rejection, ...others].map((each) =>
+    inputErrorOf(isComputed(write.origin) ? { ...each, place } : each, write),
+  );
+  if (code !== 'INVALID_WRITE') return recordErrorOf(rejection, write, errors);
+  return new BadInputError(path, refusalOf(rejection, write), errors);
 }
 
-/** The permissions to learn the id or the message of a rejection. A stored one can be about other rows than `writes`. */
+/** A stored rejection can be about a step that this attempt does not have. */
+const inputOf = ({ origin, steps, inputAt }: Write): InputAt =>
+  inputAt ??
+  ((place, field) => {
+    const path = steps[place]?.path ?? (isComputed(origin) ? origin.name : 'input');
+    return field === null ? path : `${path}.${field}`;
+  });
+
+/** The permissions to learn the id or the message of a rejection. A stored one can be about other rows than the steps. */
 function permissionsFor(
-  { code, field, message }: Rejection,
-  { operation, spaces }: RejectedWrite,
+  { code, field: names, message }: Rejection,
+  { origin, spaces }: RejectedWrite,
 ): readonly string[] {
-  const names = [field ?? []].flat();
-  const isComputed = operation === 'batch';
   // The id of another row, which has the values that were written.
   if (code.endsWith('_EXISTS') && names.length > 0)
     return spaces
       .filter((space) => code === `${space.names.code}_EXISTS`)
       .flatMap((space) => [
-        `${space.name}:read`,
+        readOf(space.name),
         ...privatePermissionsOf(space.fields.filter(({ name }) => names.includes(name))),
       ]);
   // The message of a trigger can have any value of the row. Other errors repeat the input.
-  if (!isComputed)
+  if (!isComputed(origin))
     return code === 'INVALID_WRITE' ? spaces.flatMap(({ fields }) => privatePermissionsOf(fields)) : [];
-  if (code === 'INVALID_WRITE' && message == null) return spaces.map(({ name }) => `${name}:read`);
+  if (code === 'INVALID_WRITE' && message == null) return spaces.map(({ name }) => readOf(name));
   // The function can have found the row by any field. A missing reference has the code of another space.
   const isAbout = (space: Space): boolean =>
     names.length > 0
@@ -74,13 +96,13 @@ function permissionsFor(
   return spaces
     .filter(isAbout)
     .flatMap(({ name, fields, referrers }) => [
-      `${name}:read`,
+      readOf(name),
       ...privatePermissionsOf([...fields, ...referrers.map((each) => each.field)]),
     ]);
 }
 
 const isReadable = (rejection: Rejection, write: RejectedWrite): boolean =>
-  permissionsFor(rejection, write).every((each) => write.permissions?.has(each) ?? true);
+  permissionsFor(rejection, write).every((each) => write.permissions.has(each));
 
 function refusalOf(rejection: Rejection, write: RejectedWrite): string {
   const { message, id } = rejection;
@@ -98,33 +120,25 @@ const conflicts = [
 ] as const;
 
 const fieldsOf = ({ field }: Rejection): readonly string[] =>
-  [field].flat().flatMap((name) => (typeof name === 'string' ? avoiding(camelCase(name), ['id']) : []));
+  field.map((name) => avoiding(camelCase(name), ['id']));
 
 function inputErrorOf(rejection: Rejection, write: RejectedWrite): InputError {
-  const place = Number(rejection['place'] ?? 0);
+  const [place, inputAt] = [rejection.place ?? 0, inputOf(write)];
   const conflict = conflicts.find(({ code }) => rejection.code.endsWith(code));
   if (conflict === undefined)
-    return { field: write.inputAt(place, null), code: 'INVALID', reason: refusalOf(rejection, write) };
+    return { field: inputAt(place, null), code: 'INVALID', reason: refusalOf(rejection, write) };
   const { code, reason } = conflict;
-  const row = write.writes[place];
-  const idField = row?.operation === 'add' ? row.space.key[0].graphqlName : 'id';
+  const step = write.steps[place];
+  const idField = step !== undefined && newRowOf(step) !== null ? step.space.key[0].graphqlName : 'id';
   const [name = code === 'CHANGED' ? 'expected' : idField, ...others] = fieldsOf(rejection);
   return {
-    field: write.inputAt(place, name),
+    field: inputAt(place, name),
     code,
     reason: others.length > 0 ? `${reason} for this ${others.join(' and ')}` : reason,
   };
 }
 
-/** Older nodes send no `others`. A batch ends at its first rejected write, whose place only the first has. */
-function inputErrorsOf(rejection: Rejection, write: RejectedWrite): readonly InputError[] {
-  const { others, place } = rejection;
-  return [rejection, ...(Array.isArray(others) ? others : [])].map((each) =>
-    inputErrorOf(write.operation === 'batch' ? { ...each, place } : each, write),
-  );
-}
-
-function recordErrorOf(rejection: Rejection, write: RejectedWrite): Error {
+function recordErrorOf(rejection: Rejection, write: RejectedWrite, errors: readonly InputError[]): Error {
   const { code, id } = rejection;
   const [end, message] = Object.entries(recordErrorMessages).find(([each]) => code.endsWith(each)) ?? [];
   if (end === undefined) return new Error(`records.write rejected a write: ${code}`);
@@ -138,6 +152,6 @@ function recordErrorOf(rejection: Rejection, write: RejectedWrite): Error {
     code,
     id: row,
     field: inputErrorOf(rejection, write).field,
-    errors: inputErrorsOf(rejection, write),
+    errors,
   });
 }

@@ -1,3 +1,4 @@
+import { asObject } from '../../json.js';
 import { filterKeysOf } from './filter-keys.js';
 import { filterLimits } from './parse-filter.js';
 import { findSpace, type Space } from '../model/space.js';
@@ -12,11 +13,11 @@ export function filterCostOf(given: unknown, root: Space, spaces: readonly Space
   function costInside(filter: unknown, space: Space): number {
     let sum = 0;
     for (const key of filterKeysOf(space)) {
-      const value: unknown = Object(filter)[key.name];
+      const value = asObject(filter)[key.name];
       if (value == null) continue;
       if (key.kind === 'relation') sum += relation + costOf(value, findSpace(key.space, spaces));
       else if (key.kind !== 'field' && key.kind !== 'id') sum += costOf(value, space);
-      else if (filter !== given) sum += lengthOf(Object(value).in) / valuesPerUnit;
+      else if (filter !== given) sum += lengthOf(asObject(value)['in']) / valuesPerUnit;
     }
     return sum;
   }

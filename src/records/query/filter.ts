@@ -28,6 +28,8 @@ interface Combinations {
 /** A filter as it is sent to the nodes: conditions by field name, and other filters. All keys must match. */
 export type RowFilter = Readonly<Record<string, Conditions>> & Combinations;
 
+export const everyRow: RowFilter = {};
+
 export const combined = (others: Combinations, fields: Record<string, Conditions> = {}): RowFilter =>
   Object.assign(fields, others);
 

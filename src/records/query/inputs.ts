@@ -1,5 +1,6 @@
 import { GraphQLID } from 'graphql';
 import { BadInputError, parseBoth, parseEach } from '../../errors.js';
+import { asObject } from '../../json.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { keyOfId, parseId } from '../model/ids.js';
 import {
@@ -12,32 +13,32 @@ import {
 } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { keyMakerOf, parseOperand, parseValue, toStoredIn } from '../model/values.js';
-import type { FieldValues, NewRow, RowRemoval, RowUpdate } from '../store/writer.js';
+import { maxSteps, type FieldValues, type Step } from './write.js';
 
 /** An input object: its fields are those of the declaration. */
 export type Input = Readonly<Record<string, unknown>>;
 
-// The rows are one transaction. A larger one would delay other requests.
-export const maxRowsPerRequest = 100;
-
-/** The valid values of a new row. An invalid one leaves a hole. */
-type PartialRow = StoredValue[];
+interface NewRow {
+  /** An invalid value leaves a hole. */
+  readonly values: StoredValue[];
+  readonly path: string;
+}
 
 /** `path` names the input in errors. @throws BadInputError with all errors, like the other functions here */
-export const parseNewRow = (space: Space, input: Input, path: string): NewRow =>
+export const parseNewRow = (space: Space, input: Input, path: string): Step<'add'> =>
   fillRow(space, input, { values: [], path });
 
-function fillRow(space: Space, input: Input, row: { values: PartialRow; path: string }): NewRow {
+function fillRow(space: Space, input: Input, { values, path }: NewRow): Step<'add'> {
   parseEach(space.fields, (field, index) => {
     const value = field === space.bucketField ? null : (input[field.graphqlName] ?? null);
     // The node chooses the id and the bucket, and stores the default.
     const isOmitted = value === null && !isRequired(space, field);
-    row.values[index] = isOmitted ? null : parseValue(value, field, `${row.path}.${field.graphqlName}`);
+    values[index] = isOmitted ? null : parseValue(value, field, `${path}.${field.graphqlName}`);
   });
-  return row;
+  return { kind: 'add', space, path, values };
 }
 
-export function parseNewRows(space: Space, inputs: unknown, path: string): readonly NewRow[] {
+export function parseNewRows(space: Space, inputs: unknown, path: string): readonly Step<'add'>[] {
   const rows = itemsOf(space, inputs, path).map((item) => ({ ...item, values: [] }));
   return parseBoth(
     () => parseEach(rows, (row) => fillRow(space, row.input, row)),
@@ -47,9 +48,9 @@ export function parseNewRows(space: Space, inputs: unknown, path: string): reado
 
 function itemsOf({ names }: Space, inputs: unknown, path: string): readonly { input: Input; path: string }[] {
   const list = Array.isArray(inputs) ? inputs : [];
-  if (list.length === 0 || list.length > maxRowsPerRequest)
-    throw new BadInputError(path, `must hold 1 to ${maxRowsPerRequest} ${names.many}, not ${list.length}`);
-  return list.map((input, index) => ({ input: Object(input), path: `${path}[${index}]` }));
+  if (list.length === 0 || list.length > maxSteps)
+    throw new BadInputError(path, `must hold 1 to ${maxSteps} ${names.many}, not ${list.length}`);
+  return list.map((input, index) => ({ input: asObject(input), path: `${path}[${index}]` }));
 }
 
 /** Rejects duplicates within a request. The node's error would name a row that was rolled back. */
@@ -77,28 +78,28 @@ const duplicate = (field: string, other: string): BadInputError =>
 
 const idIn = (space: Space, { id }: Input, path: string) => parseId(space, String(id), `${path}.id`);
 
-export function parseRemoval(space: Space, input: Input, path: string): RowRemoval {
+export function parseRemoval(space: Space, input: Input, path: string): Step<'remove'> {
   const [id, expected] = parseBoth(
     () => idIn(space, input, path),
     () => parseExpected(space, input['expected'], path),
   );
-  return { id, expected };
+  return { kind: 'remove', space, path, id, expected };
 }
 
-export function parseUpdate(space: Space, input: Input, path: string): RowUpdate {
+export function parseUpdate(space: Space, input: Input, path: string): Step<'update'> {
   const [{ id, expected }, changes] = parseBoth(
     () => parseRemoval(space, input, path),
     () => parseChanges(space, input, path),
   );
-  return { id, changes, expected };
+  return { kind: 'update', space, path, id, changes, expected };
 }
 
 /** The items of a mutation that updates or removes rows: each row once. */
-export function parseItems<T>(
+export function parseItems(
   space: Space,
   inputs: unknown,
-  parse: (input: Input, path: string) => T,
-): readonly T[] {
+  parse: (space: Space, input: Input, path: string) => Step,
+): readonly Step[] {
   const paths = new Map<string | number, string>();
   const assertFirst = (input: Input, path: string): void => {
     const key = keyOfId(space, idIn(space, input, path));
@@ -111,7 +112,7 @@ export function parseItems<T>(
     ({ input, path }) =>
       parseBoth(
         () => assertFirst(input, path),
-        () => parse(input, path),
+        () => parse(space, input, path),
       )[1],
   );
 }
@@ -130,7 +131,7 @@ export function parseChanges(space: Space, input: Input, path = 'input'): FieldV
 
 /** Limits are not checked: a stored value can be older than its limit. */
 export function parseExpected(space: Space, given: unknown, path = 'input'): FieldValues {
-  return valuesIn(space, Object(given ?? {}), (value, field) => {
+  return valuesIn(space, asObject(given), (value, field) => {
     // Null is ignored for a field that is not nullable.
     if (value === null) return field.isNullable ? null : undefined;
     const isIdText = !field.isSerial && fieldTypeOf(field).scalar === GraphQLID;

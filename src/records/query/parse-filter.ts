@@ -1,8 +1,17 @@
 import { GraphQLInt } from 'graphql';
 import { BadInputError } from '../../errors.js';
+import { asObject } from '../../json.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { filterKeysOf, idFieldOf, type FilterKey, type RelationKey } from './filter-keys.js';
-import { allOf, combined, hasRanges, namedOperators, type Conditions, type RowFilter } from './filter.js';
+import {
+  allOf,
+  combined,
+  everyRow,
+  hasRanges,
+  namedOperators,
+  type Conditions,
+  type RowFilter,
+} from './filter.js';
 import { formatId, splitId } from '../model/ids.js';
 import { maxListLength } from '../values/operators.js';
 import { findSpace, type Space, type SpaceField } from '../model/space.js';
@@ -29,8 +38,6 @@ interface Place {
   readonly counts: { filters: number; values: number; excessLength: number };
 }
 
-const everyRow: RowFilter = {};
-
 /**
  * Converts the argument `filter` for the nodes. `spaces` are those that relations lead to; null for a subscription.
  * @throws BadInputError for a filter beyond the limits, or an operand that the type of its field cannot have
@@ -43,12 +50,12 @@ export function parseFilter(
   if (given == null) return everyRow;
   const counts = { filters: 0, values: 0, excessLength: 0 };
   return (
-    parseKeys(Object(given), { space, spaces, path: 'filter', depth: 0, relations: 0, counts }) ?? everyRow
+    parseKeys(asObject(given), { space, spaces, path: 'filter', depth: 0, relations: 0, counts }) ?? everyRow
   );
 }
 
 const hasOperand = (conditions: unknown): boolean =>
-  Object.values(Object(conditions)).some((operand) => operand != null);
+  Object.values(asObject(conditions)).some((operand) => operand != null);
 
 /** Null if a nested filter has only empty inputs: then the `not`, the relation or the part of `or` around it is ignored too. */
 function parseKeys(given: Given, outer: Place): RowFilter | null {
@@ -58,7 +65,7 @@ function parseKeys(given: Given, outer: Place): RowFilter | null {
     const value = given[key.name];
     if (value == null) continue;
     const place = { ...outer, path: `${outer.path}.${key.name}` };
-    if (key.kind === 'field') fields[key.field.name] = parseConditions(Object(value), key.field, place);
+    if (key.kind === 'field') fields[key.field.name] = parseConditions(asObject(value), key.field, place);
     else others.push(parseOther(value, key, place));
   }
   const used = others.filter((other) => other !== null);
@@ -74,7 +81,7 @@ function parseOther(
   place: Place,
 ): RowFilter | null {
   if (key.kind === 'relation') return parseRelation(given, key, place);
-  if (key.kind === 'id') return hasOperand(given) ? parseIds(Object(given), place) : null;
+  if (key.kind === 'id') return hasOperand(given) ? parseIds(asObject(given), place) : null;
   if (key.kind === 'not') {
     const $not = parseNested(given, place);
     return $not && combined({ $not });
@@ -91,7 +98,7 @@ function parseNested(given: unknown, place: Place): RowFilter | null {
   if (place.depth === filterLimits.depth)
     throw new BadInputError(place.path, `must be nested ${filterLimits.depth} levels deep at most`);
   count('filters', 1, place);
-  return parseKeys(Object(given), { ...place, depth: place.depth + 1 });
+  return parseKeys(asObject(given), { ...place, depth: place.depth + 1 });
 }
 
 function count(name: 'filters' | 'values', amount: number, { counts }: Place): void {

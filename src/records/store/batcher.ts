@@ -1,17 +1,8 @@
-import type { CancelSignal, ReplicaSetObserver } from '../../replicaset/replica-set.js';
+import type { ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { joinWave } from '../../waves.js';
+import type { ReadCall } from '../protocol/reads.js';
 import { keyOfReadMode, type ReadMode } from '../query/read-mode.js';
-
-/** The operation that a read belongs to. All reads of one operation share this object. */
-export interface Operation {
-  readonly deadlineAt: number;
-  /** Aborted when the client has disconnected. */
-  readonly signal?: CancelSignal | null;
-}
-
-export interface ReadCall extends Operation {
-  readonly mode: ReadMode;
-}
+import type { Operation } from './operation.js';
 
 /** A read that waits for its batch. Equal reads of several operations share one. */
 export interface PendingRead<T, R> {

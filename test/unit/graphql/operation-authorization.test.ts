@@ -1,17 +1,17 @@
 import { getOperationAST, parse } from 'graphql';
 import { describe, expect, test } from 'vitest';
-import { fieldPermissionsOf } from '../../../src/auth/field-permissions.js';
+import { clusterPermissionsOf } from '../../../src/auth/field-permissions.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import {
   createMaxRequiredPermissions,
   createOperationAuthorizer,
 } from '../../../src/graphql/authorization/operation-authorization.js';
-import { validateFieldPermissions } from '../../../src/graphql/authorization/permission-table.js';
+import { fieldPermissionsOf } from '../../../src/graphql/authorization/permission-table.js';
 import { identityWith } from '../../support/identities.js';
 import { declare, spaces } from '../../support/spaces.js';
 
 const schema = buildGatewaySchema(spaces, []);
-const validated = validateFieldPermissions(fieldPermissionsOf(spaces), schema);
+const validated = fieldPermissionsOf(schema, clusterPermissionsOf(spaces));
 const maxRequiredPermissions = createMaxRequiredPermissions(schema, validated);
 const authorize = createOperationAuthorizer(schema, validated);
 
@@ -59,7 +59,7 @@ test('a filter in a variable needs the permission of a private field three space
     customers: { fields: [id, { name: 'debt', type: 'unsigned', permission: 'debts:read' }] },
   });
   const chainSchema = buildGatewaySchema(chain, []);
-  const permissions = validateFieldPermissions(fieldPermissionsOf(chain), chainSchema);
+  const permissions = fieldPermissionsOf(chainSchema, clusterPermissionsOf(chain));
   const asked = {
     ...operationIn('query ($f: LineFilter) { lines(filter: $f) { totalCount } }'),
     variables: { f: { order: { customer: { debt: { gt: 0 } } } } },
@@ -103,9 +103,10 @@ describe('a permission is needed through every path', () => {
     },
   });
   const all = ['teams:read', 'users:read', 'funds:read', 'links:read'];
+  const relatedSchema = buildGatewaySchema(related, []);
   const check = createOperationAuthorizer(
-    buildGatewaySchema(related, []),
-    new Map(Object.entries(fieldPermissionsOf(related))),
+    relatedSchema,
+    fieldPermissionsOf(relatedSchema, clusterPermissionsOf(related)),
   );
 
   test.each([

@@ -1,10 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
-import {
-  Batcher,
-  type Operation,
-  type ReadCall,
-  type PendingRead,
-} from '../../../src/records/store/batcher.js';
+import type { ReadCall } from '../../../src/records/protocol/reads.js';
+import { Batcher, type PendingRead } from '../../../src/records/store/batcher.js';
+import type { Operation } from '../../../src/records/store/operation.js';
 import type { ReadMode } from '../../../src/records/query/read-mode.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';

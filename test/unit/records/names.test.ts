@@ -1,9 +1,11 @@
 import { isObjectType } from 'graphql';
 import { expect, test } from 'vitest';
-import { fieldPermissionsOf } from '../../../src/auth/field-permissions.js';
+import { clusterPermissionsOf } from '../../../src/auth/field-permissions.js';
+import { fieldPermissionsOf } from '../../../src/graphql/authorization/permission-table.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
-import { builtInNames, graphqlNamesOf, namesOf, singularOf } from '../../../src/records/model/names.js';
+import { builtInNames, graphqlNamesOf, namesOf } from '../../../src/records/model/names.js';
+import { singularOf } from '../../../src/records/model/plurals.js';
 import { typeNames } from '../../../src/records/values/field-types.js';
 import { likeVersion0_3, singulars } from '../../support/plurals.js';
 import { declare } from '../../support/spaces.js';
@@ -23,8 +25,6 @@ test('the names of a space come from its name and its singular', () => {
   expect(namesOf({ plural: 'office_rooms', singular: 'office_room' })).toEqual({
     changed: 'officeRoomChanged',
     changedRow: 'officeRoom',
-    updateMany: 'updateOfficeRooms',
-    removeMany: 'removeOfficeRooms',
     one: 'officeRoom',
     many: 'officeRooms',
     type: 'OfficeRoom',
@@ -94,12 +94,13 @@ test.each([
   ['layouts', 'topologies', 'Topologies'],
 ])('the query topologies gives way to the space %s with the singular %s', (name, singular, type) => {
   const spaces = declare({ [name]: { singular, fields } });
-  const queries = buildGatewaySchema(spaces, []).getQueryType()?.getFields() ?? {};
+  const schema = buildGatewaySchema(spaces, []);
+  const queries = schema.getQueryType()?.getFields() ?? {};
   expect([queries['topologies']?.type, queries['topologies_']?.type].map(String)).toEqual([
     type,
     '[Topology!]!',
   ]);
-  expect(fieldPermissionsOf(spaces)).toMatchObject({
+  expect(Object.fromEntries(fieldPermissionsOf(schema, clusterPermissionsOf(spaces)))).toMatchObject({
     'Query.topologies': [`${name}:read`],
     'Query.topologies_': ['cluster:read'],
   });

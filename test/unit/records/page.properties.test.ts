@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/api/page.js';
-import { RecordReader } from '../../../src/records/store/reader.js';
 import { compareValues, FakeRecords, type Row } from '../../support/fake-records.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';
 import { leaderMode } from '../../support/read-modes.js';
+import { storesOn } from '../../support/store.js';
 import { spaceWith } from './declared.js';
 
 /*
@@ -96,9 +96,9 @@ function readerOf(all: readonly Row[], examinedPerCall = 500) {
   const clock = new ManualClock();
   const records = new FakeRecords([things], { things: all });
   records.examinedPerCall = examinedPerCall;
-  const reader = new RecordReader(new FakeReplicaSet(clock, records), clock);
+  const open = storesOn(new FakeReplicaSet(clock, records), clock);
   return (args: PageArgs) =>
-    readPage(parsePageRequest(things, args), reader, leaderMode, { deadlineAt: clock.now() + 1 });
+    readPage(parsePageRequest(things, args), open({ deadlineAt: clock.now() + 1 }), leaderMode);
 }
 
 const pageSize = fc.integer({ min: 1, max: 7 });

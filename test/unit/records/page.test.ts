@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/api/page.js';
-import { RecordReader } from '../../../src/records/store/reader.js';
 import { FakeRecords } from '../../support/fake-records.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';
 import { leaderMode } from '../../support/read-modes.js';
+import { storesOn } from '../../support/store.js';
 import { spaceWith } from './declared.js';
 
 /* That pages have the right rows is proved in page.properties.test.ts. */
@@ -22,11 +22,11 @@ beforeEach(() => {
   const clock = new ManualClock();
   const rows = Array.from({ length: 30 }, (_, index) => [index + 1, 'x', (index % 3) + 1] as const);
   replicaSet = new FakeReplicaSet(clock, new FakeRecords([things], { things: rows }));
-  const reader = new RecordReader(replicaSet, clock);
+  const open = storesOn(replicaSet, clock);
   read = (args, id) => {
     const reference = id === undefined || boxId === undefined ? null : { field: boxId, id };
     const request = parsePageRequest(things, args, { refersTo: reference });
-    return readPage(request, reader, leaderMode, { deadlineAt: clock.now() + 1000 });
+    return readPage(request, open({ deadlineAt: clock.now() + 1000 }), leaderMode);
   };
 });
 

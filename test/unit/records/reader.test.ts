@@ -1,13 +1,16 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ScanTooLongError, ScanUnfinishedError } from '../../../src/records/model/errors.js';
 import type { RowFilter } from '../../../src/records/query/filter.js';
-import { RecordReader, type Scan } from '../../../src/records/store/reader.js';
+import type { Scan } from '../../../src/records/protocol/reads.js';
+import { firstRows, rowById, type Read } from '../../../src/records/query/read.js';
+import type { Store } from '../../../src/records/store/store.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeRecords } from '../../support/fake-records.js';
 import { FakeReplicaSet } from '../../support/fake-replica-set.js';
 import { ManualClock } from '../../support/manual-clock.js';
 import { leaderMode, nodeMode, replicaMode } from '../../support/read-modes.js';
+import { storesOn } from '../../support/store.js';
 import { spaceWith } from './declared.js';
 
 const things = spaceWith(
@@ -17,32 +20,26 @@ const things = spaceWith(
   { name: 'price', type: 'decimal', default: 1.5 },
 );
 const rows = Array.from({ length: 50 }, (_, index) => [index + 1, (index + 1) % 5] as const);
-const byId: Scan = {
-  space: 'things',
-  order: 'id',
-  descending: false,
-  after: null,
-  before: null,
-  limit: 10,
-  filter: {},
-};
+const byId = firstRows({ space: things, filter: {}, mode: leaderMode }, 10);
 const linearizableMode = { ...leaderMode, assurance: 'linearizable' } as const;
 const none: RowFilter = { size: { gt: 4 } };
 
 let clock: ManualClock;
 let replicaSet: FakeReplicaSet;
-let reader: RecordReader;
+let store: Store;
 let operation: { readonly deadlineAt: number };
 
 beforeEach(() => {
   clock = new ManualClock();
   replicaSet = new FakeReplicaSet(clock, new FakeRecords([things], { things: rows }));
-  reader = new RecordReader(replicaSet, clock);
   operation = { deadlineAt: clock.now() + 1000 };
+  store = storesOn(replicaSet, clock)({ ...operation });
 });
 
-const scan = (changes: Partial<Scan> = {}, mode = leaderMode) =>
-  reader.scan(things, { ...byId, ...changes }, mode, operation);
+const scan = (changes: Partial<Read<'page'>> = {}, mode = leaderMode) =>
+  store.read({ ...byId, ...changes, mode });
+const countOf = (filter: RowFilter, mode = leaderMode) =>
+  store.read({ kind: 'count', space: things, filter, mode });
 const idsOf = async (scanning: ReturnType<typeof scan>) => (await scanning).rows.map(({ id }) => id);
 
 /** Every call of the reader gets these replies, in turn; the last one for ever. */
@@ -54,10 +51,16 @@ function respondWith(...replies: readonly Reply[]): void {
 describe('rows by id', () => {
   test('are read 500 at a time; null for those that do not exist', async () => {
     const ids = Array.from({ length: 1001 }, (_, index) => 1001 - index);
-    const found = await Promise.all(ids.map((id) => reader.find(things, id, leaderMode, operation)));
+    const found = await Promise.all(ids.map((id) => store.read(rowById(things, id, leaderMode))));
     expect(found.map((row) => row?.id)).toEqual(ids.map((id) => (id <= 50 ? id : undefined)));
     const asked = replicaSet.calls.map(({ argument }) => Object(argument).ids.length);
     expect(asked).toEqual([500, 500, 1]);
+  });
+
+  test('are null if they do not match the filter of their read', async () => {
+    const find = (id: number) =>
+      store.read({ ...rowById(things, id, leaderMode), filter: { size: { eq: 2 } } });
+    expect(await Promise.all([2, 3, 52].map(find))).toMatchObject([{ id: 2 }, null, null]);
   });
 
   test('have each field by its name in GraphQL, from nodes with fewer or more fields, too', async () => {
@@ -68,7 +71,7 @@ describe('rows by id', () => {
         [8, 3, 10n ** 17n, 'blue', '2', 'new'],
       ],
     });
-    const found = await Promise.all([7, 8].map((id) => reader.find(things, id, leaderMode, operation)));
+    const found = await Promise.all([7, 8].map((id) => store.read(rowById(things, id, leaderMode))));
     expect(found).toMatchObject([
       { id: 7, size: 3, weight: null, colour: 'red', price: '1.5' },
       // GraphQL's Float takes no bigint.
@@ -86,9 +89,7 @@ describe('rows that are too large for one reply', () => {
     const call = records.call.bind(records);
     records.call = (fn, argument, now) =>
       Object(argument).ids.length > 2 ? tooLarge : call(fn, argument, now);
-    const found = await Promise.all(
-      [1, 2, 3, 4, 5].map((id) => reader.find(things, id, leaderMode, operation)),
-    );
+    const found = await Promise.all([1, 2, 3, 4, 5].map((id) => store.read(rowById(things, id, leaderMode))));
     expect(found.map((row) => row?.id)).toEqual([1, 2, 3, 4, 5]);
   });
 
@@ -108,7 +109,7 @@ describe('rows that are too large for one reply', () => {
     const max = 32 * 2 ** 20;
     await scan();
     await expect(scan()).rejects.toMatchObject(limited('responseBytes', max));
-    await reader.scan(things, byId, leaderMode, { ...operation });
+    await store.during({ ...operation }).read(byId);
   });
 });
 
@@ -142,8 +143,7 @@ describe('a list', () => {
     };
     const long = scan({ filter: none });
     await scan({ limit: 1 });
-    // The third call continues the other one.
-    expect(replicaSet.calls).toHaveLength(3);
+    expect(replicaSet.calls).toHaveLength(2);
     await long;
     expect(replicaSet.calls.length).toBeGreaterThan(10);
   });
@@ -154,7 +154,7 @@ describe('a list', () => {
       answeredBy: null,
       position: null,
     });
-    expect(await reader.count(things, { size: { in: [] } }, leaderMode, operation)).toBe(0);
+    expect(await countOf({ size: { in: [] } })).toBe(0);
     expect(replicaSet.calls).toEqual([]);
   });
 
@@ -172,9 +172,18 @@ describe('a list', () => {
   });
 });
 
+test('a list that an older node refuses fails no list that is read together with it', async () => {
+  replicaSet.beforeCall = () => {
+    if (JSON.stringify(replicaSet.calls.at(-1)?.argument).includes('gt'))
+      throw new NodeOutdatedError('instance001');
+  };
+  const results = await Promise.allSettled([scan({ filter: none }), scan()]);
+  expect(results).toMatchObject([{ reason: expect.any(NodeOutdatedError) }, { status: 'fulfilled' }]);
+});
+
 test('a count is the sum of its parts', async () => {
   replicaSet.records.examinedPerCall = 7;
-  expect(await reader.count(things, { size: { eq: 0 } }, leaderMode, operation)).toBe(10);
+  expect(await countOf({ size: { eq: 0 } })).toBe(10);
   expect(replicaSet.calls).toHaveLength(8);
 });
 
@@ -184,7 +193,7 @@ describe('linearizable lists and counts', () => {
       JSON.stringify(argument).includes('gt')
         ? { status: 'rejected', code: 'TOO_MANY_EXAMINED', max: 50 }
         : { status: 'ok', pages: [{ rows: [] }] };
-    const count = reader.count(things, none, linearizableMode, operation);
+    const count = countOf(none, linearizableMode);
     const lists = [scan({ filter: none }, linearizableMode), scan({ limit: 1 }, linearizableMode)];
     const [tooLong, list, counted] = await Promise.allSettled([...lists, count]);
     expect(list).toMatchObject({ status: 'fulfilled', value: { answeredBy: 'instance001' } });
@@ -196,7 +205,7 @@ describe('linearizable lists and counts', () => {
   test('fail if they come in parts: these are of several moments, and from an older node', async () => {
     replicaSet.records.examinedPerCall = 3;
     await expect(scan({ filter: none }, linearizableMode)).rejects.toThrow(NodeOutdatedError);
-    await expect(reader.count(things, none, linearizableMode, operation)).rejects.toThrow(NodeOutdatedError);
+    await expect(countOf(none, linearizableMode)).rejects.toThrow(NodeOutdatedError);
     expect(replicaSet.calls).toHaveLength(2);
   });
 });
@@ -211,9 +220,9 @@ describe('each read sends its consistency and bookmark', () => {
     [{ ...replicaMode, bookmark }, sent],
     [{ ...nodeMode('instance002'), bookmark }, sent],
   ])('%j', async (mode, options) => {
-    await reader.find(things, 1, mode, operation);
+    await store.read(rowById(things, 1, mode));
     await scan({}, mode);
-    await reader.count(things, {}, mode, operation);
+    await countOf({}, mode);
     const expected = { target: mode.target, ...operation, options };
     expect(replicaSet.calls).toMatchObject([
       { fn: 'records.get', ...expected },
@@ -244,7 +253,7 @@ test.each<[string, Reply]>([
 
 test.each([
   ['list', (filter: RowFilter) => scan({ filter })],
-  ['count', (filter: RowFilter) => reader.count(things, filter, leaderMode, operation)],
+  ['count', (filter: RowFilter) => countOf(filter, leaderMode)],
 ])('a %s passes on the rest of its budget, until the node refuses it', async (_name, read) => {
   const parts = [
     { rows: [], count: 0, scanned_to: [5], examined: 500 },

@@ -5,8 +5,9 @@ import {
   IdsExhaustedError,
   RecordError,
 } from '../../../src/records/model/errors.js';
-import { findSpace } from '../../../src/records/model/space.js';
-import { RecordWriter, type NewRow } from '../../../src/records/store/writer.js';
+import { findSpace, type Space } from '../../../src/records/model/space.js';
+import type { FieldValues, Origin, Step } from '../../../src/records/query/write.js';
+import { Writer } from '../../../src/records/store/writer.js';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeRecords } from '../../support/fake-records.js';
@@ -30,7 +31,7 @@ const desks = findSpace('desks', spaces);
 
 let clock: ManualClock;
 let replicaSet: FakeReplicaSet;
-let writer: RecordWriter;
+let writer: Writer;
 
 beforeEach(() => {
   clock = new ManualClock();
@@ -42,24 +43,36 @@ beforeEach(() => {
     desks: [[7, 1, null]],
   });
   replicaSet = new FakeReplicaSet(clock, records);
-  writer = new RecordWriter(replicaSet, clock);
+  writer = new Writer(replicaSet, clock, null);
 });
 
 const callWith = (idempotencyKey: string, repeatableBy: string | null = null) => ({
   idempotencyKey,
   repeatableBy,
-  deadlineAt: clock.now() + 1500,
+  permissions: { has: () => true },
+  operation: { deadlineAt: clock.now() + 1500 },
 });
-const newRows = (...values: readonly NewRow['values'][]): readonly NewRow[] =>
-  values.map((each, index) => ({ values: each, path: `input.rows[${index}]` }));
+const writeOf = (origin: Origin, space: Space, steps: readonly Step[]) => ({
+  origin,
+  spaces: [space],
+  steps,
+});
+const add = (space: Space, ...rows: readonly Step<'add'>['values'][]) =>
+  writeOf(
+    { kind: 'list' },
+    space,
+    rows.map((values, index) => ({ kind: 'add', space, path: `input.rows[${index}]`, values })),
+  );
+const update = (space: Space, row: { id: number; changes: FieldValues; expected: FieldValues }) =>
+  writeOf({ kind: 'row' }, space, [{ kind: 'update', space, path: 'input', ...row }]);
+const remove = (space: Space, value: number) =>
+  writeOf({ kind: 'row' }, space, [{ kind: 'remove', space, path: 'input', id: value, expected: {} }]);
 /** Every write gets this reply. */
 const respondWith = (reply: Reply) => (replicaSet.records.call = () => reply);
 
-const byId = (value: number) => ({ id: value, expected: {} });
-
 test('a write carries its key, and its deadline as wall-clock time for older nodes', async () => {
   // Without the last fields if they have no value: an older node does not know them.
-  await writer.add(desks, newRows([null, 1, null], [9, 2, 'red']), callWith('abc', 'ada'));
+  await writer.write(add(desks, [null, 1, null], [9, 2, 'red']), callWith('abc', 'ada'));
   expect(replicaSet.writes[0]).toMatchObject({
     fn: 'records.write',
     argument: {
@@ -79,34 +92,37 @@ test('a write carries its key, and its deadline as wall-clock time for older nod
 });
 
 test('results are rows: as added, as changed, as removed', async () => {
-  const { result: added } = await writer.add(rooms, newRows([9, 'Green'], [8, 'Pink']), callWith('a'));
+  const { rows: added } = await writer.write(add(rooms, [9, 'Green'], [8, 'Pink']), callWith('a'));
   expect(added).toMatchObject([
     { id: 9, roomTitle: 'Green' },
     { id: 8, roomTitle: 'Pink' },
   ]);
-  const update = { id: 7, changes: { colour: 'red' }, expected: { colour: null } };
-  const { result: changed } = await writer.update(desks, update, callWith('b'));
-  expect(changed).toMatchObject({ id: 7, officeRoomId: 1, colour: 'red' });
-  expect((await writer.remove(desks, byId(7), callWith('c'))).result).toMatchObject({ id: 7, colour: 'red' });
-  const repaint = [8, 9].map((room) => ({ id: room, changes: { room_title: `Room ${room}` }, expected: {} }));
-  const { result: all } = await writer.updateAll(rooms, repaint, {
-    ...callWith('d'),
-    mutation: 'number',
-    args: {},
-  });
+  const paint = { id: 7, changes: { colour: 'red' }, expected: { colour: null } };
+  const { rows: changed } = await writer.write(update(desks, paint), callWith('b'));
+  expect(changed).toMatchObject([{ id: 7, officeRoomId: 1, colour: 'red' }]);
+  expect((await writer.write(remove(desks, 7), callWith('c'))).rows).toMatchObject([
+    { id: 7, colour: 'red' },
+  ]);
+  const steps = [8, 9].flatMap(
+    (room) => update(rooms, { id: room, changes: { room_title: `Room ${room}` }, expected: {} }).steps,
+  );
+  const { rows: all } = await writer.write(
+    writeOf({ kind: 'resolver', name: 'number', args: {} }, rooms, steps),
+    callWith('d'),
+  );
   expect(all).toMatchObject([{ roomTitle: 'Room 8' }, { roomTitle: 'Room 9' }]);
 });
 
 test('a repetition gets the first result and its bookmark; with the key of another request it is rejected', async () => {
   const appliedAt = clock.date().getTime();
-  const first = await writer.remove(desks, byId(7), callWith('abc', 'ada'));
+  const first = await writer.write(remove(desks, 7), callWith('abc', 'ada'));
   expect(decodeBookmark(first.bookmark, '')).toEqual({ requestId: 'abc', appliedAt });
   clock.advance(500);
-  expect(await writer.remove(desks, byId(7), callWith('abc', 'ada'))).toEqual(first);
-  await expect(writer.remove(desks, byId(8), callWith('abc', 'ada'))).rejects.toThrow(
+  expect(await writer.write(remove(desks, 7), callWith('abc', 'ada'))).toEqual(first);
+  await expect(writer.write(remove(desks, 8), callWith('abc', 'ada'))).rejects.toThrow(
     IdempotencyKeyReusedError,
   );
-  await expect(writer.remove(desks, byId(7), callWith('abc', 'bob'))).rejects.toThrow(
+  await expect(writer.write(remove(desks, 7), callWith('abc', 'bob'))).rejects.toThrow(
     IdempotencyKeyReusedError,
   );
 });
@@ -115,7 +131,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
   test.each<[string, () => Promise<unknown>, Partial<RecordError>]>([
     [
       'an id that is taken',
-      () => writer.add(rooms, newRows([3, 'Green'], [2, 'Pink']), callWith('a')),
+      () => writer.write(add(rooms, [3, 'Green'], [2, 'Pink']), callWith('a')),
       {
         code: 'OFFICE_ROOM_EXISTS',
         id: '2',
@@ -125,7 +141,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
     ],
     [
       'a unique value that another row has',
-      () => writer.add(rooms, newRows([3, 'Blue']), callWith('a')),
+      () => writer.write(add(rooms, [3, 'Blue']), callWith('a')),
       {
         code: 'OFFICE_ROOM_EXISTS',
         id: '1',
@@ -135,7 +151,8 @@ describe('a rejection has its code, the id of the row, and the path of the input
     ],
     [
       'a reference to nothing',
-      () => writer.update(desks, { id: 7, changes: { office_room_id: 5 }, expected: {} }, callWith('a')),
+      () =>
+        writer.write(update(desks, { id: 7, changes: { office_room_id: 5 }, expected: {} }), callWith('a')),
       {
         code: 'OFFICE_ROOM_NOT_FOUND',
         id: '5',
@@ -145,17 +162,17 @@ describe('a rejection has its code, the id of the row, and the path of the input
     ],
     [
       'a row that does not exist',
-      () => writer.remove(desks, byId(8), callWith('a')),
+      () => writer.write(remove(desks, 8), callWith('a')),
       { code: 'DESK_NOT_FOUND', id: '8', field: 'input.id' },
     ],
     [
       'a row that is not as expected',
-      () => writer.update(desks, { id: 7, changes: {}, expected: { colour: 'red' } }, callWith('a')),
+      () => writer.write(update(desks, { id: 7, changes: {}, expected: { colour: 'red' } }), callWith('a')),
       { code: 'DESK_CHANGED', id: '7', field: 'input.expected' },
     ],
     [
       'a row that others refer to',
-      () => writer.remove(rooms, byId(1), callWith('a')),
+      () => writer.write(remove(rooms, 1), callWith('a')),
       { code: 'OFFICE_ROOM_IN_USE', id: '1', field: 'input.id' },
     ],
   ])('%s', async (_name, write, expected) => {
@@ -165,7 +182,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
 
 test('a cluster without ids left is an error of its own', async () => {
   respondWith({ status: 'rejected', code: 'IDS_EXHAUSTED' });
-  await expect(writer.add(rooms, newRows([null, 'Green']), callWith('a'))).rejects.toThrow(IdsExhaustedError);
+  await expect(writer.write(add(rooms, [null, 'Green']), callWith('a'))).rejects.toThrow(IdsExhaustedError);
 });
 
 test('an unknown outcome names the key to repeat the mutation with; other failures are those of the replica set', async () => {
@@ -178,12 +195,12 @@ test('an unknown outcome names the key to repeat the mutation with; other failur
   });
   const failures: Error[] = [unknown, unavailable];
   replicaSet.beforeCall = () => Promise.reject(failures.shift());
-  await expect(writer.remove(desks, byId(7), callWith('abc'))).rejects.toMatchObject({
+  await expect(writer.write(remove(desks, 7), callWith('abc'))).rejects.toMatchObject({
     name: 'MutationOutcomeUnknownError',
     idempotencyKey: 'abc',
     cause: unknown,
   });
-  await expect(writer.remove(desks, byId(7), callWith('abc'))).rejects.toBe(unavailable);
+  await expect(writer.write(remove(desks, 7), callWith('abc'))).rejects.toBe(unavailable);
 });
 
 test.each<[string, Reply]>([
@@ -192,7 +209,7 @@ test.each<[string, Reply]>([
   ['with an unknown rejection', { status: 'rejected', code: 'LATER' }],
 ])('a reply %s is an error', async (_name, reply) => {
   respondWith(reply);
-  await expect(writer.remove(desks, byId(7), callWith('a'))).rejects.toThrow(
-    /Not one row|without its place|LATER/,
+  await expect(writer.write(remove(desks, 7), callWith('a'))).rejects.toThrow(
+    /one row for each|valid applied_at|LATER/,
   );
 });

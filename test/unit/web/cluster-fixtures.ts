@@ -1,4 +1,9 @@
-import type { Change, NodeState, StreamState, TopologyState } from '../../../web/console/api/operations.js';
+import type {
+  Change,
+  NodeState,
+  StreamState,
+  TopologyState,
+} from '../../../web/console/graphql/operations.js';
 
 /** Data as the gateway sends it. Times are in seconds after 2030-01-01T12:00:00Z. */
 

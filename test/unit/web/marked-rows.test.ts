@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Page } from '../../../web/console/api/records.js';
+import type { Page } from '../../../web/console/graphql/records.js';
 import { expireMarks, type MarkedRow, markRows } from '../../../web/console/state/marked-rows.js';
 
 /** Three rows of a list that has a row for each letter. */

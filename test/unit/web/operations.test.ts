@@ -2,7 +2,7 @@ import { parse, validate } from 'graphql';
 import { expect, expectTypeOf, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import type { TopologySnapshot } from '../../../src/leadership/leadership.type.js';
-import * as operations from '../../../web/console/api/operations.js';
+import * as operations from '../../../web/console/graphql/operations.js';
 
 test('the operations of the console are valid for the schema', () => {
   const schema = buildGatewaySchema([]);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { problemWithText } from '../../../src/records/values/texts.js';
-import type { Row } from '../../../web/console/api/records.js';
-import { ApiError } from '../../../web/console/api/response.js';
+import type { Row } from '../../../web/console/graphql/records.js';
+import { ApiError } from '../../../web/console/graphql/response.js';
 import {
   type Edits,
   inputsOf,

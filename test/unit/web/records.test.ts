@@ -7,7 +7,7 @@ import {
   rowOperation,
   searchOperation,
   writeOperation,
-} from '../../../web/console/api/records.js';
+} from '../../../web/console/graphql/records.js';
 import { invalidInputOf, parseForm } from '../../../web/console/state/record-form.js';
 import { describeWithout, personSpace, schema } from './console-spaces.js';
 

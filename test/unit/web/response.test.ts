@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ApiError, type GraphQLResponse, readResponse } from '../../../web/console/api/response.js';
+import { ApiError, type GraphQLResponse, readResponse } from '../../../web/console/graphql/response.js';
 
 const data = { employee: { name: 'Ada' } };
 const bad = {

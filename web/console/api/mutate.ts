@@ -1,6 +1,6 @@
 import { query } from './query.js';
-import type { Mutation } from './records.js';
-import { ApiError, noResponse } from './response.js';
+import type { Mutation } from '../graphql/records.js';
+import { ApiError, noResponse } from '../graphql/response.js';
 
 const retryForMs = 60_000;
 const retryDelayMs = 400;

@@ -1,8 +1,8 @@
 import { gatewayUrl } from '../../gateway-url.js';
 import { authorizationHeader } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';
-import { type Operation, Ping } from './operations.js';
-import { ApiError, type GraphQLResponse, noResponse, readResponse } from './response.js';
+import { type Operation, Ping } from '../graphql/operations.js';
+import { ApiError, type GraphQLResponse, noResponse, readResponse } from '../graphql/response.js';
 
 export const endpoint = gatewayUrl('graphql');
 

@@ -1,5 +1,5 @@
 import type { FieldDescription } from '../../spaces.js';
-import type { Value } from '../api/records.js';
+import type { Value } from '../graphql/records.js';
 import { readNumber } from './number-text.js';
 
 /* The kinds of inputs. Each field type names one of them (src/records/values/field-types.ts). */

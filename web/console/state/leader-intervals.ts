@@ -1,4 +1,4 @@
-import type { Change } from '../api/operations.js';
+import type { Change } from '../graphql/operations.js';
 
 /** A time with one leader, or without one (`leader` is null). `until` is null for the current interval. */
 export interface LeaderInterval {

@@ -1,4 +1,5 @@
-import type { FieldDescription, SpaceDescription } from '../../spaces.js';
+import type { SpaceDescription } from '../../spaces.js';
+import type { Search } from '../graphql/records.js';
 import type { Address } from './address.js';
 import { type Filter, filterFieldsOf, filterOfCondition } from './conditions.js';
 
@@ -9,12 +10,6 @@ export interface ListRequest {
   readonly spaces: readonly SpaceDescription[];
   readonly space: SpaceDescription;
   readonly address: Address;
-}
-
-/** Where and how the text of the search box is looked for. */
-export interface Search {
-  readonly operator: 'contains' | 'startsWith';
-  readonly fields: readonly FieldDescription[];
 }
 
 /** The search inside all texts; then the one that indexes serve, if there are any. Pure. */

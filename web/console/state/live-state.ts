@@ -1,4 +1,4 @@
-import type { Snapshot, TopologyState } from '../api/operations.js';
+import type { Snapshot, TopologyState } from '../graphql/operations.js';
 
 /** The last snapshot of the cluster, and the connection to the gateway. */
 export interface LiveState<S = Snapshot> {

@@ -1,4 +1,4 @@
-import type { Page, Row } from '../api/records.js';
+import type { Page, Row } from '../graphql/records.js';
 
 /* What differs between two reads of a page. All functions are pure. */
 

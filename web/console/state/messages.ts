@@ -1,5 +1,5 @@
-import type { Change, NodeState, Snapshot, TopologyState } from '../api/operations.js';
-import type { ApiError } from '../api/response.js';
+import type { Change, NodeState, Snapshot, TopologyState } from '../graphql/operations.js';
+import type { ApiError } from '../graphql/response.js';
 import { formatDuration } from './format.js';
 import type { LiveState } from './live-state.js';
 

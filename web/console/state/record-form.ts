@@ -1,6 +1,6 @@
 import { isSerialId, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { fieldValueOf, isInvalid, type Row, type Value } from '../api/records.js';
-import type { ApiError } from '../api/response.js';
+import { fieldValueOf, isInvalid, type Row, type Value } from '../graphql/records.js';
+import type { ApiError } from '../graphql/response.js';
 import { describeError, sentence } from './messages.js';
 import { inputText, parseValue, problemOf } from './values.js';
 

@@ -1,4 +1,4 @@
-import type { BucketsState, TopologyState } from '../api/operations.js';
+import type { BucketsState, TopologyState } from '../graphql/operations.js';
 import { formatCount } from './format.js';
 
 /** The texts and figures of the shards. All functions are pure. */

@@ -1,4 +1,4 @@
-import type { NodeState, StreamState, TopologyState } from '../api/operations.js';
+import type { NodeState, StreamState, TopologyState } from '../graphql/operations.js';
 
 /** Size of the drawing and of the nodes in it. */
 export interface Canvas {

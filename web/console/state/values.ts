@@ -1,5 +1,5 @@
 import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { fieldValueOf, isInvalid, type Row, type Value, valueOf } from '../api/records.js';
+import { fieldValueOf, isInvalid, type Row, type Value, valueOf } from '../graphql/records.js';
 import { inputOf } from './inputs.js';
 import { beginningOf } from './messages.js';
 

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { SpaceDescription } from '../../spaces.js';
-import type { Written } from '../api/records.js';
+import type { Written } from '../graphql/records.js';
 import type { LiveState } from '../state/live-state.js';
 
 /** What every dialog of a row gets. */

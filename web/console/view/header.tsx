@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { servedPages } from '../../page-headers.js';
 import { clearToken } from '../../token-store.js';
-import type { TopologyState } from '../api/operations.js';
+import type { TopologyState } from '../graphql/operations.js';
 import { formatUptime } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
 import { clusterStatusOf, detailsOf } from '../state/messages.js';

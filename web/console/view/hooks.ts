@@ -5,7 +5,7 @@ import { pageHeaders, watchSchema } from '../../page-headers.js';
 import type { SpaceDescription } from '../../spaces.js';
 import { onTokenChange, type TokenState, tokenState } from '../../token-store.js';
 import { type LocalNode, hasLocalNodes, listLocalNodes } from '../api/local-nodes.js';
-import type { TopologyState } from '../api/operations.js';
+import type { TopologyState } from '../graphql/operations.js';
 
 /** The current time, updated every `intervalMs`; not updated while that is null. */
 export function useNow(intervalMs: number | null): number {

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { saveToken } from '../../token-store.js';
 import { checkToken } from '../api/query.js';
-import { ApiError } from '../api/response.js';
+import { ApiError } from '../graphql/response.js';
 import { describeError } from '../state/messages.js';
 import { setUser } from './drafts.js';
 import { ProjectHeading } from './project-heading.js';

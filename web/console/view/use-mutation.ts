@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { isRefusal, mutate, newIdempotencyKey } from '../api/mutate.js';
-import type { Mutation } from '../api/records.js';
-import { ApiError } from '../api/response.js';
+import type { Mutation } from '../graphql/records.js';
+import { ApiError } from '../graphql/response.js';
 import { readDraft, writeDraft } from './drafts.js';
 
 /**

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
 import { beginning, CursorExpiredError, isSamePosition, type Position } from '../../query/position.js';
-import type { SegmentRequest } from '../../protocol/read-segment.js';
-import { bytesOf, endOf, entriesAfter, join, type Entry, type Segment } from './segment.js';
+import type { Entry, Segment, SegmentRequest } from '../../protocol/changes.js';
+import { bytesOf, endOf, entriesAfter, join } from './segment.js';
 
 /** About 3,000 changes of small rows. */
 const maxRecentBytes = 2 * 2 ** 20;

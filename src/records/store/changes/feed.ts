@@ -3,11 +3,15 @@ import { createGenerator, end, type ClosableGenerator } from '../../../closable-
 import type { Space } from '../../model/space.js';
 import { ChangeLog } from './change-log.js';
 import { CursorExpiredError, DeclarationReplacedError, type Position } from '../../query/position.js';
-import { parseSegment, readLog, type LogSource, type SegmentRequest } from '../../protocol/read-segment.js';
+import { getSegment, testTexts, type Entry, type Log, type SegmentRequest } from '../../protocol/changes.js';
 import type { PrepareRow } from './row-matcher.js';
-import type { Entry } from './segment.js';
 import { textTesterOf, type TestText } from './text-tests.js';
 import { Turns } from './turns.js';
+
+export interface LogSource extends Omit<Log, 'space' | 'signal'> {
+  /** Resolves to true if the gateway serves another declaration now. Waits while that is being decided. */
+  readonly isReplaced?: (() => Promise<boolean>) | undefined;
+}
 
 /** A space while it has subscribers. */
 interface Followed {
@@ -40,7 +44,7 @@ export class ChangeFeed {
 
   /**
    * Yields the events for the entries after a position, or from now on. `eventOf` returns null to skip an entry. Throws
-   * CursorExpiredError rather than miss an entry, and the errors of `readLog`.
+   * CursorExpiredError rather than miss an entry, and the errors of `getSegment`.
    */
   subscribe<T>(
     space: Space,
@@ -101,9 +105,7 @@ export class ChangeFeed {
       failure: null,
       subscribers: new Set(),
       stopped,
-      testText: textTesterOf((tests) =>
-        readLog(space, { tests }, { ...this.#source, signal: stopped.signal }),
-      ),
+      testText: textTesterOf((tests) => testTexts({ ...this.#source, space, signal: stopped.signal }, tests)),
     };
     this.#followed.set(space, followed);
     void this.#follow(space, followed);
@@ -114,19 +116,17 @@ export class ChangeFeed {
     const { signal } = followed.stopped;
     // Each read that waits for a leader listens to it.
     setMaxListeners(0, signal);
-    const source = { ...this.#source, signal };
-    const read = async (request: SegmentRequest) =>
-      parseSegment(space, await readLog(space, request, source));
+    const source = { ...this.#source, space, signal };
     // Checked after each reply: the nodes get a new declaration first, and can have written rows for it.
     const readIfServed = async (request: SegmentRequest) => {
-      const reading = read(request);
+      const reading = getSegment(source, request);
       await Promise.allSettled([reading]);
       if ((await source.isReplaced?.()) === true) throw new DeclarationReplacedError();
       return reading;
     };
     const wakeAll = () => followed.subscribers.forEach(({ wake }) => wake());
     try {
-      followed.log = new ChangeLog(await read({}), readIfServed);
+      followed.log = new ChangeLog(await getSegment(source, {}), readIfServed);
       wakeAll();
       await followed.log.follow(wakeAll);
     } catch (error) {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
 import { encodeChangesCursor, type Positions } from '../../query/position.js';
-import type { Entry } from './segment.js';
+import type { Entry } from '../../protocol/changes.js';
 
 type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 

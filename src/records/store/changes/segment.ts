@@ -1,21 +1,5 @@
-import type { Row } from '../../model/row.js';
+import type { Entry, Segment } from '../../protocol/changes.js';
 import { CursorExpiredError, isSamePosition, type Position } from '../../query/position.js';
-
-/** An entry of the change log. Without a row or a link, it is a reset: the space has changed in a way that is not recorded. */
-export interface Entry extends Position {
-  readonly previous: Row | null;
-  readonly row: Row | null;
-  /** A bucket has moved: the later entries come after this number in the log of that shard. */
-  readonly link?: { readonly shard: string; readonly number: number };
-  /** An estimate of its memory. */
-  readonly bytes: number;
-}
-
-/** A part of a change log: all entries from after `start` up to the last one. */
-export interface Segment {
-  readonly start: Position;
-  readonly entries: readonly Entry[];
-}
 
 export const endOf = ({ start, entries }: Segment): Position => entries.at(-1) ?? start;
 

@@ -5,7 +5,7 @@ import { Scatter } from '../../../shards/scatter.js';
 import type { Shard, Shards } from '../../../shards/shards.js';
 import { positionsOf } from '../sharded/list-positions.js';
 import type { Space } from '../../model/space.js';
-import { ChangeFeed } from './feed.js';
+import { ChangeFeed, type LogSource } from './feed.js';
 import { MergedLogs } from './merge.js';
 import {
   beginning,
@@ -14,9 +14,8 @@ import {
   type Position,
   type Positions,
 } from '../../query/position.js';
-import { parseSegment, type LogSource } from '../../protocol/read-segment.js';
 import type { PrepareRow } from './row-matcher.js';
-import type { Entry } from './segment.js';
+import { getEnd, type Entry } from '../../protocol/changes.js';
 
 /** Longer than an election, and than a gateway needs to notice a saved config.yaml. */
 const waitLimitMs = 10_000;
@@ -106,17 +105,11 @@ export class ShardedFeed {
 
   /** The positions that a list would have now. */
   async #readEnds(space: Space): Promise<Positions> {
-    const options = { target: { kind: 'leader' }, deadlineAt: this.#clock.now() + waitLimitMs } as const;
-    const scatter = new Scatter(this.#buckets, options, async ({ shard, buckets }) => {
-      const reply = await shard.replicaSet.read(
-        'records.get',
-        [{ space: space.name, changes: {}, buckets }],
-        options,
-      );
-      const { number, at } = parseSegment(space, reply).start;
-      return { buckets: reply['buckets'], positions: { [space.name]: [number, at] } };
-    });
-    const ends = positionsOf(space, await scatter.all());
+    const options = { deadlineAt: this.#clock.now() + waitLimitMs };
+    const scatter = new Scatter(this.#buckets, options, ({ shard, buckets }) =>
+      getEnd(shard.replicaSet, { space, buckets }, options),
+    );
+    const ends = positionsOf(await scatter.all());
     if (ends === null) throw new TypeError('A reply without a position');
     return ends;
   }

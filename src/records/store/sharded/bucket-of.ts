@@ -1,5 +1,7 @@
+import { homeBucket } from '../../../shards/bucket-router.js';
 import { bucketOfText } from '../../../shards/hash.js';
 import type { RowFilter } from '../../query/filter.js';
+import { idOfStep, newRowOf, type Step } from '../../query/write.js';
 import type { Id } from '../../model/ids.js';
 import { isShardedById, type Fields, type Space, type SpaceField } from '../../model/space.js';
 import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
@@ -18,6 +20,18 @@ export function bucketOfId({ key, shardingKey }: Space, id: Id, bucketCount: num
   const parts = typeof id === 'object' && id !== null ? id : [id];
   const values = shardingKey.map(({ name }) => parts[key.findIndex((part) => part.name === name)] ?? null);
   return bucketOf(shardingKey, values, bucketCount);
+}
+
+/** Null if the id lacks the sharding key. */
+export const bucketOfRow = (space: Space, id: Id, bucketCount: number): number | null =>
+  space.shardingKey === null ? homeBucket : bucketOfId(space, id, bucketCount);
+
+/** The bucket that follows from the step alone. Null if its id is generated, or lacks the sharding key. */
+export function bucketOfStep(step: Step, bucketCount: number): number | null {
+  const [key, row] = [step.space.shardingKey, newRowOf(step)];
+  if (key === null || row === null) return bucketOfRow(step.space, idOfStep(step), bucketCount);
+  const values = key.map(({ index }) => row[index] ?? null);
+  return values.includes(null) ? null : bucketOf(key, values, bucketCount);
 }
 
 /** Null unless the filter has `eq` on each field of the sharding key. */

@@ -1,34 +1,23 @@
-import type { Operation } from '../batcher.js';
 import { keyOfId, type Id } from '../../model/ids.js';
-import { parsePageRequest, readPage } from '../../api/page.js';
-import { parseReadMode } from '../../query/read-mode.js';
-import type { RecordContext } from '../../context.js';
 import { idOf, Row } from '../../model/row.js';
 import { findSpace, type Referrer, type Space, type SpaceField } from '../../model/space.js';
-import type { StoredValue } from '../../values/stored-value.js';
-import type { RowWrite } from '../writer.js';
-import { bucketOf } from './bucket-of.js';
-import { bucketOfRow, bucketOfWrite, idOfWrite } from './row-buckets.js';
+import type { Finding } from '../../protocol/writes.js';
+import { everyRow, withEqual } from '../../query/filter.js';
+import { leaderMode } from '../../query/read-mode.js';
+import { firstRows, rowById, type Readable } from '../../query/read.js';
+import { idOfStep, newValueOf, type Step } from '../../query/write.js';
+import { bucketOf, bucketOfRow, bucketOfStep } from './bucket-of.js';
 
-/**
- * What a node cannot see about one row of a write, read from the leaders just before it. The node rejects the write, never the
- * gateway: only the node knows whether an earlier attempt was applied.
+/*
+ * Reads from the leaders, just before a write, what its node cannot see. The node rejects the write, never the gateway: only
+ * the node knows whether an earlier attempt was applied.
  */
-export interface Finding {
-  /** Of the stored row with this id, if the id lacks the sharding key. */
-  readonly bucket: number | null;
-  /** The fields that refer to no row. */
-  readonly missing: readonly string[];
-  /** True if it is removed, and a row that the write leaves alone refers to it. */
-  readonly is_referenced: boolean;
-}
 
-export interface Search extends Pick<RecordContext, 'spaces' | 'reader'> {
+interface Search {
+  readonly spaces: readonly Space[];
+  readonly store: Readable;
   readonly bucketCount: number;
-  readonly operation: Operation;
 }
-
-const leader = parseReadMode(null);
 
 const hasIdsWithBucket = ({ shardingKey }: Space): boolean =>
   shardingKey?.every(({ isKey }) => isKey) ?? true;
@@ -37,73 +26,66 @@ const hasIdsWithBucket = ({ shardingKey }: Space): boolean =>
 const crossesShards = (space: Space, other: string | null, spaces: readonly Space[]): boolean =>
   other !== null && (space.shardingKey !== null || findSpace(other, spaces).shardingKey !== null);
 
-export function needsFindings({ space, operation }: RowWrite, spaces: readonly Space[]): boolean {
+export function needsFindings({ space, kind }: Step, spaces: readonly Space[]): boolean {
   if (!hasIdsWithBucket(space)) return true;
-  return operation === 'remove'
+  return kind === 'remove'
     ? space.referrers.some((referrer) => crossesShards(space, referrer.space, spaces))
     : space.fields.some(({ references }) => crossesShards(space, references, spaces));
 }
 
-/** One finding for each write. Rejects like the reader. */
-export function readFindings(writes: readonly RowWrite[], search: Search): Promise<readonly Finding[]> {
-  const read = async (write: RowWrite): Promise<Finding> => {
-    const { space } = write;
+/** One finding for each step. Rejects like a read. */
+export function readFindings(steps: readonly Step[], search: Search): Promise<readonly Finding[]> {
+  const read = async (step: Step): Promise<Finding> => {
+    const { space } = step;
     const referrers = space.referrers.filter(
-      (referrer) => write.operation === 'remove' && crossesShards(space, referrer.space, search.spaces),
+      (referrer) => step.kind === 'remove' && crossesShards(space, referrer.space, search.spaces),
     );
     const [bucket, missing, uses] = await Promise.all([
-      locate(write, search),
-      findMissing(write, search),
-      Promise.all(referrers.map((referrer) => isUsedBy(referrer, { id: idOfWrite(write), writes }, search))),
+      locate(step, search),
+      findMissing(step, search),
+      Promise.all(referrers.map((referrer) => isUsedBy(referrer, { id: idOfStep(step), steps }, search))),
     ]);
     return { bucket, missing, is_referenced: uses.includes(true) };
   };
-  return Promise.all(writes.map(read));
+  return Promise.all(steps.map(read));
 }
 
-async function locate(write: RowWrite, { reader, operation, bucketCount }: Search): Promise<number | null> {
-  const { space } = write;
-  const id = idOfWrite(write);
+async function locate(step: Step, { store, bucketCount }: Search): Promise<number | null> {
+  const { space } = step;
+  const id = idOfStep(step);
   if (space.shardingKey === null || hasIdsWithBucket(space) || id === null) return null;
-  const row = await reader.find(space, id, leader, operation);
+  const row = await store.read(rowById(space, id, leaderMode));
   if (row === null) return null;
   const values = space.shardingKey.map((field) => Row.idPart(row, field));
   return bucketOf(space.shardingKey, values, bucketCount);
 }
 
-function newValueOf(write: RowWrite, field: SpaceField): StoredValue {
-  if (write.operation === 'add') return write.row.values[field.index] ?? field.default;
-  return write.operation === 'update' ? (write.update.changes[field.name] ?? null) : null;
-}
-
-async function findMissing(write: RowWrite, search: Search): Promise<readonly string[]> {
-  const { spaces, reader, operation, bucketCount } = search;
-  const bucket = bucketOfWrite(write, bucketCount);
+async function findMissing(step: Step, { spaces, store, bucketCount }: Search): Promise<readonly string[]> {
+  const bucket = bucketOfStep(step, bucketCount);
   const check = async (field: SpaceField): Promise<readonly string[]> => {
-    const id = newValueOf(write, field);
+    const id = newValueOf(step, field);
     if (field.references === null || id === null) return [];
     const target = findSpace(field.references, spaces);
     // The transaction checks a row of the same bucket.
     if (bucket !== null && bucket === bucketOfRow(target, id, bucketCount)) return [];
-    return (await reader.find(target, id, leader, operation)) === null ? [field.name] : [];
+    return (await store.read(rowById(target, id, leaderMode))) === null ? [field.name] : [];
   };
-  return (await Promise.all(write.space.fields.map(check))).flat();
+  return (await Promise.all(step.space.fields.map(check))).flat();
 }
 
-/** The rows of `writes` do not count: the transaction checks them, after their changes. */
+/** The rows of `steps` do not count: the transaction checks them, after their changes. */
 async function isUsedBy(
   { space: name, field }: Referrer,
-  { id, writes }: { readonly id: Id; readonly writes: readonly RowWrite[] },
-  { spaces, reader, operation }: Search,
+  { id, steps }: { readonly id: Id; readonly steps: readonly Step[] },
+  { spaces, store }: Search,
 ): Promise<boolean> {
-  const source = findSpace(name, spaces);
+  const space = findSpace(name, spaces);
   const written = new Set(
-    writes
-      .filter((write) => write.space.name === name && write.operation !== 'add')
-      .map((write) => keyOfId(source, idOfWrite(write))),
+    steps
+      .filter((step) => step.space.name === name && step.kind !== 'add')
+      .map((step) => keyOfId(space, idOfStep(step))),
   );
-  const refersTo = { field, id: [id].flat()[0] ?? null };
-  const request = parsePageRequest(source, { first: written.size + 1 }, { spaces, refersTo });
-  const { nodes } = await readPage(request, reader, leader, operation);
-  return nodes.some((row) => !written.has(keyOfId(source, idOf(source, row))));
+  const filter = withEqual(everyRow, field, [id].flat()[0] ?? null);
+  const { rows } = await store.read(firstRows({ space, filter, mode: leaderMode }, written.size + 1));
+  return rows.some((row) => !written.has(keyOfId(space, idOf(space, row))));
 }

@@ -1,12 +1,12 @@
 import { compareBytes } from '../../values/collation.js';
 import { fieldTypes } from '../../values/field-types.js';
 import { isFloat } from '../../values/number-types.js';
-import type { Scan } from '../reader.js';
+import type { Read } from '../../query/read.js';
 import { Row } from '../../model/row.js';
-import type { Space, SpaceField } from '../../model/space.js';
+import type { SpaceField } from '../../model/space.js';
 import { hasType } from '../../model/values.js';
 
-export type SortKey = readonly unknown[];
+type SortKey = readonly unknown[];
 
 type Compare = (a: unknown, b: unknown) => number;
 
@@ -21,13 +21,10 @@ function comparisonOf({ type, collation }: SpaceField): Compare | null {
 export class MergeOrder {
   readonly #parts: readonly { field: SpaceField; sign: number; compare: Compare | null }[];
 
-  constructor({ fields, key }: Space, scan: Scan) {
-    const following = scan.then_by?.map(({ field }) => field) ?? scan.then ?? [];
-    const names = scan.order === key[0].name && following.length === 0 ? [] : [scan.order, ...following];
-    const ordered = names.flatMap((name) => fields.filter((field) => field.name === name));
-    this.#parts = [...ordered, ...key].map((field, at) => ({
+  constructor({ order: { parts, thenBy }, descending }: Read<'page'>) {
+    this.#parts = parts.map((field, at) => ({
       field,
-      sign: (scan.then_by?.[at - 1] ?? scan).descending ? -1 : 1,
+      sign: descending === (thenBy?.[at - 1]?.isReversed ?? false) ? 1 : -1,
       compare: comparisonOf(field),
     }));
   }
@@ -37,17 +34,22 @@ export class MergeOrder {
   }
 
   /** For a key as a node has sent it. */
-  parseKey(values: unknown): SortKey {
-    if (!Array.isArray(values)) throw new TypeError('A key that is no list');
+  parseKey(values: readonly unknown[] | null): SortKey {
     return this.#parts.map(({ field }, at): unknown => {
-      const value: unknown = values[at] ?? field.default;
+      const value: unknown = values?.[at] ?? field.default;
       if (typeof value !== 'bigint') return value;
       return field.type === 'number' && !field.isExisting && !field.isKey ? Number(value) : String(value);
     });
   }
 
+  /** The places of the keys, in this order. Null if only a node can compare them. */
+  sort(keys: readonly SortKey[]): readonly number[] | null {
+    if (!keys.every((key) => this.#canCompare(key))) return null;
+    return [...keys.entries()].toSorted(([, a], [, b]) => this.#compare(a, b)).map(([place]) => place);
+  }
+
   /** An existing space can have values of another type, and any space NaN. */
-  canCompare(key: SortKey): boolean {
+  #canCompare(key: SortKey): boolean {
     return this.#parts.every(
       ({ field, compare }, at) =>
         compare !== null &&
@@ -56,7 +58,7 @@ export class MergeOrder {
   }
 
   /** Nulls are the smallest values. */
-  compare(a: SortKey, b: SortKey): number {
+  #compare(a: SortKey, b: SortKey): number {
     for (const [at, { sign, compare }] of this.#parts.entries()) {
       const [x, y] = [a[at], b[at]];
       if (x === y) continue;

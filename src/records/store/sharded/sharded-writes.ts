@@ -4,42 +4,54 @@ import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js'
 import { bucketOfText } from '../../../shards/hash.js';
 import { isRejected, type Reply } from '../../../tarantool/reply.js';
 import { SeveralShardsError } from '../../model/errors.js';
-import type { IdDrawer, WriteMessage, WriteScope, WriteSharding } from '../writer.js';
-import { needsFindings, readFindings, type Search } from './findings.js';
-import { bucketOfRow, bucketOfWrite } from './row-buckets.js';
+import type { Id } from '../../model/ids.js';
+import type { Space } from '../../model/space.js';
+import { parseRejection } from '../../protocol/rejection.js';
+import type { WriteRequest } from '../../protocol/writes.js';
+import type { Readable } from '../../query/read.js';
+import { isComputed, type Write } from '../../query/write.js';
+import type { Operation } from '../operation.js';
+import { bucketOfRow, bucketOfStep } from './bucket-of.js';
+import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
 
-/** Sends each write to the bucket that stores its outcome, by the rules of sharding/placement.lua. */
-export class ShardedWrites implements WriteSharding {
-  readonly #buckets: BucketRouter;
-  readonly #source: Pick<Search, 'spaces' | 'reader'>;
+/** Repeats `draw` until the id is on the shard of the steps so far, or of the earlier ids. */
+export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
 
-  constructor(buckets: BucketRouter, source: Pick<Search, 'spaces' | 'reader'>) {
+interface Source {
+  readonly spaces: readonly Space[];
+  readonly openUnrestricted: (operation: Operation) => Readable;
+}
+
+/** Sends each write to the bucket that stores its outcome, by the rules of sharding/placement.lua. */
+export class ShardedWrites {
+  readonly #buckets: BucketRouter;
+  readonly #source: Source;
+
+  constructor(buckets: BucketRouter, source: Source) {
     this.#buckets = buckets;
     this.#source = source;
   }
 
-  async send(message: WriteMessage, scope: WriteScope, options: WriteOptions): Promise<Reply> {
-    const { bucketCount } = this.#buckets;
-    const findings = scope.writes.some((write) => needsFindings(write, this.#source.spaces))
-      ? await readFindings(scope.writes, { ...this.#source, bucketCount, operation: options })
+  /** Rejects like `ReplicaSet.write`, like a read, and with SeveralShardsError. */
+  async send(request: WriteRequest, write: Write, options: WriteOptions): Promise<Reply> {
+    const [{ bucketCount }, { spaces, openUnrestricted }] = [this.#buckets, this.#source];
+    const findings = write.steps.some((step) => needsFindings(step, spaces))
+      ? await readFindings(write.steps, { spaces, bucketCount, store: openUnrestricted({ ...options }) })
       : null;
-    const sendTo = (bucket: number) => this.#call({ ...message, bucket, findings }, scope, options);
-    const first = await sendTo(this.#firstBucket(message, scope));
-    const reply = isRejected(first, 'FORWARDED') ? await sendTo(Number(first['bucket'])) : first;
-    if (isRejected(reply, 'SEVERAL_SHARDS'))
-      throw new SeveralShardsError(this.#group(reply['row_buckets']), {
-        isOwnOperation: message.operation === 'batch',
-      });
-    return reply;
+    const sendTo = (bucket: number) => this.#call({ ...request, bucket, findings }, write, options);
+    const first = await sendTo(this.#firstBucket(request, write));
+    const reply = isRejected(first, 'FORWARDED') ? await sendTo(parseRejection(first).bucket) : first;
+    if (!isRejected(reply, 'SEVERAL_SHARDS')) return reply;
+    const groups = this.#group(parseRejection(reply).row_buckets);
+    throw new SeveralShardsError(groups, { isOwnOperation: isComputed(write.origin) });
   }
 
-  createIdDrawer({ spaces, writes }: WriteScope): IdDrawer {
+  createIdDrawer({ spaces, steps }: Pick<Write, 'spaces' | 'steps'>): IdDrawer {
     const { bucketCount, map } = this.#buckets;
     let wanted = spaces.some(({ shardingKey }) => shardingKey === null) ? homeBucket : null;
     return (space, draw) => {
-      wanted =
-        writes.map((write) => bucketOfWrite(write, bucketCount)).find((each) => each !== null) ?? wanted;
+      wanted = steps.map((step) => bucketOfStep(step, bucketCount)).find((each) => each !== null) ?? wanted;
       while (true) {
         const id = draw();
         const bucket = space.shardingKey === null ? null : bucketOfRow(space, id, bucketCount);
@@ -49,29 +61,26 @@ export class ShardedWrites implements WriteSharding {
     };
   }
 
-  /** The same for every attempt. The rows of a batch are computed, and can differ. */
-  #firstBucket(
-    { operation, request_id: key }: WriteMessage,
-    { spaces, writes: [first] }: WriteScope,
-  ): number {
+  /** The same for every attempt. Computed steps can differ. */
+  #firstBucket({ request_id: key }: WriteRequest, { origin, spaces, steps: [first] }: Write): number {
     const { bucketCount } = this.#buckets;
     if (spaces.every(({ shardingKey }) => shardingKey === null)) return homeBucket;
-    const given = operation === 'batch' || first === undefined ? null : bucketOfWrite(first, bucketCount);
+    const given = isComputed(origin) || first === undefined ? null : bucketOfStep(first, bucketCount);
     return given ?? bucketOfText(key, bucketCount);
   }
 
   /** WRONG_BUCKET does not settle an earlier attempt: its outcome can have left with the bucket. */
   async #call(
-    message: WriteMessage & { readonly bucket: number; readonly findings: unknown },
-    { spaces }: WriteScope,
+    request: WriteRequest & { readonly bucket: number },
+    { spaces }: Write,
     options: WriteOptions,
   ): Promise<Reply> {
     const attempts: FailedAttempts[] = [];
     const onRetried = (failed: readonly FailedAttempts[]) => void attempts.push(...failed);
     try {
-      return await this.#buckets.withBucket(message.bucket, options, (shard) => {
+      return await this.#buckets.withBucket(request.bucket, options, (shard) => {
         for (const space of spaces) assertSameSharding(space, shard, this.#buckets.bucketCount);
-        return shard.replicaSet.write('records.write', [message], { ...options, onRetried });
+        return shard.replicaSet.write('records.write', [request], { ...options, onRetried });
       });
     } catch (error) {
       throw unknownOutcomeOf(attempts, error) ?? error;
@@ -79,8 +88,7 @@ export class ShardedWrites implements WriteSharding {
   }
 
   /** The places of the rows by shard; by bucket if the map does not show why the node has refused them. */
-  #group(given: unknown): readonly (readonly number[])[] {
-    if (!Array.isArray(given)) throw new TypeError('A reply without the buckets of the rows');
+  #group(given: readonly (number | null)[]): readonly (readonly number[])[] {
     // A row without a bucket can join any other.
     const buckets = given.map((bucket) => Number(bucket ?? given.find((other) => other !== null)));
     const shards = buckets.map((bucket) => this.#buckets.map.ownerOf(bucket) ?? bucket);

@@ -26,7 +26,7 @@ const spaces = declare({
   },
 });
 const schema = buildGatewaySchema(spaces, []);
-const measure = createCostEstimator(schema, spaces);
+const measure = createCostEstimator(schema);
 
 function costOf(text: string, variables: Record<string, unknown> | null = null): number {
   const document = parse(text);
@@ -99,7 +99,7 @@ describe('the cost of an operation', () => {
 });
 
 test('every list in the schema has a size', () => {
-  const costs = fieldCostsOf(schema, spaces);
+  const costs = fieldCostsOf(schema);
   const sized = new Set<string>();
   const lists: string[] = [];
   for (const type of Object.values(schema.getTypeMap()).filter(isObjectType)) {

@@ -23,7 +23,7 @@ const spaces = declare({
 const schema = buildGatewaySchema(spaces, []);
 const measure = createIntrospectionMeter(schema, {
   plan: createPlanner(schema),
-  costOf: createCostEstimator(schema, spaces),
+  costOf: createCostEstimator(schema),
   leastMax: 0,
 });
 

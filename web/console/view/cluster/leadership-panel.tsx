@@ -1,4 +1,4 @@
-import type { Change } from '../../api/operations.js';
+import type { Change } from '../../graphql/operations.js';
 import { formatDuration, formatTime, splitDuration } from '../../state/format.js';
 import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import {

@@ -1,5 +1,5 @@
 import type { LocalAction, LocalNode } from '../../api/local-nodes.js';
-import type { NodeState } from '../../api/operations.js';
+import type { NodeState } from '../../graphql/operations.js';
 import { formatTime, formatUptime } from '../../state/format.js';
 import type { ShardSnapshot } from '../../state/live-state.js';
 import { roleOf } from '../../state/messages.js';

@@ -1,4 +1,4 @@
-import type { TopologyState } from '../../api/operations.js';
+import type { TopologyState } from '../../graphql/operations.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { detailsOf, replicaSetStatusOf } from '../../state/messages.js';

@@ -1,4 +1,4 @@
-import type { LinkState, StreamState, TopologyState } from '../../api/operations.js';
+import type { LinkState, StreamState, TopologyState } from '../../graphql/operations.js';
 import { stateOf } from '../../state/topology-layout.js';
 import { formatLag } from '../../state/format.js';
 

@@ -1,4 +1,4 @@
-import type { NodeState, TopologyState } from '../../api/operations.js';
+import type { NodeState, TopologyState } from '../../graphql/operations.js';
 import {
   type Canvas,
   type Point,

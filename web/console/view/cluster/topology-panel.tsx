@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
 import { actOnNode, type LocalAction } from '../../api/local-nodes.js';
-import { TransferLeadership } from '../../api/operations.js';
+import { TransferLeadership } from '../../graphql/operations.js';
 import { query } from '../../api/query.js';
-import { ApiError } from '../../api/response.js';
+import { ApiError } from '../../graphql/response.js';
 import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
 import { NodeTable } from './node-table.js';

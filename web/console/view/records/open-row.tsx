@@ -1,8 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf } from '../../../spaces.js';
 import { query } from '../../api/query.js';
-import { type Row, rowOperation } from '../../api/records.js';
-import { ApiError } from '../../api/response.js';
+import { type Row, rowOperation } from '../../graphql/records.js';
+import { ApiError } from '../../graphql/response.js';
 import { type Address, fromAddress } from '../../state/address.js';
 import { describeError } from '../../state/messages.js';
 import { Button } from '../button.js';

@@ -1,4 +1,4 @@
-import type { NodeState } from '../../api/operations.js';
+import type { NodeState } from '../../graphql/operations.js';
 import type { Address } from '../../state/address.js';
 import { roleOf } from '../../state/messages.js';
 import { Choice } from '../choice.js';

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { wordsOf } from '../../../spaces.js';
 import { inputErrorOf } from '../../api/mutate.js';
-import { type Row, writeOperation } from '../../api/records.js';
+import { type Row, writeOperation } from '../../graphql/records.js';
 import { toAddress } from '../../state/address.js';
 import {
   type Edits,

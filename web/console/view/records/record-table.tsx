@@ -1,5 +1,5 @@
 import { isSerialId, titleOf, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
-import { fieldValueOf, type Row } from '../../api/records.js';
+import { fieldValueOf, type Row } from '../../graphql/records.js';
 import { type Address, firstPage, formatAddress, inSpace, toAddress } from '../../state/address.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
 import { fieldTitle, formatValue, isNumber, nameOf, referenceText } from '../../state/values.js';

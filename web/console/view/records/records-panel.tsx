@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
 import { ChangeWatcher } from '../../api/change-watcher.js';
-import type { Written } from '../../api/records.js';
+import type { Written } from '../../graphql/records.js';
 import { formatAddress, inSpace } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';

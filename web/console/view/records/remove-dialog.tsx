@@ -1,6 +1,6 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { removeManyOperation, type Row, writeOperation, type Written } from '../../api/records.js';
+import { removeManyOperation, type Row, writeOperation, type Written } from '../../graphql/records.js';
 import { describeError } from '../../state/messages.js';
 import { formatValue, nameOf } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';

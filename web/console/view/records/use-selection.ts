@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { Row } from '../../api/records.js';
+import type { Row } from '../../graphql/records.js';
 import { type Address, formatAddress } from '../../state/address.js';
 
 export interface Selection {

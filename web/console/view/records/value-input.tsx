@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { FieldDescription, RelationDescription } from '../../../spaces.js';
 import { query } from '../../api/query.js';
-import { searchOperation, valueOf } from '../../api/records.js';
+import { searchOperation, valueOf } from '../../graphql/records.js';
 import { inputOf } from '../../state/inputs.js';
 import { parseValue, referenceText } from '../../state/values.js';
 import { type Options, Select } from '../select.js';

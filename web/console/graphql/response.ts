@@ -43,7 +43,13 @@ export const invalidMarkOf = (field: string): string => `${field} is invalid`;
 export function readResponse<Result>({ data, errors = [] }: GraphQLResponse<Result>): Result {
   for (const error of errors) {
     const { path = [], extensions } = error;
-    const row = path.slice(0, -1).reduce<unknown>((parent, key) => Object(parent)[key], data);
+    const row = path
+      .slice(0, -1)
+      .reduce<unknown>(
+        (parent, key) =>
+          typeof parent === 'object' && parent !== null ? Reflect.get(parent, key) : undefined,
+        data,
+      );
     if (extensions?.['code'] !== 'INVALID_STORED_VALUE' || row == null) throw toApiError(error);
     Object.assign(row, { [invalidMarkOf(String(path.at(-1)))]: true });
   }

@@ -1,5 +1,4 @@
 import type { FieldDescription, RelationDescription, SpaceDescription } from '../../spaces.js';
-import type { Search } from '../state/list-request.js';
 import type { Operation, Subscription } from './operations.js';
 import { invalidMarkOf } from './response.js';
 
@@ -23,6 +22,12 @@ export const fieldValueOf = (row: Row, { name, input }: FieldDescription): Value
 
 /** True if the stored value does not fit the field. */
 export const isInvalid = (row: Row, { name }: FieldDescription): boolean => invalidMarkOf(name) in row;
+
+/** Where and how the text of the search box is looked for. */
+export interface Search {
+  readonly operator: 'contains' | 'startsWith';
+  readonly fields: readonly FieldDescription[];
+}
 
 export interface Page {
   readonly nodes: readonly Row[];

@@ -1,26 +1,33 @@
-import { fieldTypeOf } from '../values/field-types.js';
+import { privatePermissionsOf } from '../model/permissions.js';
+import { findSpace, type Space, type SpaceField } from '../model/space.js';
 import { graphqlFilterKeysOf, hasIdType, idFieldOf, type FilterKey } from '../query/filter-keys.js';
 import { namedOperators, operatorsOf } from '../query/filter.js';
-import { conditionOf, maxOrderFields, ordersOf, type Order } from '../query/order.js';
+import { fieldTypeOf } from '../values/field-types.js';
+import { membersOf, type Feature } from './feature.js';
+import { relationPermissionsOf } from './relations.js';
 import { lines, text } from './sdl.js';
-import { findSpace, type Space, type SpaceField } from '../model/space.js';
 
-/* The inputs for `filter` and `orderBy`, in the schema definition language. */
+const allMatch = 'All conditions must match. Null is ignored.';
 
-/** Fields with the same GraphQL type share one input. */
-export function defineFieldFilters(spaces: readonly Space[]): Iterable<string> {
-  const keys = spaces.flatMap(graphqlFilterKeysOf);
-  const fields = [
-    ...spaces.map(idFieldOf),
-    ...keys.flatMap((key) => (key.kind === 'field' ? key.field : [])),
-  ];
-  return new Map(fields.map((field) => [filterTypeOf(field), defineFilter(field)])).values();
+/** `EmployeeFilter`. Fields with the same GraphQL type share one input. */
+export const filters: Feature = (space, { spaces }) => {
+  const { type } = space.names;
+  const keys = graphqlFilterKeysOf(space);
+  const fields = [idFieldOf(space), ...keys.flatMap((key) => (key.kind === 'field' ? key.field : []))];
+  return {
+    shared: Object.fromEntries(fields.map((field) => [filterTypeOf(field), defineFilter(field)])),
+    typeDefs: `${text(allMatch)} input ${type}Filter { ${lines(keys, (key) => defineKey(key, space, spaces))} }`,
+    members: membersOf(keys, (key) => [`${type}Filter.${key.name}`, { requires: permissionsOf(key) }]),
+  };
+};
+
+function permissionsOf(key: FilterKey): readonly string[] {
+  if (key.kind === 'relation') return relationPermissionsOf(key);
+  return key.kind === 'field' ? privatePermissionsOf([key.field]) : [];
 }
 
 const filterTypeOf = (field: SpaceField): string =>
   `${field.isNullable ? 'Nullable' : ''}${fieldTypeOf(field).scalar.name}Filter`;
-
-const allMatch = 'All conditions must match. Null is ignored.';
 
 function defineFilter(field: SpaceField): string {
   const { scalar, operators: groups } = fieldTypeOf(field);
@@ -39,27 +46,6 @@ input ${filterTypeOf(field)} {
 }`;
 }
 
-export function defineFilterAndOrder(space: Space, spaces: readonly Space[]): string {
-  const { type } = space.names;
-  return `
-${text(allMatch)}
-input ${type}Filter {
-  ${lines(graphqlFilterKeysOf(space), (key) => defineKey(key, space, spaces))}
-}
-
-input ${type}Order {
-  field: ${type}OrderField!
-  direction: OrderDirection! = ASC
-  "Orders the rows that have equal values. Up to ${maxOrderFields} fields in all."
-  thenBy: ${type}Order
-}
-
-"The field to order by. Strings are compared by their collation, or by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
-enum ${type}OrderField {
-  ${lines([...ordersOf(space)], ([name, orders]) => `${describeOrder(orders)} ${name}`)}
-}`;
-}
-
 function defineKey(key: FilterKey, { names }: Space, spaces: readonly Space[]): string {
   if (key.kind === 'field') {
     const about = key.field.collation === null ? null : 'Ignores case and accents.';
@@ -75,13 +61,4 @@ function defineKey(key: FilterKey, { names }: Space, spaces: readonly Space[]): 
     or: `"At least one of these filters matches." ${key.name}: [${names.type}Filter!]`,
     not: `"This filter does not match." ${key.name}: ${names.type}Filter`,
   }[key.kind];
-}
-
-function describeOrder(orders: readonly Order[]): string {
-  const condition = conditionOf(orders);
-  const hasFollowing = orders.some(({ following }) => following !== null && following.length > 0);
-  return text(
-    condition && `Needs a filter with ${condition}.`,
-    hasFollowing ? 'Equal values are first ordered by the next fields of the index.' : null,
-  );
 }

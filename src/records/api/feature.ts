@@ -1,0 +1,145 @@
+import {
+  extendSchema,
+  GraphQLSchema,
+  isEnumType,
+  isInputObjectType,
+  isObjectType,
+  parse,
+  type GraphQLFieldExtensions,
+  type GraphQLNamedType,
+  type GraphQLResolveInfo,
+} from 'graphql';
+import { Names } from '../model/names.js';
+import type { Space } from '../model/space.js';
+import type { Input } from '../query/inputs.js';
+
+/** The estimated size of a list: the value of an argument in `by`, up to `max`, or `otherwise`. */
+export interface Items {
+  readonly by?: readonly string[];
+  readonly max: number;
+  readonly otherwise: number;
+}
+
+export interface FieldCost {
+  /** In addition to its values: for calls to the cluster, scanned rows, a transaction. */
+  readonly work?: number;
+  /** The work for a value of the argument `filter`. */
+  readonly filter?: (given: unknown) => number;
+  /** Size of the field, if it is a list. */
+  readonly items?: Items;
+  /** Sizes of lists that are fields of its value. */
+  readonly itemsOf?: Readonly<Record<string, Items>>;
+}
+
+/** One call to the cluster, or one transaction. Rows by id share a call. */
+export const callCost = 10;
+
+export const fixed = (count: number): Items => ({ max: count, otherwise: count });
+
+declare module 'graphql' {
+  interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
+    /** Permissions. Also of input fields and enum values. */
+    requires?: readonly string[];
+    /** Permissions for an explicit null in an input field. */
+    nullRequires?: readonly string[];
+    cost?: FieldCost;
+    /** The checks of the resolver, without its effects. Any value can be null. @throws BadInputError */
+    checkArguments?: (args: Input) => void;
+    /** The name before it gave way to another. */
+    wantedName?: string;
+  }
+}
+
+type Extensions = GraphQLFieldExtensions<unknown, unknown>;
+
+/** The schema guarantees the types of source, arguments and context. */
+type Resolver = (source: never, args: never, context: never, info: GraphQLResolveInfo) => unknown;
+
+/** A field, an input field or an enum value. A field without a resolver is a property or a method of its source. */
+export interface Member extends Extensions {
+  readonly resolve?: Resolver;
+  readonly subscribe?: Resolver;
+}
+
+/** By coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. */
+export type Members = Readonly<Record<string, Member>>;
+
+/** An addition to a schema. */
+export interface Addition {
+  /** In the schema definition language. */
+  readonly typeDefs: string;
+  /** Definitions that several additions can have, by name. */
+  readonly shared?: Readonly<Record<string, string>>;
+  /** Scalars and enums that `typeDefs` refers to. */
+  readonly types?: readonly GraphQLNamedType[];
+  readonly members: Members;
+}
+
+export const nothing: Addition = { typeDefs: '', members: {} };
+
+/** What one feature of the API adds for one space: types, resolvers, permissions and costs. */
+export type Feature = (
+  space: Space,
+  api: { readonly spaces: readonly Space[]; readonly names: Names },
+) => Addition;
+
+/** `names` of these features has all that the schema has so far. */
+export function addFeatures(
+  schema: GraphQLSchema,
+  spaces: readonly Space[],
+  features: readonly Feature[],
+): GraphQLSchema {
+  const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
+  const names = new Names([
+    ...Object.keys(schema.getTypeMap()),
+    ...roots.flatMap((root) => Object.keys(root?.getFields() ?? {}).map((field) => `${root?.name}.${field}`)),
+  ]);
+  const additions = spaces.flatMap((space) => features.map((feature) => feature(space, { spaces, names })));
+  // Generated definitions are valid, and checking those of many spaces takes long.
+  return extend(schema, additions, { assumeValidSDL: true });
+}
+
+/** @throws Error if a member is not in the schema */
+export function extend(
+  schema: GraphQLSchema,
+  additions: readonly Addition[],
+  options: { readonly assumeValidSDL: boolean },
+): GraphQLSchema {
+  const shared = new Map(additions.flatMap((addition) => Object.entries(addition.shared ?? {})));
+  const text = [...shared.values(), ...additions.map(({ typeDefs }) => typeDefs)].join('\n');
+  const types = new Set(additions.flatMap((addition) => addition.types ?? []));
+  const config = schema.toConfig();
+  const typed = new GraphQLSchema({ ...config, types: [...config.types, ...types] });
+  const extended =
+    text.trim() === '' ? typed : extendSchema(typed, parse(text, { noLocation: true }), options);
+  for (const [coordinate, member] of additions.flatMap(({ members }) => Object.entries(members))) {
+    const { resolve, subscribe, ...extensions } = member;
+    const target = findMember(extended, coordinate);
+    if (target === undefined) throw new Error(`${coordinate} is not in the schema`);
+    Object.assign(target, resolve && { resolve }, subscribe && { subscribe });
+    target.extensions = { ...target.extensions, ...extensions };
+  }
+  return extended;
+}
+
+export function findMember(
+  schema: GraphQLSchema,
+  coordinate: string,
+): { extensions: Extensions } | undefined {
+  const [typeName = '', name = ''] = coordinate.split('.');
+  const type = schema.getType(typeName);
+  if (isEnumType(type)) return type.getValue(name) ?? undefined;
+  return isObjectType(type) || isInputObjectType(type) ? type.getFields()[name] : undefined;
+}
+
+/** The extensions of all members, with their coordinates. */
+export function* extensionsIn(schema: GraphQLSchema): Iterable<readonly [string, Extensions]> {
+  for (const type of Object.values(schema.getTypeMap())) {
+    const fields = isObjectType(type) || isInputObjectType(type) ? Object.values(type.getFields()) : [];
+    for (const { name, extensions } of isEnumType(type) ? type.getValues() : fields)
+      yield [`${type.name}.${name}`, extensions];
+  }
+}
+
+export const membersOf = <T>(items: readonly T[], define: (item: T) => readonly [string, Member]): Members =>
+  Object.fromEntries(items.map(define));

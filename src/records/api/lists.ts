@@ -1,0 +1,91 @@
+import type { RecordContext } from '../context.js';
+import { readOf } from '../model/permissions.js';
+import type { Space } from '../model/space.js';
+import { filterCostOf } from '../query/filter-cost.js';
+import { callCost, type Feature, type FieldCost, type Items } from './feature.js';
+import { defaultPageSize, maxPageSize, parsePageRequest, readPage, type PageArgs } from './page.js';
+import { startReading, type ReadArgs } from './read-options.js';
+import { text, weaknessesOf } from './sdl.js';
+
+// Counting takes several calls, until all rows in the range of the filter are scanned.
+export const countCost = 100;
+
+const pageInfo = /* GraphQL */ `
+  type PageInfo {
+    "True if more items follow this page. If \`first\` and \`before\` are given, the list ends at that cursor."
+    hasNextPage: Boolean!
+    "True if more items precede this page. If \`last\` and \`after\` are given, the list starts at that cursor."
+    hasPreviousPage: Boolean!
+    startCursor: String
+    endCursor: String
+  }
+`;
+
+/** `employees(first, after, filter, orderBy)`, and its connection. */
+export const lists: Feature = (space, { spaces }) => {
+  const { many, type } = space.names;
+  return {
+    shared: { pageInfo },
+    typeDefs: `
+"One page of ${many}, in the requested order."
+type ${type}Connection {
+  edges: [${type}Edge!]!
+  nodes: [${type}!]!
+  pageInfo: PageInfo!
+  "Number of items that match the filter, on all pages. Counted after the page is read, so it can include later writes."
+  totalCount: Int!
+  "The node that returned this page. Null if the filter cannot match any row: no node was asked."
+  answeredBy: String
+  "Pass it as \`after\` of \`${space.names.changed}\` to get every change since this page was read. Null if no node was asked, or changes are not recorded."
+  changesCursor: String
+}
+
+type ${type}Edge {
+  node: ${type}!
+  "Pass it as \`after\` or \`before\`, with the same order and filter. Stays valid if the item is removed."
+  cursor: String!
+}
+
+extend type Query {
+  ${text(`Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items.`, ...weaknessesOf(space))}
+  ${many}(read: ReadOptions, ${pageArguments(type)}): ${type}Connection!
+}`,
+    members: {
+      [`Query.${many}`]: {
+        requires: [readOf(space.name)],
+        cost: listCostOf(space, spaces),
+        resolve: (_source, args: PageArgs & ReadArgs, context: RecordContext, info) =>
+          readPage(
+            parsePageRequest(space, args, { spaces }),
+            context.store,
+            startReading(args, context, info),
+          ),
+      },
+      [`${type}Connection.totalCount`]: { cost: { work: countCost } },
+      'PageInfo.hasNextPage': { cost: { work: callCost } },
+      'PageInfo.hasPreviousPage': { cost: { work: callCost } },
+    },
+  };
+};
+
+const page: Items = { by: ['first', 'last'], max: maxPageSize, otherwise: defaultPageSize };
+
+/** Lists of relations share calls, but each takes its own work on the node. */
+export const listCostOf = (space: Space, spaces: readonly Space[]): FieldCost => ({
+  work: callCost,
+  filter: (given) => filterCostOf(given, space, spaces),
+  itemsOf: { nodes: page, edges: page },
+});
+
+export const pageArguments = (type: string): string => `
+  "Number of items from the start: 1 to 200. The default is 20."
+  first: Int
+  "Returns only items after this cursor."
+  after: String
+  "Number of items from the end: 1 to 200. Cannot be combined with \`first\`."
+  last: Int
+  "Returns only items before this cursor."
+  before: String
+  filter: ${type}Filter
+  "The default is by id, ascending."
+  orderBy: ${type}Order`;

@@ -1,0 +1,59 @@
+import type { GraphQLResolveInfo } from 'graphql';
+import type { RecordContext } from '../context.js';
+import { leaderMode, parseReadMode, type ReadMode, type ReadOptions } from '../query/read-mode.js';
+
+/* The argument `read` of a root field, which also applies to the relations below it. */
+
+export interface ReadArgs {
+  readonly read?: ReadOptions | null;
+}
+
+export const readOptions = /* GraphQL */ `
+  "Which node serves a read, and how fresh it must be."
+  enum Consistency {
+    """
+    Reads from the leader. Includes every acknowledged write, and none that can still be rolled back. Assumes that
+    the clocks of the nodes run at the same rate. A list that is large, or whose filter uses no index, is read in
+    several steps: rows can change between them.
+    """
+    LEADER
+    """
+    Like LEADER, but independent of clocks: a majority of the nodes confirms the leader for each read, which costs a
+    round trip. Each list is a consistent snapshot, and so is each total. Fails with LIMIT_EXCEEDED if more than
+    10,000 rows must be examined.
+    """
+    LINEARIZABLE
+    "Reads from a healthy follower, or from the leader if there is none. Can miss recent writes: see \`bookmark\`."
+    REPLICA
+  }
+
+  "Selects the node that serves a read."
+  input ReadOptions {
+    consistency: Consistency = LEADER
+    "The name of the node to read from. It can miss recent writes. Cannot be combined with LINEARIZABLE."
+    node: String
+    """
+    The \`bookmark\` of a mutation that the result must include. The read waits until a node has this mutation. Not
+    needed for LEADER and LINEARIZABLE.
+    """
+    bookmark: String
+  }
+`;
+
+/** Parses the read mode of a root field, and stores it for the relations below that field. */
+export function startReading(
+  { read }: ReadArgs,
+  { readModes }: RecordContext,
+  { path }: GraphQLResolveInfo,
+): ReadMode {
+  const mode = parseReadMode(read);
+  readModes.set(path.key, mode);
+  return mode;
+}
+
+/** The read mode of the root field. Relations below a mutation are read from the leader. */
+export function rootModeOf({ readModes }: RecordContext, { path }: GraphQLResolveInfo): ReadMode {
+  let root = path;
+  while (root.prev !== undefined) root = root.prev;
+  return readModes.get(root.key) ?? leaderMode;
+}

@@ -1,0 +1,62 @@
+import type { RecordContext } from '../context.js';
+import { privatePermissionsOf, readOf } from '../model/permissions.js';
+import { Row } from '../model/row.js';
+import { alwaysHasTarget, findSpace, type Space } from '../model/space.js';
+import { filterKeysOf, type RelationKey } from '../query/filter-keys.js';
+import { rowById } from '../query/read.js';
+import { membersOf, type Feature, type Member } from './feature.js';
+import { listCostOf, pageArguments } from './lists.js';
+import { parsePageRequest, readPage, type PageArgs } from './page.js';
+import { rootModeOf } from './read-options.js';
+import { lines } from './sdl.js';
+
+/** References in both directions: `Employee.department` and `Department.employees`. The store combines their reads. */
+export const relations: Feature = (space, { spaces }) => {
+  const { one, type } = space.names;
+  const keys = filterKeysOf(space).filter((key) => key.kind === 'relation');
+  const define = ({ name, space: otherName, field, isList }: RelationKey): string => {
+    const other = findSpace(otherName, spaces);
+    return isList
+      ? `"The rows that refer to this ${one}. Uses the read options of the root field." ${name}(${pageArguments(other.names.type)}): ${other.names.type}Connection @semanticNonNull`
+      : `${name}: ${other.names.type}${alwaysHasTarget(space, field, other) ? ' @semanticNonNull' : ''}`;
+  };
+  return {
+    typeDefs: keys.length === 0 ? '' : `extend type ${type} { ${lines(keys, define)} }`,
+    members: membersOf(keys, (key) => [
+      `${type}.${key.name}`,
+      {
+        requires: relationPermissionsOf(key),
+        ...(key.isList ? listOf(space, key, spaces) : targetOf(key, spaces)),
+      },
+    ]),
+  };
+};
+
+export const relationPermissionsOf = ({ space, field }: RelationKey): readonly string[] => [
+  readOf(space),
+  ...privatePermissionsOf([field]),
+];
+
+function targetOf({ space, field }: RelationKey, spaces: readonly Space[]): Member {
+  const target = findSpace(space, spaces);
+  return {
+    resolve(row: Row, _args, context: RecordContext, info) {
+      const id = Row.idPart(row, field);
+      return id === null ? null : context.store.read(rowById(target, id, rootModeOf(context, info)));
+    },
+  };
+}
+
+function listOf({ key }: Space, { space, field }: RelationKey, spaces: readonly Space[]): Member {
+  const source = findSpace(space, spaces);
+  return {
+    cost: listCostOf(source, spaces),
+    resolve(row: Row, args: PageArgs, context: RecordContext, info) {
+      const request = parsePageRequest(source, args, {
+        spaces,
+        refersTo: { field, id: Row.idPart(row, key[0]) },
+      });
+      return readPage(request, context.store, rootModeOf(context, info));
+    },
+  };
+}

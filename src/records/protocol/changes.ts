@@ -1,0 +1,156 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { GraphQLError } from 'graphql';
+import { z } from 'zod';
+import type { Clock } from '../../clock.js';
+import {
+  ClusterUnavailableError,
+  NodeOutdatedError,
+  NotAvailableError,
+  OverloadedError,
+} from '../../replicaset/errors.js';
+import type { ReplicaSet, WriteOptions } from '../../replicaset/replica-set.js';
+import type { Reply } from '../../tarantool/reply.js';
+import { rowClassOf, type Row } from '../model/row.js';
+import type { Space } from '../model/space.js';
+import type { Conditions } from '../query/filter.js';
+import { parsePosition, type Position } from '../query/position.js';
+import type { Covering, Target } from './reads.js';
+import { list, parseFields } from './replies.js';
+
+/* The change log of a space, which `records.get` also serves: changes/read.lua. */
+
+/** An entry of the change log. Without a row or a link, it is a reset: the space has changed in a way that is not recorded. */
+export interface Entry extends Position {
+  readonly previous: Row | null;
+  readonly row: Row | null;
+  /** A bucket has moved: the later entries come after this number in the log of that shard. */
+  readonly link?: { readonly shard: string; readonly number: number };
+  /** An estimate of its memory. */
+  readonly bytes: number;
+}
+
+/** A part of a change log: all entries from after `start` up to the last one. */
+export interface Segment {
+  readonly start: Position;
+  readonly entries: readonly Entry[];
+}
+
+/** Without `from`, the end of the log. `wait` is in seconds. */
+export interface SegmentRequest {
+  readonly from?: number;
+  readonly wait?: number;
+}
+
+export type TextTest = readonly [field: string, conditions: Conditions, text: string];
+
+export interface ChangesRequest extends Target {
+  readonly changes: SegmentRequest | { readonly tests: readonly TextTest[] };
+}
+
+/** The log of one space on one replica set. */
+export interface Log {
+  readonly space: Space;
+  readonly replicaSet: Pick<ReplicaSet, 'read'>;
+  readonly clock: Clock;
+  /** True if the subscribers follow links to other shards. For all others, a link is a gap. */
+  readonly isShard?: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** A call is repeated then. If another node leads sooner, the router repeats it at once. */
+const callTimeoutMs = 5_000;
+const retryDelayMs = 100;
+/** Of the objects of an entry, beside its values. */
+const overheadBytes = 500;
+
+const segmentFields = z.object({
+  start: list,
+  entries: list,
+  bytes: z.number(),
+  buckets: z.string().optional(),
+});
+const linkFields = z.tuple([z.string(), z.number()]);
+const matchFields = z.object({ matches: z.array(z.boolean()).optional() });
+
+/** Rejects like `readLog`, and with the error that a rejection stands for. */
+export const getSegment = async (log: Log, request: SegmentRequest): Promise<Segment> =>
+  parseSegment(log.space, await readLog(log, request));
+
+/** The end of a shard's log, with one call. Rejects like `ReplicaSet.read`, and with the error of a rejection. */
+export async function getEnd(
+  replicaSet: Pick<ReplicaSet, 'read'>,
+  { space, buckets }: { readonly space: Space; readonly buckets: string | true },
+  options: WriteOptions,
+): Promise<Covering & { readonly position: Position }> {
+  const request: ChangesRequest = { space: space.name, changes: {}, buckets };
+  const reply = await replicaSet.read('records.get', [request], { ...options, target: { kind: 'leader' } });
+  const segment = parseSegment(space, reply);
+  return { buckets: segment.buckets, position: segment.start };
+}
+
+/** Whether each text matches; undefined if the node is too old to tell. Rejects like `readLog`. */
+export async function testTexts(
+  log: Log,
+  tests: readonly TextTest[],
+): Promise<readonly boolean[] | undefined> {
+  try {
+    return parseFields(matchFields, await readLog(log, { tests }), 'records.get').matches;
+  } catch (error) {
+    if (error instanceof NodeOutdatedError) return undefined;
+    throw error;
+  }
+}
+
+/** Reads from the leader, and tries again for as long as there is none. Rejects like `ReplicaSet.read` otherwise. */
+async function readLog(
+  { space, replicaSet, clock, isShard, signal }: Log,
+  changes: ChangesRequest['changes'],
+): Promise<Reply> {
+  const request: ChangesRequest = { space: space.name, changes, ...(isShard && { buckets: true }) };
+  for (;;) {
+    try {
+      return await replicaSet.read('records.get', [request], {
+        target: { kind: 'leader' },
+        deadlineAt: clock.now() + callTimeoutMs,
+        signal,
+        isBackground: true,
+      });
+    } catch (error) {
+      if (!(error instanceof ClusterUnavailableError || error instanceof OverloadedError)) throw error;
+      await delay(retryDelayMs, undefined, { signal });
+    }
+  }
+}
+
+function parseSegment(space: Space, reply: Reply): Segment & Covering {
+  if (reply.status === 'rejected') {
+    if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
+    throw reply.code === 'NOT_RECORDED'
+      ? notRecorded(space)
+      : new Error(`A read of changes was rejected: ${reply.code}`);
+  }
+  const { start, entries, buckets, bytes: allBytes } = parseFields(segmentFields, reply, 'records.get');
+  const SpaceRow = rowClassOf(space);
+  const rowOf = (values: unknown) => (values == null ? null : new SpaceRow(values));
+  const bytes = Math.ceil(allBytes / entries.length) + overheadBytes;
+  const entryOf = (fields: unknown): Entry => {
+    const entry: readonly unknown[] = Array.isArray(fields) ? fields : [];
+    const { number, at } = positionOf(entry.slice(1, 3));
+    if (entry[3] !== 'link') return { number, at, previous: rowOf(entry[4]), row: rowOf(entry[5]), bytes };
+    const [shard, after] = linkFields.parse(entry[4]);
+    return { number, at, previous: null, row: null, bytes, link: { shard, number: after } };
+  };
+  return { start: positionOf(start), entries: entries.map(entryOf), buckets };
+}
+
+function positionOf(value: unknown): Position {
+  const position = parsePosition(value);
+  if (position === null) throw new TypeError('A change without a position');
+  return position;
+}
+
+const notRecorded = ({ name }: Space): GraphQLError =>
+  new GraphQLError(
+    `The changes of ${name} are not recorded: config.yaml has "changes: false", or it is no replicated memtx space`,
+    { extensions: { code: 'CHANGES_NOT_RECORDED' } },
+  );

@@ -1,0 +1,81 @@
+import type { Id } from '../model/ids.js';
+import type { Row } from '../model/row.js';
+import type { Space } from '../model/space.js';
+import { allOf, everyRow, type RowFilter } from './filter.js';
+import { keyOrderOf, type Key, type Order } from './order.js';
+import type { Position, Positions } from './position.js';
+import type { ReadMode } from './read-mode.js';
+
+/** The rows that a read is about, and the node that serves it. */
+export interface Selection {
+  readonly space: Space;
+  readonly filter: RowFilter;
+  readonly mode: ReadMode;
+}
+
+/** What each kind of read wants of these rows. */
+interface Wanted {
+  row: { readonly id: Id };
+  /** `after` and `before` are exclusive. */
+  page: {
+    readonly order: Order;
+    readonly descending: boolean;
+    readonly after: Key | null;
+    readonly before: Key | null;
+    readonly limit: number;
+  };
+  count: unknown;
+}
+
+export type ReadKind = keyof Wanted;
+
+/** A question about the rows of one space. It is a value, and says nothing about shards or calls. */
+export type Read<Kind extends ReadKind = ReadKind> = {
+  [K in Kind]: Selection & { readonly kind: K } & Wanted[K];
+}[Kind];
+
+export interface Results {
+  /** Null if the row does not exist, or does not match. */
+  row: Row | null;
+  page: {
+    /** Fewer than the limit only if no more rows match. */
+    readonly rows: readonly Row[];
+    /** The node that returned the last rows, or one for each shard. Null if no node was asked. */
+    readonly answeredBy: string | null;
+    /** The end of the change log when the first rows were read. Null if it is not known. With shards, it can cost a read. */
+    readonly position: Position | null | (() => Promise<Positions | null>);
+  };
+  count: number;
+}
+
+export interface Readable {
+  read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results[Kind]>;
+}
+
+export const rowById = (space: Space, id: Id, mode: ReadMode): Read<'row'> => ({
+  kind: 'row',
+  space,
+  filter: everyRow,
+  mode,
+  id,
+});
+
+/** The first rows by id. */
+export const firstRows = ({ space, filter, mode }: Selection, limit: number): Read<'page'> => ({
+  kind: 'page',
+  space,
+  filter,
+  mode,
+  order: keyOrderOf(space),
+  descending: false,
+  after: null,
+  before: null,
+  limit,
+});
+
+/** The same question as a page: nodes apply a filter only to lists. */
+export function asPage({ space, filter, mode, id }: Read<'row'>): Read<'page'> {
+  const parts = [id].flat();
+  const byId = Object.fromEntries(space.key.map(({ name }, at) => [name, { eq: parts[at] ?? null }]));
+  return firstRows({ space, filter: allOf([byId, filter]), mode }, 1);
+}

@@ -1,0 +1,22 @@
+import type { WriteOptions } from '../../replicaset/replica-set.js';
+import { BytesExceededError } from '../model/errors.js';
+
+/** The operation that a read belongs to. All reads of one operation share this object. */
+export interface Operation extends WriteOptions {
+  /** Of the large pages and rows that it has read. */
+  bytes?: number;
+}
+
+// 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.
+export const maxResponseBytes = 32 * 2 ** 20;
+// Smaller pages are not counted: the cost limit allows an operation only a few hundred.
+const minCountedBytes = 16 * 2 ** 10;
+
+/** Returns the error if the operation has read too much. */
+export function countBytes(operation: Operation, bytes: number): BytesExceededError | null {
+  if (bytes < minCountedBytes) return null;
+  operation.bytes = (operation.bytes ?? 0) + bytes;
+  return operation.bytes > maxResponseBytes
+    ? new BytesExceededError('responseBytes', maxResponseBytes)
+    : null;
+}
