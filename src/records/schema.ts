@@ -1,14 +1,13 @@
 import { add } from './api/add.js';
-import { removeMany, updateMany } from './api/batches.js';
 import { changes } from './api/changes.js';
 import type { Feature } from './api/feature.js';
 import { filters } from './api/filters.js';
 import { lists } from './api/lists.js';
 import { orders } from './api/orders.js';
 import { relations } from './api/relations.js';
-import { remove } from './api/remove.js';
+import { remove, removeMany } from './api/remove.js';
 import { rows } from './api/rows.js';
-import { update } from './api/update.js';
+import { update, updateMany } from './api/update.js';
 import { rowClassOf, type Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
 

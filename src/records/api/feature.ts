@@ -75,13 +75,11 @@ export interface Addition {
   readonly members: Members;
 }
 
-export const nothing: Addition = { typeDefs: '', members: {} };
-
 /** What one feature of the API adds for one space: types, resolvers, permissions and costs. */
 export type Feature = (
   space: Space,
   api: { readonly spaces: readonly Space[]; readonly names: Names },
-) => Addition;
+) => Addition | readonly Addition[];
 
 /** `names` of these features has all that the schema has so far. */
 export function addFeatures(
@@ -94,7 +92,9 @@ export function addFeatures(
     ...Object.keys(schema.getTypeMap()),
     ...roots.flatMap((root) => Object.keys(root?.getFields() ?? {}).map((field) => `${root?.name}.${field}`)),
   ]);
-  const additions = spaces.flatMap((space) => features.map((feature) => feature(space, { spaces, names })));
+  const additions = spaces.flatMap((space) =>
+    features.flatMap((feature) => feature(space, { spaces, names })),
+  );
   // Generated definitions are valid, and checking those of many spaces takes long.
   return extend(schema, additions, { assumeValidSDL: true });
 }

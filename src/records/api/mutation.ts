@@ -2,17 +2,19 @@ import type { GraphQLResolveInfo } from 'graphql';
 import { parseBoth } from '../../errors.js';
 import { asObject } from '../../json.js';
 import type { RecordContext } from '../context.js';
+import { capitalize, Names } from '../model/names.js';
 import { writeOf } from '../model/permissions.js';
-import type { Space, SpaceField } from '../model/space.js';
+import { changeableFieldsOf, type Space, type SpaceField } from '../model/space.js';
 import { parseIdempotencyKey } from '../query/idempotency-keys.js';
-import type { Input } from '../query/inputs.js';
-import type { Step, Write, Written } from '../query/write.js';
+import { parseItems, type Input, type ParseStep } from '../query/inputs.js';
+import { maxSteps, type Step, type Write, type Written } from '../query/write.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { callCost, type Member } from './feature.js';
+import { callCost, fixed, membersOf, type Addition, type Member } from './feature.js';
+import { text } from './sdl.js';
 
 /* What all mutations have in common. */
 
-export const keyField = `
+const keyField = `
   """
   Makes retries safe: a mutation with the same key and arguments is applied once, and returns the same result. 1 to
   128 visible ASCII characters. Overrides the \`Idempotency-Key\` header and \`extensions.idempotencyKey\` of the
@@ -20,17 +22,13 @@ export const keyField = `
   """
   idempotencyKey: String`;
 
-export const bookmarkField = `
+const bookmarkField = `
   "Pass it as \`read.bookmark\`, and a later read from a replica includes this mutation."
   bookmark: String!`;
 
-export const weaknessOf = ({ isSync }: Space): string | null =>
-  isSync
-    ? null
-    : 'The space is asynchronous: a failover can lose the acknowledged writes of other programs, and all rows if it is not replicated.';
-
-export const oneShardIn = ({ shardingKey }: Space): string | null =>
-  shardingKey === null ? null : 'Fails with SEVERAL_SHARDS unless all of them are on one shard.';
+const asynchronous =
+  'The space is asynchronous: a failover can lose the acknowledged writes of other programs, and all rows if it is not replicated.';
+const oneShard = 'Fails with SEVERAL_SHARDS unless all of them are on one shard.';
 
 export const limitsOf = (field: SpaceField): string | null =>
   fieldTypeOf(field).limits?.describe?.(field) ?? null;
@@ -61,19 +59,72 @@ export function beginMutation(
   };
 }
 
-interface Generated {
-  /** Whether the input and the payload have one row or a list. */
-  readonly kind: 'row' | 'list';
+/** A generated mutation. Its argument `input` and its payload have one row, or with `items` a list. */
+export interface Mutation {
+  /** Such as `addEmployee`. Its types are named after it. */
+  readonly name: string;
+  /** The descriptions of the mutation, of its input, and of the rows in its payload. */
+  readonly about: { readonly field: string; readonly input?: string; readonly rows: string };
+  /** The input fields of one row. */
+  readonly fields: string;
+  /** The name of their type, and the description of the list. */
+  readonly items?: { readonly type: string; readonly about: string };
   /** Beside the permission to write the space. */
   readonly requires?: readonly string[];
+  /** For a new value of a field. */
+  readonly requiresFor?: (field: SpaceField) => readonly string[];
   /** @throws BadInputError */
   readonly parse: (input: Input) => readonly Step[];
 }
 
-/** A generated mutation of a space, with the argument `input`. */
-export function mutationOf(space: Space, { kind, requires = [], parse }: Generated): Member {
+/** Without `names`, the names of the mutation are fixed. */
+export function defineMutation(space: Space, mutation: Mutation, names = new Names([])): Addition {
+  const { name: wantedName, about, fields, items, requiresFor } = mutation;
+  const { one, many, type } = space.names;
+  const name = names.allocateField('Mutation', wantedName);
+  const [input, payload] = ['Input', 'Payload'].map((suffix) =>
+    names.allocate(capitalize(wantedName) + suffix),
+  );
+  const item = items && names.allocate(items.type);
+  const notes = [items && space.shardingKey !== null ? oneShard : null, space.isSync ? null : asynchronous];
+  return {
+    typeDefs: `
+extend type Mutation { ${text(about.field, ...notes)} ${name}(input: ${input}!): ${payload} }
+${text(about.input ?? null)} input ${input} { ${items ? `${text(items.about)} ${many}: [${item}!]!` : fields} ${keyField} }
+${items ? `input ${item} { ${fields} }` : ''}
+type ${payload} { ${text(about.rows)} ${items ? `${many}: [${type}!]!` : `${one}: ${type}!`} ${bookmarkField} }`,
+    members: {
+      [`Mutation.${name}`]: { ...fieldOf(space, mutation), wantedName },
+      ...(items && { [`${payload}.${many}`]: { cost: { items: fixed(maxSteps) } } }),
+      ...(requiresFor &&
+        membersOf(changeableFieldsOf(space), (field) => [
+          `${item ?? input}.${field.graphqlName}`,
+          { requires: requiresFor(field) },
+        ])),
+    },
+  };
+}
+
+/** What makes a mutation of one row by its id into one of a list. */
+export function manyOf(space: Space, verb: string, parse: ParseStep): Omit<Mutation, 'fields'> {
+  const { many, type, types } = space.names;
+  return {
+    name: verb + types,
+    about: {
+      field: `Like \`${verb}${type}\`, for several ${many} in one transaction.`,
+      rows: `The ${verb}d ${many}, in the order of the input.`,
+    },
+    items: {
+      type: `${capitalize(verb)}${types}Item`,
+      about: `1 to 100 items with different ids. If one item fails, nothing is ${verb}d.`,
+    },
+    parse: (input) => parseItems(space, input[many], parse),
+  };
+}
+
+function fieldOf(space: Space, { items, requires = [], parse }: Mutation): Member {
   const { one, many } = space.names;
-  const [origin, spaces] = [{ kind }, [space]];
+  const [origin, spaces] = [{ kind: items ? 'list' : 'row' } as const, [space]];
   return {
     requires: [writeOf(space.name), ...requires],
     cost: { work: callCost },
@@ -83,7 +134,7 @@ export function mutationOf(space: Space, { kind, requires = [], parse }: Generat
         () => parse(input),
       );
       const { rows, bookmark } = await call.apply({ origin, spaces, steps });
-      return kind === 'row' ? { [one]: rows?.[0], bookmark } : { [many]: rows, bookmark };
+      return items ? { [many]: rows, bookmark } : { [one]: rows?.[0], bookmark };
     },
     checkArguments: ({ input }) =>
       parseBoth(

@@ -97,55 +97,27 @@ function parsePageSize(size: number, field: 'first' | 'last'): number {
 
 /** Reads a page, and one more row to learn whether another page follows. Rejects like the store. */
 export async function readPage(request: PageRequest, store: Readable, mode: ReadMode): Promise<Page> {
-  const { from, size, after, before } = request;
-  const read =
-    from === 'start'
-      ? readOf(request, { mode, direction: 'forwards', after, before, limit: size + 1 })
-      : readOf(request, { mode, direction: 'backwards', after: before, before: after, limit: size + 1 });
-  const { rows, answeredBy, position } = await store.read(read);
-  const nodes = rows.length > size ? rows.slice(0, size) : rows;
-  return new Page({
-    request,
-    store,
+  const { space, filter, scope, from, size } = request;
+  const isForwards = from === 'start';
+  const read: Read<'page'> = {
+    kind: 'page',
+    space,
+    filter,
     mode,
-    nodes: from === 'start' ? nodes : nodes.toReversed(),
-    hasMore: rows.length > size,
-    answeredBy,
-    position,
-  });
+    order: scope.order,
+    descending: request.descending === isForwards,
+    after: isForwards ? request.after : request.before,
+    before: isForwards ? request.before : request.after,
+    limit: size + 1,
+  };
+  return new Page({ request, store, read, result: await store.read(read) });
 }
 
-type Direction = 'forwards' | 'backwards';
-
-/** A read of a list between two keys. */
-const readOf = (
-  { space, scope: { order }, filter, descending }: PageRequest,
-  {
-    mode,
-    direction,
-    after,
-    before,
-    limit,
-  }: Pick<Read<'page'>, 'mode' | 'after' | 'before' | 'limit'> & { readonly direction: Direction },
-): Read<'page'> => ({
-  kind: 'page',
-  space,
-  filter,
-  mode,
-  order,
-  descending: descending === (direction === 'forwards'),
-  after,
-  before,
-  limit,
-});
-
-interface PageParts extends Omit<Results['page'], 'rows'> {
+interface PageParts {
   readonly request: PageRequest;
   readonly store: Readable;
-  readonly mode: ReadMode;
-  readonly nodes: readonly Row[];
-  /** True if more rows follow in the direction of the read. */
-  readonly hasMore: boolean;
+  readonly read: Read<'page'>;
+  readonly result: Results['page'];
 }
 
 /** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
@@ -155,8 +127,10 @@ export class Page {
   readonly #parts: PageParts;
 
   constructor(parts: PageParts) {
-    this.nodes = parts.nodes;
-    this.answeredBy = parts.answeredBy;
+    const [{ size, from }, { rows, answeredBy }] = [parts.request, parts.result];
+    const nodes = rows.length > size ? rows.slice(0, size) : rows;
+    this.nodes = from === 'start' ? nodes : nodes.toReversed();
+    this.answeredBy = answeredBy;
     this.#parts = parts;
   }
 
@@ -166,26 +140,26 @@ export class Page {
 
   get pageInfo() {
     const [head, tail] = [this.nodes[0], this.nodes.at(-1)];
-    const { request, hasMore } = this.#parts;
-    const isFromStart = request.from === 'start';
-    const known = async (): Promise<boolean> => hasMore;
+    const { request, result } = this.#parts;
+    const hasMore = async (): Promise<boolean> => result.rows.length > request.size;
+    const hasEarlier = () => this.#hasEarlierRows();
     return {
       startCursor: head === undefined ? null : this.#cursorOf(head),
       endCursor: tail === undefined ? null : this.#cursorOf(tail),
-      hasNextPage: isFromStart ? known : () => this.#hasRowsBeyond('forwards', tail),
-      hasPreviousPage: isFromStart ? () => this.#hasRowsBeyond('backwards', head) : known,
+      hasNextPage: request.from === 'start' ? hasMore : hasEarlier,
+      hasPreviousPage: request.from === 'start' ? hasEarlier : hasMore,
     };
   }
 
   changesCursor(): string | null | Promise<string | null> {
-    const { request, position } = this.#parts;
-    if (typeof position !== 'function') return position && encodeChangesCursor(request.space, position);
-    return position().then((positions) => positions && encodeChangesCursor(request.space, positions));
+    const [{ space }, { position }] = [this.#parts.request, this.#parts.result];
+    if (typeof position !== 'function') return position && encodeChangesCursor(space, position);
+    return position().then((positions) => positions && encodeChangesCursor(space, positions));
   }
 
   totalCount(): Promise<number> {
-    const { request, store, mode } = this.#parts;
-    return store.read({ kind: 'count', space: request.space, filter: request.filter, mode });
+    const { space, filter, mode } = this.#parts.read;
+    return this.#parts.store.read({ kind: 'count', space, filter, mode });
   }
 
   #cursorOf(row: Row): string {
@@ -193,17 +167,20 @@ export class Page {
     return encodeCursor(formatKey(keyOf(row, scope.order)), scope);
   }
 
-  // Needs a read, because the row of the cursor may have been removed. For an empty page, the scan starts at the opposite cursor.
-  async #hasRowsBeyond(direction: Direction, edge: Row | undefined): Promise<boolean> {
-    const { request, store, mode } = this.#parts;
-    const { scope, after, before } = request;
-    const [bound, other] = direction === 'forwards' ? [before, after] : [after, before];
-    if (bound === null) return false;
-    const from = edge === undefined ? other : keyOf(edge, scope.order);
+  // Against the direction of the read. Needs another one, because the row of the cursor may have been removed. For an empty page, the scan starts at the opposite cursor.
+  async #hasEarlierRows(): Promise<boolean> {
+    const { store, read, result } = this.#parts;
+    if (read.after === null) return false;
+    const [edge] = result.rows;
+    const after = edge === undefined ? read.before : keyOf(edge, read.order);
     try {
-      const { rows } = await store.read(
-        readOf(request, { mode, direction, after: from, before: null, limit: 1 }),
-      );
+      const { rows } = await store.read({
+        ...read,
+        descending: !read.descending,
+        after,
+        before: null,
+        limit: 1,
+      });
       return rows.length > 0;
     } catch (error) {
       // A hash index cannot be read backwards, or the next match is too far away. There was a row when the cursor was made.

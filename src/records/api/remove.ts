@@ -1,46 +1,31 @@
 import { privatePermissionsOf } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
 import { parseRemoval } from '../query/inputs.js';
-import { nothing, type Feature } from './feature.js';
-import { bookmarkField, keyField, mutationOf, weaknessOf } from './mutation.js';
-import { text } from './sdl.js';
+import type { Feature } from './feature.js';
+import { defineMutation, manyOf, type Mutation } from './mutation.js';
 import { canUpdate, expectedIn } from './update.js';
 
 /** `removeEmployee`. */
-export const remove: Feature = (space) => {
-  if (space.isReadOnly) return nothing;
+export const remove: Feature = (space) => (space.isReadOnly ? [] : defineMutation(space, removalOf(space)));
+
+/** `removeEmployees`. */
+export const removeMany: Feature = (space, { names }) =>
+  space.isReadOnly
+    ? []
+    : defineMutation(space, { ...removalOf(space), ...manyOf(space, 'remove', parseRemoval) }, names);
+
+function removalOf(space: Space): Mutation {
   const { one, type, code } = space.names;
   const inUse = space.referrers.length === 0 ? '' : `, and with ${code}_IN_USE if other rows refer to it`;
   return {
-    typeDefs: `
-extend type Mutation {
-  ${text(`Removes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist${inUse}.`, weaknessOf(space))}
-  remove${type}(input: Remove${type}Input!): Remove${type}Payload
-}
-
-input Remove${type}Input {
-  ${removalFields(space)}
-  ${keyField}
-}
-
-type Remove${type}Payload {
-  "The removed ${one}."
-  ${one}: ${type}!
-  ${bookmarkField}
-}`,
-    members: {
-      [`Mutation.remove${type}`]: mutationOf(space, {
-        kind: 'row',
-        requires: removalPermissionsOf(space),
-        parse: (input) => [parseRemoval(space, input, 'input')],
-      }),
+    name: `remove${type}`,
+    about: {
+      field: `Removes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist${inUse}.`,
+      rows: `The removed ${one}.`,
     },
+    fields: `id: ID! ${canUpdate(space) ? expectedIn(space, 'removal') : ''}`,
+    // The error `_IN_USE` reveals the values of references.
+    requires: privatePermissionsOf(space.referrers.map(({ field }) => field)),
+    parse: (input) => [parseRemoval(space, input, 'input')],
   };
-};
-
-/** The error `_IN_USE` reveals the values of references. */
-export const removalPermissionsOf = ({ referrers }: Space): readonly string[] =>
-  privatePermissionsOf(referrers.map(({ field }) => field));
-
-export const removalFields = (space: Space): string =>
-  `id: ID! ${canUpdate(space) ? expectedIn(space, 'removal') : ''}`;
+}

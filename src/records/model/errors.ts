@@ -106,24 +106,14 @@ export class ScanTooLongError extends Error {
 
 /** A list or count has spent its budget of rows. Takes `too_expensive` of a node, which has the names of config.yaml. */
 export class FilterTooExpensiveError extends GraphQLError {
-  constructor({
-    space,
-    fields,
-    can_index: canIndex,
-    is_order: isOrder,
-  }: {
-    readonly space: string;
-    readonly fields: readonly string[];
-    readonly can_index?: boolean | null | undefined;
-    readonly is_order?: boolean | null | undefined;
-  }) {
+  constructor(refusal: { space: string; fields: readonly string[]; can_index: boolean; is_order: boolean }) {
+    const { space, fields, can_index: canIndex, is_order: isOrder } = refusal;
     const names = fields.join(', ');
-    const index = isOrder === true ? `indexes: [[${names}]]` : `index: true for ${names}`;
-    const advice =
-      canIndex === true
-        ? `declare ${index} in config.yaml, or narrow the filter`
-        : `no index can serve it${names && ` on ${names}`}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
-    super(`This ${isOrder === true ? 'order' : 'filter'} examines too many rows of ${space}: ${advice}`, {
+    const index = isOrder ? `indexes: [[${names}]]` : `index: true for ${names}`;
+    const advice = canIndex
+      ? `declare ${index} in config.yaml, or narrow the filter`
+      : `no index can serve it${names && ` on ${names}`}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
+    super(`This ${isOrder ? 'order' : 'filter'} examines too many rows of ${space}: ${advice}`, {
       extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
     });
   }

@@ -14,7 +14,7 @@ import { rowClassOf, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import type { Conditions } from '../query/filter.js';
 import { parsePosition, type Position } from '../query/position.js';
-import type { Covering, Target } from './reads.js';
+import type { Target } from './reads.js';
 import { list, parseFields } from './replies.js';
 
 /* The change log of a space, which `records.get` also serves: changes/read.lua. */
@@ -81,7 +81,7 @@ export async function getEnd(
   replicaSet: Pick<ReplicaSet, 'read'>,
   { space, buckets }: { readonly space: Space; readonly buckets: string | true },
   options: WriteOptions,
-): Promise<Covering & { readonly position: Position }> {
+): Promise<{ readonly position: Position; readonly buckets: string | undefined }> {
   const request: ChangesRequest = { space: space.name, changes: {}, buckets };
   const reply = await replicaSet.read('records.get', [request], { ...options, target: { kind: 'leader' } });
   const segment = parseSegment(space, reply);
@@ -122,7 +122,7 @@ async function readLog(
   }
 }
 
-function parseSegment(space: Space, reply: Reply): Segment & Covering {
+function parseSegment(space: Space, reply: Reply): Segment & { readonly buckets: string | undefined } {
   if (reply.status === 'rejected') {
     if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
     throw reply.code === 'NOT_RECORDED'

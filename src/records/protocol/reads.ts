@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { BadInputError } from '../../errors.js';
+import { asObject } from '../../json.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, WriteOptions } from '../../replicaset/replica-set.js';
 import { replyTooLarge } from '../../tarantool/connection.js';
-import type { Reply } from '../../tarantool/reply.js';
 import { BytesExceededError, FilterTooExpensiveError, ScanTooLongError } from '../model/errors.js';
 import type { Id } from '../model/ids.js';
 import { parseRows, type Row } from '../model/row.js';
@@ -66,46 +66,38 @@ export interface Freshness {
   readonly bookmark?: { readonly request_id: string; readonly applied_at: number };
 }
 
-/** The first argument of each function. */
-interface Requests {
-  'records.get': RowsRequest;
-  'records.pages': readonly PageRequest[];
-  'records.count': ListRequest;
-}
-
-const covered = { buckets: z.string().optional() };
+/** The ranges that a reply is about. Absent unless the request had `buckets`. */
+const buckets = z.string().optional();
 const bytes = z.number().default(0);
+const rowsFields = z.object({ buckets, bytes, rows: list });
 const listFields = z.object({
-  ...covered,
+  buckets,
   examined: z.number().default(0),
-  scanned_to: list.nullish(),
+  /** The key at which the node has stopped. Null if it has reached the end. */
+  scanned_to: list.nullable().default(null),
+  /** In place of all other fields, if the budget is spent. */
   too_expensive: z
     .object({
       space: z.string(),
       fields: z.array(z.string()).default([]),
-      can_index: z.boolean().nullish(),
-      is_order: z.boolean().nullish(),
+      can_index: z.boolean().default(false),
+      is_order: z.boolean().default(false),
     })
     .nullish(),
 });
-const rowsFields = z.object({ ...covered, rows: list, bytes });
 const countFields = listFields.extend({ count: z.number().optional() });
+const pageFields = listFields.extend({
+  bytes,
+  rows: list.optional(),
+  /** True if only a node can compare the keys of this page. */
+  is_collated: z.boolean().nullish(),
+  /** For a request with `merge`, in place of rows: the places of its keys, counted through all lists. */
+  merged: z.array(z.number()).optional(),
+});
 const pagesFields = z.object({
-  pages: z
-    .array(
-      listFields.extend({
-        rows: list.optional(),
-        bytes,
-        is_collated: z.boolean().nullish(),
-        merged: z.array(z.number()).optional(),
-      }),
-    )
-    .min(1),
-  // Lua sends an empty map as a list. Nodes before version 0.4 send none.
-  positions: z
-    .record(z.string(), z.unknown())
-    .or(list.transform(() => null))
-    .nullish(),
+  pages: z.array(pageFields).min(1),
+  /** The ends of the change logs, by space. Nodes before version 0.4 send none. */
+  positions: z.unknown().optional().transform(asObject),
 });
 
 /** The replies as they are sent. */
@@ -115,38 +107,21 @@ export interface Replies {
   'records.count': z.input<typeof countFields>;
 }
 
+type WithRows<Fields> = Omit<Fields, 'rows'> & { readonly rows: readonly Row[] };
+export type RowsReply = WithRows<z.output<typeof rowsFields>>;
+export type ListReply = z.output<typeof listFields> & { readonly answeredBy: string };
+export type CountReply = ListReply & { readonly count: number };
+export type PageReply = ListReply &
+  WithRows<z.output<typeof pageFields>> & { readonly position: Position | null };
+
 export interface ReadCall extends WriteOptions {
   readonly mode: ReadMode;
 }
 
-/** The ranges of buckets that a reply is about. Absent unless the request had `buckets`. */
-export interface Covering {
-  readonly buckets?: string | undefined;
-}
-
-export interface RowsReply extends Covering {
-  readonly rows: readonly Row[];
-  readonly bytes: number;
-}
-
-export interface ListReply extends Covering {
-  readonly answeredBy: string;
-  readonly examined: number;
-  /** The key at which the node has stopped. Null if it has reached the end or the limit. */
-  readonly scannedTo: readonly unknown[] | null;
-}
-
-export interface CountReply extends ListReply {
-  readonly count: number;
-}
-
-export interface PageReply extends ListReply, RowsReply {
-  /** The end of the change log. */
-  readonly position: Position | null;
-  /** True if only a node can compare the keys of this page. */
-  readonly isCollated: boolean;
-  /** For a request with `merge`: the places of its keys, counted through all lists. */
-  readonly merged: readonly number[] | undefined;
+/** A request, and the space of its rows. */
+export interface Wanted<Request> {
+  readonly space: Space;
+  readonly request: Request;
 }
 
 export function pageRequestOf({
@@ -185,16 +160,12 @@ export const countRequestOf = ({ space, filter }: Read<'count'>): ListRequest =>
 });
 
 /** The request for the rest of a list whose reply has stopped. */
-export function requestAfter<T extends ListRequest>(request: T, { scannedTo, examined }: ListReply): T {
-  const { after, budget } = request;
+export function requestAfter<T extends ListRequest>(request: T, reply: ListReply): T {
+  const [{ budget }, after] = [request, reply.scanned_to];
   // Without progress, a scan would loop until the deadline.
-  if (textOf({ after }) === textOf({ after: scannedTo }))
+  if (textOf({ after }) === textOf({ after: request.after }))
     throw new TypeError('A scan that makes no progress');
-  return {
-    ...request,
-    after: scannedTo,
-    ...(budget !== undefined && { budget: Math.max(0, budget - examined) }),
-  };
+  return { ...request, after, ...(budget !== undefined && { budget: Math.max(0, budget - reply.examined) }) };
 }
 
 /** JSON for a request. The key of a reply can have 64-bit integers. */
@@ -206,42 +177,27 @@ const withoutBigInt = (_key: string, value: unknown): unknown =>
 
 export async function getRows(
   replicaSet: ReplicaSet,
-  { space, request }: { readonly space: Space; readonly request: RowsRequest },
+  wanted: Wanted<RowsRequest>,
   call: ReadCall,
 ): Promise<RowsReply> {
-  const { reply } = await send(replicaSet, ['records.get', request], call);
-  const found = parseFields(rowsFields, reply, 'records.get');
-  return { rows: parseRows(space, found.rows), bytes: found.bytes, buckets: found.buckets };
+  const { fields } = await send(replicaSet, ['records.get', wanted.request, rowsFields], call);
+  return Object.assign(fields, { rows: parseRows(wanted.space, fields.rows) });
 }
 
 /** A node replies to the first requests only, if its time is up. A page that has spent its budget is an error. */
 export async function getPages(
   replicaSet: ReplicaSet,
-  wanted: readonly { readonly space: Space; readonly request: PageRequest }[],
+  wanted: readonly Wanted<PageRequest>[],
   call: ReadCall,
 ): Promise<readonly (PageReply | FilterTooExpensiveError)[]> {
-  const { reply, answeredBy } = await send(
-    replicaSet,
-    ['records.pages', wanted.map(({ request }) => request)],
-    call,
-  );
-  const { pages, positions } = parseFields(pagesFields, reply, 'records.pages');
-  return pages.map((page, at) => {
-    const { rows, merged, too_expensive: refusal } = page;
+  const requests = wanted.map(({ request }) => request);
+  const { fields, answeredBy } = await send(replicaSet, ['records.pages', requests, pagesFields], call);
+  return fields.pages.map((page, at) => {
     const space = wanted[at]?.space;
     if (space === undefined) throw new TypeError('A reply with more pages than its request');
-    if (refusal != null) return new FilterTooExpensiveError(refusal);
-    return {
-      answeredBy,
-      buckets: page.buckets,
-      examined: page.examined,
-      scannedTo: page.scanned_to ?? null,
-      rows: merged === undefined ? parseRows(space, rows) : [],
-      bytes: page.bytes,
-      position: parsePosition(positions?.[space.name]),
-      isCollated: page.is_collated === true,
-      merged,
-    };
+    if (page.too_expensive != null) return new FilterTooExpensiveError(page.too_expensive);
+    const rows = page.merged === undefined ? parseRows(space, page.rows) : [];
+    return Object.assign(page, { rows, answeredBy, position: parsePosition(fields.positions[space.name]) });
   });
 }
 
@@ -250,18 +206,17 @@ export async function getCount(
   request: ListRequest,
   call: ReadCall,
 ): Promise<CountReply> {
-  const { reply, answeredBy } = await send(replicaSet, ['records.count', request], call);
-  const { count, buckets, examined, ...rest } = parseFields(countFields, reply, 'records.count');
-  if (rest.too_expensive != null) throw new FilterTooExpensiveError(rest.too_expensive);
-  if (count === undefined) throw new TypeError('A reply without a count');
-  return { answeredBy, buckets, examined, scannedTo: rest.scanned_to ?? null, count };
+  const { fields, answeredBy } = await send(replicaSet, ['records.count', request, countFields], call);
+  if (fields.too_expensive != null) throw new FilterTooExpensiveError(fields.too_expensive);
+  if (fields.count === undefined) throw new TypeError('A reply without a count');
+  return { ...fields, count: fields.count, answeredBy };
 }
 
-async function send<Fn extends keyof Requests>(
+async function send<Fields>(
   replicaSet: ReplicaSet,
-  [fn, request]: readonly [Fn, Requests[Fn]],
+  [fn, request, fields]: readonly [keyof Replies, object, z.ZodType<Fields>],
   { mode: { target, assurance: consistency, bookmark }, deadlineAt, signal = null }: ReadCall,
-): Promise<{ readonly reply: Reply; readonly answeredBy: string }> {
+): Promise<{ readonly fields: Fields; readonly answeredBy: string }> {
   const freshness: Freshness =
     bookmark === null
       ? { consistency }
@@ -269,7 +224,7 @@ async function send<Fn extends keyof Requests>(
   let answeredBy = '';
   const onAnsweredBy = (node: string) => (answeredBy = node);
   const reply = await replicaSet.read(fn, [request, freshness], { target, deadlineAt, signal, onAnsweredBy });
-  if (reply.status === 'ok') return { reply, answeredBy };
+  if (reply.status === 'ok') return { fields: parseFields(fields, reply, fn), answeredBy };
   if (reply.code === 'BOOKMARK_UNKNOWN')
     throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
   if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);

@@ -13,10 +13,11 @@ import {
 } from '../model/errors.js';
 import { formatId } from '../model/ids.js';
 import { avoiding, camelCase, pascalCase } from '../model/names.js';
-import { privatePermissionsOf, readOf, type Permissions } from '../model/permissions.js';
+import { privatePermissionsOf, readOf } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
 import { isComputed, maxSteps, newRowOf, type InputAt, type Write } from '../query/write.js';
 import { parseFields } from './replies.js';
+import type { Attempt } from './writes.js';
 
 const problemFields = z.object({
   code: z.string(),
@@ -39,10 +40,7 @@ type Rejection = z.output<typeof problemFields>;
 /** For a reply of `records.write` with the status `rejected`. @throws TypeError for a malformed one */
 export const parseRejection = (reply: Reply) => parseFields(rejectionFields, reply, 'records.write');
 
-interface RejectedWrite extends Write {
-  readonly idempotencyKey: string;
-  readonly permissions: Permissions;
-}
+type RejectedWrite = Write & Attempt;
 
 /** The error of a write that a node has rejected. */
 export function errorOf(reply: Reply, write: RejectedWrite): Error {

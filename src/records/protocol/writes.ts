@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Reply } from '../../tarantool/reply.js';
+import type { Permissions } from '../model/permissions.js';
 import { parseRows, type Row } from '../model/row.js';
 import { encodeBookmark } from '../query/bookmark.js';
 import { type Step, type StepKind, type Write, type Written } from '../query/write.js';
@@ -28,18 +29,33 @@ export interface Finding {
   readonly is_referenced: boolean;
 }
 
-export interface WriteRequest extends Operation {
-  /** The idempotency key. */
-  readonly request_id: string;
-  /** Identifies a retry instead of `arguments`, if these were computed. */
-  readonly identity: string | null;
+/** Who sends a write, and under which key. */
+export interface Attempt {
+  readonly idempotencyKey: string;
   /** The only subject that may retry the write; others get IDEMPOTENCY_KEY_REUSED. Null allows all subjects. */
-  readonly repeatable_by: string | null;
-  /** Wall-clock time. A fallback: the node prefers the deadline on its own clock, which the replica set adds. */
-  readonly deadline: number;
-  /** With sharding: the bucket that stores the outcome. */
+  readonly repeatableBy: string | null;
+  /** An error names only what these allow to read. */
+  readonly permissions: Permissions;
+}
+
+/** With sharding, it also has the `bucket` that stores its outcome. */
+export type WriteRequest = ReturnType<typeof requestOf> & {
   readonly bucket?: number;
   readonly findings?: readonly Finding[] | null;
+};
+
+/** `deadline` is wall-clock time, and a fallback: the node prefers the one on its own clock, which the replica set adds. */
+export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attempt, deadline: number) {
+  const { space = null, operation, arguments: given, identity } = encodeWrite(write);
+  return {
+    space,
+    operation,
+    arguments: given,
+    identity,
+    repeatable_by: repeatableBy,
+    request_id: idempotencyKey,
+    deadline,
+  };
 }
 
 const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
@@ -72,8 +88,8 @@ function encodeGiven({ origin, steps }: Write): Operation {
   return { space, operation: `${first.kind}_many`, arguments: { items } };
 }
 
-/** The part of a request that follows from the write. */
-export function encodeWrite(write: Write): Operation & Pick<WriteRequest, 'identity'> {
+/** `identity` identifies a retry instead of `arguments`, if these were computed. */
+function encodeWrite(write: Write): Operation & { readonly identity: string | null } {
   const { origin, spaces, steps } = write;
   const names = spaces.map(({ name }) => name);
   if (origin.kind === 'resolver') {

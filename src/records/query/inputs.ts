@@ -94,12 +94,10 @@ export function parseUpdate(space: Space, input: Input, path: string): Step<'upd
   return { kind: 'update', space, path, id, changes, expected };
 }
 
+export type ParseStep = (space: Space, input: Input, path: string) => Step;
+
 /** The items of a mutation that updates or removes rows: each row once. */
-export function parseItems(
-  space: Space,
-  inputs: unknown,
-  parse: (space: Space, input: Input, path: string) => Step,
-): readonly Step[] {
+export function parseItems(space: Space, inputs: unknown, parse: ParseStep): readonly Step[] {
   const paths = new Map<string | number, string>();
   const assertFirst = (input: Input, path: string): void => {
     const key = keyOfId(space, idIn(space, input, path));

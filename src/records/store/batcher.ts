@@ -30,14 +30,14 @@ interface Batch<T, R> {
  */
 export class Batcher<T, R> {
   readonly #replicaSet: Pick<ReplicaSetObserver, 'view'>;
-  readonly #run: (reads: readonly PendingRead<T, R>[], call: ReadCall) => Promise<void>;
+  readonly #run: (reads: readonly PendingRead<T, R>[], call: ReadCall) => Promise<unknown>;
   /** By operation, or null for all, and by read mode. New for each turn: see `tarantool/swap-remove-set.ts`. */
   #batches = new Map<Operation | null, Map<string, Batch<T, R>>>();
 
   /** `run` settles each read. If it rejects, so do all reads that it has not settled. */
   constructor(
     replicaSet: Pick<ReplicaSetObserver, 'view'>,
-    run: (reads: readonly PendingRead<T, R>[], call: ReadCall) => Promise<void>,
+    run: (reads: readonly PendingRead<T, R>[], call: ReadCall) => Promise<unknown>,
   ) {
     this.#replicaSet = replicaSet;
     this.#run = run;

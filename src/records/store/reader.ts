@@ -1,10 +1,12 @@
 import type { Clock } from '../../clock.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
 import type { Space } from '../model/space.js';
-import { countRequestOf } from '../protocol/reads.js';
+import type { Row } from '../model/row.js';
+import { countRequestOf, pageRequestOf } from '../protocol/reads.js';
+import type { CountReply, ListReply, ListRequest, PageReply, PageRequest } from '../protocol/reads.js';
 import { everyRow, matchesNothing } from '../query/filter.js';
 import { asPage, type Read, type ReadKind, type Results, type Selection } from '../query/read.js';
-import { HomeList, sumCounts, type List } from './lists.js';
+import { assertCanContinue, mergePages, sumCounts, type Call, type Part } from './lists.js';
 import type { Operation } from './operation.js';
 import { ShardReader } from './shard-reader.js';
 import { ShardedReads } from './sharded/sharded-reads.js';
@@ -24,12 +26,12 @@ type Readers = {
 
 /** Answers the reads of all callers, in batches. Rejects like the calls of the protocol, like `BucketRouter.retry`, and with model/errors.ts. */
 export class Reader {
-  readonly #home: ShardReader;
+  readonly #home: ShardReader<Row | null>;
   readonly #clock: Clock;
   readonly #sharded: ShardedReads | null;
 
   constructor({ spaces, home, router, clock }: Cluster) {
-    this.#home = new ShardReader(home, clock);
+    this.#home = new ShardReader(home, { clock, target: {}, resultOf: (row) => row });
     this.#clock = clock;
     this.#sharded = router && new ShardedReads(router, { spaces, clock, readPage: this.#readers.page });
   }
@@ -42,30 +44,62 @@ export class Reader {
     row: (read, operation) => {
       if (read.filter !== everyRow)
         return this.read(asPage(read), operation).then(({ rows }) => rows[0] ?? null);
-      if (this.#sharded === null) return this.#home.rows.find(read, operation);
+      if (this.#sharded === null) return this.#home.row(read, operation);
       if (read.space.shardingKey !== null) return this.#sharded.find(read, operation);
-      return this.#sharded.atHome(read, operation).then((local) => this.#home.rows.find(local, operation));
+      return this.#sharded.atHome(read, operation).then((local) => this.#home.row(local, operation));
     },
     page: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       if (matchesNothing(read.filter)) return { rows: [], answeredBy: null, position: null };
-      return this.#listOf(read, operation).page(read);
+      const { space, limit } = read;
+      const call: Call<PageRequest, PageReply> = (shard, request, mode) =>
+        shard.page({ space, request }, mode, operation);
+      if (this.#sharded !== null && space.shardingKey !== null)
+        return this.#sharded.page(read, operation, call);
+      let answeredBy = '';
+      const ask = this.#askHome<PageRequest, PageReply>(read, operation, async (...args) => {
+        const reply = await call(...args);
+        answeredBy = reply.answeredBy;
+        return reply;
+      });
+      const parts = await ask(pageRequestOf(read));
+      const { rows, scanned_to: scannedTo, position } = parts[0].result;
+      const all = scannedTo === null ? rows : await mergePages(parts, limit, async (runs) => runs.flat());
+      return { rows: all, answeredBy, position };
     },
     count: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       if (matchesNothing(read.filter)) return 0;
-      const list = this.#listOf(read, operation);
-      return sumCounts(
-        await list.start(countRequestOf(read), (shard, request, mode) =>
-          shard.count(request, mode, operation),
-        ),
-      );
+      const call: Call<ListRequest, CountReply> = (shard, request, mode) =>
+        shard.count(request, mode, operation);
+      return sumCounts(await this.#ask(read, operation, call)(countRequestOf(read)));
     },
   };
 
-  #listOf(selection: Selection, operation: Operation): List {
-    return this.#sharded === null || selection.space.shardingKey === null
-      ? new HomeList(this.#home, { mode: selection.mode, operation, clock: this.#clock })
-      : this.#sharded.listOf(selection, operation);
+  /** Makes the function that sends a request to the shards of a list, so that its parts cover each row once. */
+  #ask<Request extends ListRequest, Reply extends ListReply>(
+    read: Selection,
+    operation: Operation,
+    call: Call<Request, Reply>,
+  ) {
+    return this.#sharded === null || read.space.shardingKey === null
+      ? this.#askHome(read, operation, call)
+      : this.#sharded.ask(read, operation, call);
+  }
+
+  #askHome<Request, Reply extends ListReply>(
+    { mode }: Selection,
+    operation: Operation,
+    call: Call<Request, Reply>,
+  ) {
+    const ask = async (request: Request): Promise<readonly [Part<Request, Reply>]> => {
+      const result = await call(this.#home, request, mode);
+      const resume = async (next: Request) => {
+        assertCanContinue(result, { mode, operation, clock: this.#clock });
+        return ask(next);
+      };
+      return [{ request, result, resume }];
+    };
+    return ask;
   }
 }

@@ -2,103 +2,123 @@ import type { Clock } from '../../clock.js';
 import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { BytesExceededError, ScanUnfinishedError } from '../model/errors.js';
-import type { Row } from '../model/row.js';
+import { keyOfId, type Id } from '../model/ids.js';
+import { idOf, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import {
-  getCount,
-  getPages,
-  maxPagesPerCall,
-  textOf,
-  type CountReply,
-  type Covering,
-  type ListRequest,
-  type PageReply,
-  type PageRequest,
-  type ReadCall,
-} from '../protocol/reads.js';
+import * as protocol from '../protocol/reads.js';
+import type { CountReply, ListRequest, PageReply, PageRequest, ReadCall, Wanted } from '../protocol/reads.js';
 import type { ReadMode } from '../query/read-mode.js';
+import type { Read } from '../query/read.js';
 import { Batcher, type PendingRead } from './batcher.js';
 import { countBytes, type Operation } from './operation.js';
-import { RowFinder } from './row-finder.js';
 
-/** A missing row means something only for the buckets that the node has covered. */
-interface Found extends Covering {
-  readonly row: Row | null;
-}
+type PendingPage = PendingRead<Wanted<PageRequest>, PageReply>;
 
-interface WantedPage {
-  readonly space: Space;
-  readonly request: PageRequest;
+interface ReaderOptions<Found> {
+  readonly clock: Clock;
+  /** Added to each request for rows by id. */
+  readonly target: Pick<protocol.Target, 'buckets'>;
+  /** `row` is null if the reply has none with that id. */
+  readonly resultOf: (row: Row | null, reply: protocol.RowsReply) => Found;
 }
 
 /** Errors that one page causes for a whole call. Only nodes before version 0.4 send a reply that is too large. */
 const errorsOfOnePage = [NotAvailableError, NodeOutdatedError, BytesExceededError];
 
 /** Batches the single calls to one shard, so that no read waits for a shard that it does not need. Equal requests share a result. */
-export class ShardReader {
-  /** For spaces without a sharding key. */
-  readonly rows: RowFinder<Row | null>;
-  readonly rowsInBuckets: RowFinder<Found>;
-  readonly #replicaSet: ReplicaSet;
-  readonly #clock: Clock;
-  readonly #pages: Batcher<WantedPage, PageReply>;
+export class ShardReader<Found> {
+  readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
+  readonly #options: ReaderOptions<Found>;
+  readonly #rows = new Map<Space, Batcher<Id, Found>>();
+  readonly #pages: Batcher<Wanted<PageRequest>, PageReply>;
   /** They have their own calls, which an older node refuses. */
-  readonly #pagesWithBudget: Batcher<WantedPage, PageReply>;
+  readonly #pagesWithBudget: Batcher<Wanted<PageRequest>, PageReply>;
   readonly #counts: Batcher<ListRequest, CountReply>;
 
-  constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, clock: Clock) {
+  constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions<Found>) {
     this.#replicaSet = replicaSet;
-    this.#clock = clock;
-    this.rows = new RowFinder(replicaSet, {}, (row) => row);
-    this.rowsInBuckets = new RowFinder(replicaSet, { buckets: true }, (row, { buckets }): Found => ({
-      row,
-      buckets,
-    }));
+    this.#options = options;
     this.#pages = new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call));
     this.#pagesWithBudget = new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call));
-    this.#counts = new Batcher(replicaSet, async (reads, call) => {
-      await Promise.all(
-        reads.map(({ item, resolve, reject }) => getCount(replicaSet, item, call).then(resolve, reject)),
-      );
-    });
+    this.#counts = new Batcher(replicaSet, (reads, call) =>
+      Promise.all(
+        reads.map((one) => protocol.getCount(replicaSet, one.item, call).then(one.resolve, one.reject)),
+      ),
+    );
   }
 
-  page(page: WantedPage, mode: ReadMode, operation: Operation): Promise<PageReply> {
+  row({ space, id, mode }: Read<'row'>, operation: Operation): Promise<Found> {
+    let batcher = this.#rows.get(space);
+    if (batcher === undefined) {
+      batcher = new Batcher(this.#replicaSet, (reads, call) => this.#readRows(space, reads, call));
+      this.#rows.set(space, batcher);
+    }
+    return batcher.read(keyOfId(space, id), id, mode, operation);
+  }
+
+  page(page: Wanted<PageRequest>, mode: ReadMode, operation: Operation): Promise<PageReply> {
     const batcher = page.request.budget === undefined ? this.#pages : this.#pagesWithBudget;
-    return batcher.read(textOf(page.request), page, mode, operation);
+    return batcher.read(protocol.textOf(page.request), page, mode, operation);
   }
 
   count(request: ListRequest, mode: ReadMode, operation: Operation): Promise<CountReply> {
-    return this.#counts.read(textOf(request), request, mode, operation);
+    return this.#counts.read(protocol.textOf(request), request, mode, operation);
   }
 
-  async #readPages(reads: readonly PendingRead<WantedPage, PageReply>[], call: ReadCall): Promise<void> {
+  async #readRows(space: Space, reads: readonly PendingRead<Id, Found>[], call: ReadCall): Promise<unknown> {
+    const readSlice = (from: number, to?: number) => this.#readRows(space, reads.slice(from, to), call);
+    const max = protocol.maxIdsPerCall;
+    if (reads.length > max) return Promise.all([readSlice(0, max), readSlice(max)]);
+    const { target, resultOf } = this.#options;
+    const request = { space: space.name, ids: reads.map(({ item }) => item), ...target };
+    let reply: protocol.RowsReply;
+    try {
+      reply = await protocol.getRows(this.#replicaSet, { space, request }, call);
+    } catch (error) {
+      if (!(error instanceof BytesExceededError) || reads.length === 1) throw error;
+      const half = Math.ceil(reads.length / 2);
+      return readSlice(0, half).then(() => readSlice(half));
+    }
+    const found = new Map(reply.rows.map((row) => [keyOfId(space, idOf(space, row)), row]));
+    for (const read of reads)
+      settle(read, resultOf(found.get(keyOfId(space, read.item)) ?? null, reply), reply.bytes / reads.length);
+    return undefined;
+  }
+
+  async #readPages(reads: readonly PendingPage[], call: ReadCall): Promise<unknown> {
     // A linearizable list needs its own call: it must be complete, and its rejection must not affect other lists.
     if (call.mode.assurance === 'linearizable' && reads.length > 1) return this.#readEach(reads, call);
     let open = reads;
     try {
       while (true) {
-        const wanted = open.slice(0, maxPagesPerCall).map(({ item }) => item);
-        const pages = await getPages(this.#replicaSet, wanted, call);
-        for (const [at, page] of pages.entries()) settle(open[at], page);
+        const sent = open.slice(0, protocol.maxPagesPerCall);
+        const pages = await protocol.getPages(
+          this.#replicaSet,
+          sent.map(({ item }) => item),
+          call,
+        );
+        for (const [at, read] of sent.entries()) {
+          const page = pages[at];
+          if (page instanceof Error) read.reject(page);
+          else if (page !== undefined) settle(read, page, page.bytes);
+        }
         open = open.slice(pages.length);
-        if (open.length === 0) return;
-        if (this.#clock.now() >= call.deadlineAt) throw new ScanUnfinishedError();
+        if (open.length === 0) return undefined;
+        if (this.#options.clock.now() >= call.deadlineAt) throw new ScanUnfinishedError();
       }
     } catch (error) {
       if (open.length === 1 || !errorsOfOnePage.some((kind) => error instanceof kind)) throw error;
-      await this.#readEach(open, call);
+      return this.#readEach(open, call);
     }
   }
 
-  async #readEach(reads: readonly PendingRead<WantedPage, PageReply>[], call: ReadCall): Promise<void> {
-    await Promise.all(reads.map((one) => this.#readPages([one], call).catch(one.reject)));
+  #readEach(reads: readonly PendingPage[], call: ReadCall): Promise<unknown> {
+    return Promise.all(reads.map((one) => this.#readPages([one], call).catch(one.reject)));
   }
 }
 
-function settle(read: PendingRead<WantedPage, PageReply> | undefined, page: PageReply | Error): void {
-  if (read === undefined) return;
-  const result = page instanceof Error ? page : (countBytes(read.operation, page.bytes) ?? page);
-  if (result instanceof Error) read.reject(result);
-  else read.resolve(result);
+function settle<Result>(read: PendingRead<unknown, Result>, result: Result, bytes: number): void {
+  const error = countBytes(read.operation, bytes);
+  if (error === null) read.resolve(result);
+  else read.reject(error);
 }

@@ -12,7 +12,7 @@ import { ShardedFeed } from './changes/sharded-feed.js';
 import type { Operation } from './operation.js';
 import { Reader, type Cluster } from './reader.js';
 import { ShardedWrites, type IdDrawer } from './sharded/sharded-writes.js';
-import { Writer } from './writer.js';
+import { createWriter, type Writer } from './writer.js';
 
 export interface Caller {
   readonly subject: string | null;
@@ -50,7 +50,7 @@ export function createStores(
   const shardedWrites = router && new ShardedWrites(router, { spaces, openUnrestricted });
   const shared: Shared = {
     reader: new Reader(cluster),
-    writer: new Writer(home, clock, shardedWrites),
+    writer: createWriter(cluster, shardedWrites),
     shardedWrites,
     feed: new ChangeFeed({ replicaSet: home, clock, isReplaced }),
     shardedFeed: router && new ShardedFeed(router, clock, isReplaced),
@@ -95,13 +95,13 @@ export class Store {
     return this.#shared.reader.read(read, this.#operation);
   }
 
-  /** A retry with the same key changes nothing, and gets the first outcome. Rejects like `Writer.write`. */
+  /** A retry with the same key changes nothing, and gets the first outcome. Rejects like `Writer`. */
   write(write: Write, idempotencyKey: string): Promise<Written> {
     const { subject, permissions } = this.#caller;
     const { writer, privatePermissions } = this.#shared;
     // A replay reveals whether its values equal the first ones, so only the owner can replay what it may not read.
     const repeatableBy = privatePermissions.every((each) => permissions.has(each)) ? null : subject;
-    return writer.write(write, { idempotencyKey, repeatableBy, permissions, operation: this.#operation });
+    return writer(write, { idempotencyKey, repeatableBy, permissions }, this.#operation);
   }
 
   /** For the random ids of one write, whose `steps` can still grow. */

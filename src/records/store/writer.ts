@@ -1,58 +1,33 @@
-import type { Clock } from '../../clock.js';
 import { OutcomeUnknownError } from '../../replicaset/errors.js';
-import type { ReplicaSet, WriteOptions } from '../../replicaset/replica-set.js';
+import type { WriteOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { MutationOutcomeUnknownError } from '../model/errors.js';
-import type { Permissions } from '../model/permissions.js';
 import { errorOf } from '../protocol/rejection.js';
-import { encodeWrite, parseWritten, type WriteRequest } from '../protocol/writes.js';
+import { parseWritten, requestOf, type Attempt } from '../protocol/writes.js';
 import type { Write, Written } from '../query/write.js';
+import type { Cluster } from './reader.js';
 import type { ShardedWrites } from './sharded/sharded-writes.js';
 
-export interface WriteCall {
-  readonly idempotencyKey: string;
-  /** See `WriteRequest`. */
-  readonly repeatableBy: string | null;
-  /** An error names only what these allow to read. */
-  readonly permissions: Permissions;
-  readonly operation: WriteOptions;
-}
+/** Rejects like `ReplicaSet.write`, like `ShardedWrites.send`, and with model/errors.ts. */
+export type Writer = (write: Write, attempt: Attempt, options: WriteOptions) => Promise<Written>;
 
-/** Sends the writes of all callers. Rejects like `ReplicaSet.write`, like `ShardedWrites.send`, and with model/errors.ts. */
-export class Writer {
-  readonly #replicaSet: Pick<ReplicaSet, 'write'>;
-  readonly #clock: Clock;
-  readonly #sharded: ShardedWrites | null;
-
-  constructor(replicaSet: Pick<ReplicaSet, 'write'>, clock: Clock, sharded: ShardedWrites | null) {
-    this.#replicaSet = replicaSet;
-    this.#clock = clock;
-    this.#sharded = sharded;
-  }
-
-  async write(write: Write, call: WriteCall): Promise<Written> {
-    const { idempotencyKey, repeatableBy, permissions } = call;
-    const { deadlineAt, signal = null } = call.operation;
-    const { space = null, operation, arguments: given, identity } = encodeWrite(write);
-    const request: WriteRequest = {
-      space,
-      operation,
-      arguments: given,
-      identity,
-      repeatable_by: repeatableBy,
-      request_id: idempotencyKey,
-      deadline: Math.floor(this.#clock.date().getTime() + deadlineAt - this.#clock.now()),
-    };
+/** Sends the writes of all callers. */
+export function createWriter(
+  { home, clock }: Pick<Cluster, 'home' | 'clock'>,
+  sharded: ShardedWrites | null,
+): Writer {
+  return async (write, attempt, { deadlineAt, signal = null }) => {
+    const request = requestOf(write, attempt, Math.floor(clock.date().getTime() + deadlineAt - clock.now()));
+    const options = { deadlineAt, signal };
     let reply: Reply;
     try {
-      const options = { deadlineAt, signal };
-      reply = await (this.#sharded?.send(request, write, options) ??
-        this.#replicaSet.write('records.write', [request], options));
+      reply = await (sharded?.send(request, write, options) ??
+        home.write('records.write', [request], options));
     } catch (error) {
       if (!(error instanceof OutcomeUnknownError)) throw error;
-      throw new MutationOutcomeUnknownError(idempotencyKey, { cause: error });
+      throw new MutationOutcomeUnknownError(attempt.idempotencyKey, { cause: error });
     }
-    if (reply.status === 'rejected') throw errorOf(reply, { ...write, idempotencyKey, permissions });
-    return parseWritten(reply, write, idempotencyKey);
-  }
+    if (reply.status === 'rejected') throw errorOf(reply, { ...write, ...attempt });
+    return parseWritten(reply, write, attempt.idempotencyKey);
+  };
 }

@@ -6,8 +6,9 @@ import {
   RecordError,
 } from '../../../src/records/model/errors.js';
 import { findSpace, type Space } from '../../../src/records/model/space.js';
-import type { FieldValues, Origin, Step } from '../../../src/records/query/write.js';
-import { Writer } from '../../../src/records/store/writer.js';
+import type { Attempt } from '../../../src/records/protocol/writes.js';
+import type { FieldValues, Origin, Step, Write, Written } from '../../../src/records/query/write.js';
+import { createWriter } from '../../../src/records/store/writer.js';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeRecords } from '../../support/fake-records.js';
@@ -31,7 +32,7 @@ const desks = findSpace('desks', spaces);
 
 let clock: ManualClock;
 let replicaSet: FakeReplicaSet;
-let writer: Writer;
+let write: (given: Write, attempt: Attempt) => Promise<Written>;
 
 beforeEach(() => {
   clock = new ManualClock();
@@ -43,14 +44,14 @@ beforeEach(() => {
     desks: [[7, 1, null]],
   });
   replicaSet = new FakeReplicaSet(clock, records);
-  writer = new Writer(replicaSet, clock, null);
+  const writer = createWriter({ home: replicaSet, clock }, null);
+  write = (given, attempt) => writer(given, attempt, { deadlineAt: clock.now() + 1500 });
 });
 
 const callWith = (idempotencyKey: string, repeatableBy: string | null = null) => ({
   idempotencyKey,
   repeatableBy,
   permissions: { has: () => true },
-  operation: { deadlineAt: clock.now() + 1500 },
 });
 const writeOf = (origin: Origin, space: Space, steps: readonly Step[]) => ({
   origin,
@@ -72,7 +73,7 @@ const respondWith = (reply: Reply) => (replicaSet.records.call = () => reply);
 
 test('a write carries its key, and its deadline as wall-clock time for older nodes', async () => {
   // Without the last fields if they have no value: an older node does not know them.
-  await writer.write(add(desks, [null, 1, null], [9, 2, 'red']), callWith('abc', 'ada'));
+  await write(add(desks, [null, 1, null], [9, 2, 'red']), callWith('abc', 'ada'));
   expect(replicaSet.writes[0]).toMatchObject({
     fn: 'records.write',
     argument: {
@@ -92,21 +93,19 @@ test('a write carries its key, and its deadline as wall-clock time for older nod
 });
 
 test('results are rows: as added, as changed, as removed', async () => {
-  const { rows: added } = await writer.write(add(rooms, [9, 'Green'], [8, 'Pink']), callWith('a'));
+  const { rows: added } = await write(add(rooms, [9, 'Green'], [8, 'Pink']), callWith('a'));
   expect(added).toMatchObject([
     { id: 9, roomTitle: 'Green' },
     { id: 8, roomTitle: 'Pink' },
   ]);
   const paint = { id: 7, changes: { colour: 'red' }, expected: { colour: null } };
-  const { rows: changed } = await writer.write(update(desks, paint), callWith('b'));
+  const { rows: changed } = await write(update(desks, paint), callWith('b'));
   expect(changed).toMatchObject([{ id: 7, officeRoomId: 1, colour: 'red' }]);
-  expect((await writer.write(remove(desks, 7), callWith('c'))).rows).toMatchObject([
-    { id: 7, colour: 'red' },
-  ]);
+  expect((await write(remove(desks, 7), callWith('c'))).rows).toMatchObject([{ id: 7, colour: 'red' }]);
   const steps = [8, 9].flatMap(
     (room) => update(rooms, { id: room, changes: { room_title: `Room ${room}` }, expected: {} }).steps,
   );
-  const { rows: all } = await writer.write(
+  const { rows: all } = await write(
     writeOf({ kind: 'resolver', name: 'number', args: {} }, rooms, steps),
     callWith('d'),
   );
@@ -115,23 +114,19 @@ test('results are rows: as added, as changed, as removed', async () => {
 
 test('a repetition gets the first result and its bookmark; with the key of another request it is rejected', async () => {
   const appliedAt = clock.date().getTime();
-  const first = await writer.write(remove(desks, 7), callWith('abc', 'ada'));
+  const first = await write(remove(desks, 7), callWith('abc', 'ada'));
   expect(decodeBookmark(first.bookmark, '')).toEqual({ requestId: 'abc', appliedAt });
   clock.advance(500);
-  expect(await writer.write(remove(desks, 7), callWith('abc', 'ada'))).toEqual(first);
-  await expect(writer.write(remove(desks, 8), callWith('abc', 'ada'))).rejects.toThrow(
-    IdempotencyKeyReusedError,
-  );
-  await expect(writer.write(remove(desks, 7), callWith('abc', 'bob'))).rejects.toThrow(
-    IdempotencyKeyReusedError,
-  );
+  expect(await write(remove(desks, 7), callWith('abc', 'ada'))).toEqual(first);
+  await expect(write(remove(desks, 8), callWith('abc', 'ada'))).rejects.toThrow(IdempotencyKeyReusedError);
+  await expect(write(remove(desks, 7), callWith('abc', 'bob'))).rejects.toThrow(IdempotencyKeyReusedError);
 });
 
 describe('a rejection has its code, the id of the row, and the path of the input', () => {
   test.each<[string, () => Promise<unknown>, Partial<RecordError>]>([
     [
       'an id that is taken',
-      () => writer.write(add(rooms, [3, 'Green'], [2, 'Pink']), callWith('a')),
+      () => write(add(rooms, [3, 'Green'], [2, 'Pink']), callWith('a')),
       {
         code: 'OFFICE_ROOM_EXISTS',
         id: '2',
@@ -141,7 +136,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
     ],
     [
       'a unique value that another row has',
-      () => writer.write(add(rooms, [3, 'Blue']), callWith('a')),
+      () => write(add(rooms, [3, 'Blue']), callWith('a')),
       {
         code: 'OFFICE_ROOM_EXISTS',
         id: '1',
@@ -151,8 +146,7 @@ describe('a rejection has its code, the id of the row, and the path of the input
     ],
     [
       'a reference to nothing',
-      () =>
-        writer.write(update(desks, { id: 7, changes: { office_room_id: 5 }, expected: {} }), callWith('a')),
+      () => write(update(desks, { id: 7, changes: { office_room_id: 5 }, expected: {} }), callWith('a')),
       {
         code: 'OFFICE_ROOM_NOT_FOUND',
         id: '5',
@@ -162,27 +156,27 @@ describe('a rejection has its code, the id of the row, and the path of the input
     ],
     [
       'a row that does not exist',
-      () => writer.write(remove(desks, 8), callWith('a')),
+      () => write(remove(desks, 8), callWith('a')),
       { code: 'DESK_NOT_FOUND', id: '8', field: 'input.id' },
     ],
     [
       'a row that is not as expected',
-      () => writer.write(update(desks, { id: 7, changes: {}, expected: { colour: 'red' } }), callWith('a')),
+      () => write(update(desks, { id: 7, changes: {}, expected: { colour: 'red' } }), callWith('a')),
       { code: 'DESK_CHANGED', id: '7', field: 'input.expected' },
     ],
     [
       'a row that others refer to',
-      () => writer.write(remove(rooms, 1), callWith('a')),
+      () => write(remove(rooms, 1), callWith('a')),
       { code: 'OFFICE_ROOM_IN_USE', id: '1', field: 'input.id' },
     ],
-  ])('%s', async (_name, write, expected) => {
-    await expect(write()).rejects.toMatchObject({ name: 'RecordError', ...expected });
+  ])('%s', async (_name, send, expected) => {
+    await expect(send()).rejects.toMatchObject({ name: 'RecordError', ...expected });
   });
 });
 
 test('a cluster without ids left is an error of its own', async () => {
   respondWith({ status: 'rejected', code: 'IDS_EXHAUSTED' });
-  await expect(writer.write(add(rooms, [null, 'Green']), callWith('a'))).rejects.toThrow(IdsExhaustedError);
+  await expect(write(add(rooms, [null, 'Green']), callWith('a'))).rejects.toThrow(IdsExhaustedError);
 });
 
 test('an unknown outcome names the key to repeat the mutation with; other failures are those of the replica set', async () => {
@@ -195,12 +189,12 @@ test('an unknown outcome names the key to repeat the mutation with; other failur
   });
   const failures: Error[] = [unknown, unavailable];
   replicaSet.beforeCall = () => Promise.reject(failures.shift());
-  await expect(writer.write(remove(desks, 7), callWith('abc'))).rejects.toMatchObject({
+  await expect(write(remove(desks, 7), callWith('abc'))).rejects.toMatchObject({
     name: 'MutationOutcomeUnknownError',
     idempotencyKey: 'abc',
     cause: unknown,
   });
-  await expect(writer.write(remove(desks, 7), callWith('abc'))).rejects.toBe(unavailable);
+  await expect(write(remove(desks, 7), callWith('abc'))).rejects.toBe(unavailable);
 });
 
 test.each<[string, Reply]>([
@@ -209,7 +203,7 @@ test.each<[string, Reply]>([
   ['with an unknown rejection', { status: 'rejected', code: 'LATER' }],
 ])('a reply %s is an error', async (_name, reply) => {
   respondWith(reply);
-  await expect(writer.write(remove(desks, 7), callWith('a'))).rejects.toThrow(
+  await expect(write(remove(desks, 7), callWith('a'))).rejects.toThrow(
     /one row for each|valid applied_at|LATER/,
   );
 });

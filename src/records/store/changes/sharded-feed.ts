@@ -3,7 +3,7 @@ import { createGenerator, type ClosableGenerator } from '../../../closable-gener
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
 import { Scatter } from '../../../shards/scatter.js';
 import type { Shard, Shards } from '../../../shards/shards.js';
-import { positionsOf } from '../sharded/list-positions.js';
+import { positionsOf } from '../sharded/sharded-page.js';
 import type { Space } from '../../model/space.js';
 import { ChangeFeed, type LogSource } from './feed.js';
 import { MergedLogs } from './merge.js';

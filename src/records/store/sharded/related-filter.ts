@@ -5,7 +5,7 @@ import { fits, Row } from '../../model/row.js';
 import { findSpace, isShardedById, type Space, type SpaceField } from '../../model/space.js';
 
 /** Of all relations of one filter. It is the number of values that a client can put in a filter itself. */
-export const maxRelatedRows = 1_000;
+const maxRelatedRows = 1_000;
 
 class TooManyRelatedRowsError extends GraphQLError {
   constructor({ names }: Space) {

@@ -1,18 +1,22 @@
 import type { Clock } from '../../../clock.js';
 import { BadInputError } from '../../../errors.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
-import { Scatter } from '../../../shards/scatter.js';
+import { BucketSet } from '../../../shards/bucket-set.js';
+import { Scatter, type Answer, type Question } from '../../../shards/scatter.js';
 import type { Shard } from '../../../shards/shards.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
+import type { ListReply, ListRequest, PageReply, PageRequest } from '../../protocol/reads.js';
+import { everyRow } from '../../query/filter.js';
 import { keyOfReadMode } from '../../query/read-mode.js';
 import { firstRows, type Read, type Results, type Selection } from '../../query/read.js';
+import { assertCanContinue, type Call, type Part } from '../lists.js';
 import type { Operation } from '../operation.js';
 import { ShardReader } from '../shard-reader.js';
 import { bucketOfFilter, bucketOfId } from './bucket-of.js';
 import { crossesShards, RelationResolver } from './related-filter.js';
 import { modeOnShard } from './shard-mode.js';
-import { ShardedList } from './sharded-list.js';
+import { readShardedPage } from './sharded-page.js';
 import { assertSameSharding } from './sharding-conflict.js';
 
 interface Options {
@@ -22,11 +26,17 @@ interface Options {
   readonly readPage: (read: Read<'page'>, operation: Operation) => Promise<Results['page']>;
 }
 
+/** A missing row means something only for the buckets that the node has covered. */
+interface Found {
+  readonly row: Row | null;
+  readonly buckets: string | undefined;
+}
+
 /** What reads need in a cluster with `sharding`. */
 export class ShardedReads {
   readonly #router: BucketRouter;
   readonly #options: Options;
-  readonly #readers = new WeakMap<Shard, ShardReader>();
+  readonly #readers = new WeakMap<Shard, ShardReader<Found>>();
   /** The reads of related rows in progress, which the lists below each row of a page share. */
   readonly #related = new WeakMap<Operation, Map<string, Promise<Results['page']>>>();
 
@@ -36,11 +46,11 @@ export class ShardedReads {
   }
 
   /** A row of a sharded space. */
-  async find({ space, id, mode }: Read<'row'>, operation: Operation): Promise<Row | null> {
-    const router = this.#router;
+  async find(read: Read<'row'>, operation: Operation): Promise<Row | null> {
+    const [{ space, id, mode }, router] = [read, this.#router];
     const ask = (question: { shard: Shard; needsLeader: boolean }) =>
-      this.#readerOf(question.shard, space).rowsInBuckets.find(
-        { kind: 'row', space, id, mode: modeOnShard(mode, question, router) },
+      this.#readerOf(question.shard, space).row(
+        { ...read, mode: modeOnShard(mode, question, router) },
         operation,
       );
     const bucket = bucketOfId(space, id, router.bucketCount);
@@ -56,12 +66,58 @@ export class ShardedReads {
     });
   }
 
-  /** The shards of a prepared list of a sharded space. */
-  listOf({ space, filter, mode }: Selection, operation: Operation): ShardedList {
+  /** Makes the function that sends a request to the shards of a list, so that its parts cover each of its buckets once. */
+  ask<Request extends ListRequest, Reply extends ListReply>(
+    { space, filter, mode }: Selection,
+    operation: Operation,
+    call: Call<Request, Reply>,
+  ) {
     const router = this.#router;
     const bucket = bucketOfFilter(space, filter, router.bucketCount);
-    const readerOf = (shard: Shard) => this.#readerOf(shard, space);
-    return new ShardedList({ router, clock: this.#options.clock, readerOf, mode, operation, bucket });
+    const only =
+      bucket === null
+        ? null
+        : { buckets: BucketSet.range(bucket, bucket), shard: router.map.ownerOf(bucket) };
+    const ask = async (request: Request, last = only): Promise<(Part<Request, Reply> & Answer<Reply>)[]> => {
+      const scatter = new Scatter(router, operation, (question: Question) =>
+        call(
+          this.#readerOf(question.shard, space),
+          { ...request, buckets: question.buckets },
+          modeOnShard(mode, question, router),
+        ),
+      );
+      const answers = await (last === null ? scatter.all() : scatter.some(last.buckets, last.shard));
+      return answers.map((answer) => ({
+        ...answer,
+        request,
+        resume: async (next) => {
+          assertCanContinue(answer.result, { mode, operation, clock: this.#options.clock });
+          return ask(next, answer);
+        },
+      }));
+    };
+    return ask;
+  }
+
+  page(
+    read: Read<'page'>,
+    operation: Operation,
+    call: Call<PageRequest, PageReply>,
+  ): Promise<Results['page']> {
+    const [{ space, filter, mode }, router] = [read, this.#router];
+    const isInOneBucket = bucketOfFilter(space, filter, router.bucketCount) !== null;
+    return readShardedPage(read, {
+      ask: this.ask(read, operation, call),
+      askAll: isInOneBucket
+        ? (request) => this.ask({ space, filter: everyRow, mode }, operation, call)(request)
+        : null,
+      askOne: (shard, request) =>
+        call(
+          this.#readerOf(shard, space),
+          { ...request, buckets: true },
+          modeOnShard(mode, { shard }, router),
+        ),
+    });
   }
 
   /** The same read of a list, as the nodes can serve it. */
@@ -100,9 +156,15 @@ export class ShardedReads {
     return resolver.resolve(space, filter);
   }
 
-  #readerOf(shard: Shard, space: Space): ShardReader {
+  #readerOf(shard: Shard, space: Space): ShardReader<Found> {
     assertSameSharding(space, shard, this.#router.bucketCount);
-    const reader = this.#readers.get(shard) ?? new ShardReader(shard.replicaSet, this.#options.clock);
+    const reader =
+      this.#readers.get(shard) ??
+      new ShardReader<Found>(shard.replicaSet, {
+        clock: this.#options.clock,
+        target: { buckets: true },
+        resultOf: (row, { buckets }) => ({ row, buckets }),
+      });
     this.#readers.set(shard, reader);
     return reader;
   }
