@@ -1,7 +1,7 @@
 import type { Clock } from '../../clock.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
-import type { Space } from '../model/space.js';
 import type { Row } from '../model/row.js';
+import type { Space } from '../model/space.js';
 import { countRequestOf, pageRequestOf } from '../protocol/reads.js';
 import type { CountReply, ListReply, ListRequest, PageReply, PageRequest } from '../protocol/reads.js';
 import { everyRow, matchesNothing } from '../query/filter.js';
@@ -51,21 +51,11 @@ export class Reader {
     page: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       if (matchesNothing(read.filter)) return { rows: [], answeredBy: null, position: null };
-      const { space, limit } = read;
       const call: Call<PageRequest, PageReply> = (shard, request, mode) =>
-        shard.page({ space, request }, mode, operation);
-      if (this.#sharded !== null && space.shardingKey !== null)
-        return this.#sharded.page(read, operation, call);
-      let answeredBy = '';
-      const ask = this.#askHome<PageRequest, PageReply>(read, operation, async (...args) => {
-        const reply = await call(...args);
-        answeredBy = reply.answeredBy;
-        return reply;
-      });
-      const parts = await ask(pageRequestOf(read));
-      const { rows, scanned_to: scannedTo, position } = parts[0].result;
-      const all = scannedTo === null ? rows : await mergePages(parts, limit, async (runs) => runs.flat());
-      return { rows: all, answeredBy, position };
+        shard.page({ space: read.space, request }, mode, operation);
+      return this.#sharded === null || read.space.shardingKey === null
+        ? this.#pageAtHome(read, operation, call)
+        : this.#sharded.page(read, operation, call);
     },
     count: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
@@ -75,6 +65,23 @@ export class Reader {
       return sumCounts(await this.#ask(read, operation, call)(countRequestOf(read)));
     },
   };
+
+  async #pageAtHome(
+    read: Read<'page'>,
+    operation: Operation,
+    call: Call<PageRequest, PageReply>,
+  ): Promise<Results['page']> {
+    let answeredBy = '';
+    const ask = this.#askHome<PageRequest, PageReply>(read, operation, async (...args) => {
+      const reply = await call(...args);
+      answeredBy = reply.answeredBy;
+      return reply;
+    });
+    const parts = await ask(pageRequestOf(read));
+    const { rows, scanned_to: scannedTo, position } = parts[0].result;
+    const all = scannedTo === null ? rows : await mergePages(parts, read.limit, async (runs) => runs.flat());
+    return { rows: all, answeredBy, position };
+  }
 
   /** Makes the function that sends a request to the shards of a list, so that its parts cover each row once. */
   #ask<Request extends ListRequest, Reply extends ListReply>(
