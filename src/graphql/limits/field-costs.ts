@@ -27,6 +27,10 @@ export function fieldCostsOf(schema: GraphQLSchema): FieldCosts {
   return costs;
 }
 
+const average = (items: readonly unknown[], owners: readonly unknown[]): FieldCost => ({
+  items: fixed(items.length / owners.length),
+});
+
 /** Lists of introspection have their average size in this schema: the total is exact if all types are read. */
 function introspectionCosts(schema: GraphQLSchema): Readonly<Record<string, FieldCost>> {
   const types = Object.values(schema.getTypeMap());
@@ -35,9 +39,6 @@ function introspectionCosts(schema: GraphQLSchema): Readonly<Record<string, Fiel
   const fields = withFields.flatMap((type) => Object.values(type.getFields()));
   const inputFields = types.filter(isInputObjectType).flatMap((type) => Object.values(type.getFields()));
   const enumValues = types.filter(isEnumType).flatMap((type) => type.getValues());
-  const average = (items: readonly unknown[], owners: readonly unknown[]) => ({
-    items: fixed(items.length / owners.length),
-  });
   return {
     '__Schema.types': { items: fixed(types.length) },
     '__Schema.directives': { items: fixed(directives.length) },

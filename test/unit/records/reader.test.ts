@@ -58,9 +58,8 @@ describe('rows by id', () => {
   });
 
   test('are null if they do not match the filter of their read', async () => {
-    const find = (id: number) =>
-      store.read({ ...rowById(things, id, leaderMode), filter: { size: { eq: 2 } } });
-    expect(await Promise.all([2, 3, 52].map(find))).toMatchObject([{ id: 2 }, null, null]);
+    const reads = [2, 3, 52].map((id) => ({ ...rowById(things, id, leaderMode), filter: { size: { eq: 2 } } }));
+    expect(await Promise.all(reads.map((read) => store.read(read)))).toMatchObject([{ id: 2 }, null, null]);
   });
 
   test('have each field by its name in GraphQL, from nodes with fewer or more fields, too', async () => {

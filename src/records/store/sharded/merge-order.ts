@@ -43,7 +43,7 @@ export class MergeOrder {
   }
 
   /** The places of the keys, in this order. Null if only a node can compare them. */
-  sort(keys: readonly SortKey[]): readonly number[] | null {
+  placesOf(keys: readonly SortKey[]): readonly number[] | null {
     if (!keys.every((key) => this.#canCompare(key))) return null;
     return [...keys.entries()].toSorted(([, a], [, b]) => this.#compare(a, b)).map(([place]) => place);
   }

@@ -30,7 +30,7 @@ export async function readShardedPage(read: Read<'page'>, shards: Shards): Promi
 
   const merge = async (runs: readonly Run[]): Promise<Run> => {
     const [entries, keys] = [runs.flat(), runs.map((run) => run.map(keyOf))];
-    const sorted = first.some(({ result }) => result.is_collated) ? null : order.sort(keys.flat());
+    const sorted = first.some(({ result }) => result.is_collated) ? null : order.placesOf(keys.flat());
     // Each run has at most one entry that is no row.
     const limit = read.limit + runs.length;
     const places = sorted ?? (await shards.askOne(one.shard, { ...unlimited, limit, merge: keys })).merged;
