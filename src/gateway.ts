@@ -1,12 +1,8 @@
 import type { Logger } from 'pino';
-import { allowAll } from './auth/identity.js';
-import { createAuthenticator } from './auth/create-authenticator.js';
-import { systemClock } from './clock.js';
-import { ConfigWatcher } from './config/config-watcher.js';
-import type { ClusterDefinition } from './config/cluster-config.js';
-import { readProjectName } from './config/project-name.js';
-import type { Configuration } from './config/configuration.js';
 import type { Address } from './address.js';
+import { createAuthenticator } from './auth/create-authenticator.js';
+import { allowAll } from './auth/identity.js';
+import { systemClock } from './clock.js';
 import {
   checkAccessMode,
   accessModeOf,
@@ -14,24 +10,28 @@ import {
   maxConnectionsOf,
   rateLimitOf,
 } from './config/access-mode.js';
+import type { ClusterDefinition } from './config/cluster-config.js';
+import { ConfigWatcher } from './config/config-watcher.js';
+import type { Configuration } from './config/configuration.js';
+import { readProjectName } from './config/project-name.js';
+import { tracesUrlOf } from './config/settings.js';
+import { DisposeStack } from './dispose-stack.js';
 import { messageOf, OperatorError } from './errors.js';
-import type { LogOutput } from './observability/log-output.js';
-import type { LocalNodeControl } from './http/local-nodes.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
-import { recordErrorCodesOf } from './records/model/errors.js';
+import type { LocalNodeControl } from './http/local-nodes.js';
+import { createHttpServer } from './http/server.js';
+import type { LogOutput } from './observability/log-output.js';
+import type { createMetrics, Metrics } from './observability/metrics.js';
 import { logOperations } from './observability/operation-log.js';
+import type { Tracing, TracingOptions } from './observability/tracing.js';
 import { ImportedFiles } from './operations/imported-files.js';
 import { loadOperations } from './operations/load.js';
-import { createHttpServer } from './http/server.js';
-import type { createMetrics, Metrics } from './observability/metrics.js';
-import { DisposeStack } from './dispose-stack.js';
 import { nodeOpenerOf } from './plain/plain-node.js';
+import { recordErrorCodesOf } from './records/model/errors.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import { clusterSourceOf } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
 import type { Shards } from './shards/shards.js';
-import { tracesUrlOf } from './config/settings.js';
-import type { Tracing, TracingOptions } from './observability/tracing.js';
 
 export interface Gateway {
   readonly shards: Shards<OpenReplicaSet>;

@@ -6,8 +6,8 @@ import { bucketFieldOf } from '../plain/sharded-table.js';
 import { grantRead, hashProblem, unhashableIn } from '../plain/table.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { bucketFieldName } from '../records/declaration/declared-sharding.js';
-import { isTypeName } from '../records/values/field-types.js';
 import { snakeCase } from '../records/model/names.js';
+import { isTypeName } from '../records/values/field-types.js';
 import { placementOf } from './sharding-key.js';
 import type { SurveyedSpace } from './survey.js';
 

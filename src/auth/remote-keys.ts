@@ -8,8 +8,8 @@ import {
 } from 'jose';
 import type { Clock } from '../clock.js';
 import { asObject } from '../json.js';
-import { AuthenticationUnavailableError } from './errors.js';
 import type { Log } from '../observability/log.js';
+import { AuthenticationUnavailableError } from './errors.js';
 import { selectKeys } from './static-keys.js';
 import type { TokenKeys } from './verify-token.js';
 

@@ -1,8 +1,8 @@
 import { isLoopbackHost } from '../auth/loopback.js';
-import { pageNames, type PageName } from '../http/pages/page-names.js';
 import { OperatorError } from '../errors.js';
-import type { Configuration } from './configuration.js';
+import { pageNames, type PageName } from '../http/pages/page-names.js';
 import type { ClusterDefinition, Login } from './cluster-config.js';
+import type { Configuration } from './configuration.js';
 import type { Settings } from './settings.js';
 
 /**

@@ -2,10 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import type { Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
-import { checkOptionTypes } from './option-types.js';
 import { checkRecordsSettings, hasRecordsRole, recordsSettingsOf } from './former-role.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
+import { checkOptionTypes } from './option-types.js';
 import { type ConfigMap, asMap, asText, fillTemplate, hasTemplate, isMap, valueAt } from './scopes.js';
 import { checkShardingLogin, findSharding, warnOfShardingKeys } from './sharding.js';
 

@@ -23,8 +23,8 @@ import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
 import { addFeatures } from '../records/api/feature.js';
 import { avoiding, topologiesQueryOf } from '../records/model/names.js';
-import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import type { Space } from '../records/model/space.js';
+import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import type { FieldAuthContext } from './authorization/field-authorization.js';
 import { resolvers as ownResolvers } from './resolvers.js';
 

@@ -1,19 +1,19 @@
 import { permissionsWith } from '../auth/field-permissions.js';
 import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
-import type { OwnOperationContext } from '../operations/resolver.js';
-import type { Space } from '../records/model/space.js';
-import { createStores } from '../records/store/store.js';
-import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
+import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
+import type { OwnOperationContext } from '../operations/resolver.js';
+import type { Space } from '../records/model/space.js';
+import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
+import { createStores } from '../records/store/store.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { createBucketRouter } from '../shards/bucket-router.js';
 import { firstShard, type Shards } from '../shards/shards.js';
-import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
+import { DeniedFields, type FieldAuthContext } from './authorization/field-authorization.js';
 import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
-import { DeniedFields, type FieldAuthContext } from './authorization/field-authorization.js';
 
 /** The context of resolvers: one per operation. */
 export interface GatewayContext

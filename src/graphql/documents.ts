@@ -12,8 +12,8 @@ import {
 import { LRUCache } from 'lru-cache';
 import type { ErrorCode } from './errors/error-codes.js';
 import { GraphQLHttpError } from './errors/http-error.js';
-import type { Limits } from './limits/limits.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
+import type { Limits } from './limits/limits.js';
 
 /** A valid document, or its errors, which have codes. */
 type PreparedDocument = { /** False if it was cached. */ readonly isNew: boolean } & (

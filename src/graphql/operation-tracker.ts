@@ -1,11 +1,11 @@
 import { OperationTypeNode, type GraphQLFormattedError, type OperationDefinitionNode } from 'graphql';
 import type { Clock } from '../clock.js';
-import type { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import type {
   ObservedOperation,
   OperationObserver,
   TraceContext,
 } from '../observability/operation-observer.js';
+import type { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import type { Transport } from './transport.js';
 
 interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 'subject'> {

@@ -7,19 +7,22 @@ import type {
 } from 'graphql';
 import type { Logger } from 'pino';
 import type { ClassType } from 'type-graphql';
-import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js';
 import { clusterPermissionsOf } from '../auth/field-permissions.js';
+import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js';
 import type { OwnOperation } from '../operations/declaration.js';
+import { addFieldAuthorization } from './authorization/field-authorization.js';
+import { authorizedFieldsOf, fieldPermissionsOf } from './authorization/permission-table.js';
+import { buildGatewaySchema } from './build-schema.js';
 import {
   createContextFactory,
   type ContextOptions,
   type GatewayContext,
   type OperationSource,
 } from './context.js';
+import type { ErrorCode } from './errors/error-codes.js';
 import { createErrorHandler, type ErrorHandler, type FailedOperation } from './errors/error-handler.js';
-import { buildGatewaySchema } from './build-schema.js';
 import { formatError } from './errors/format-error.js';
-import { authorizedFieldsOf, fieldPermissionsOf } from './authorization/permission-table.js';
+import type { OperationTracker } from './operation-tracker.js';
 import {
   createPrepare,
   type Prepare,
@@ -27,10 +30,7 @@ import {
   type PrepareOptions,
 } from './prepare-operation.js';
 import { resolvers as ownResolvers } from './resolvers.js';
-import type { ErrorCode } from './errors/error-codes.js';
-import type { OperationTracker } from './operation-tracker.js';
 import { createSubscribe, resuming, type Resume, type Subscribe } from './subscriptions.js';
-import { addFieldAuthorization } from './authorization/field-authorization.js';
 
 export interface PipelineOptions extends ContextOptions, PrepareOptions {
   readonly logger: Logger;

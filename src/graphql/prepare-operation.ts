@@ -7,9 +7,12 @@ import {
 } from 'graphql';
 import type { Identity } from '../auth/identity.js';
 import { asError } from '../errors.js';
+import { createOperationAuthorizer } from './authorization/operation-authorization.js';
+import type { FieldPermissions } from './authorization/permission-table.js';
 import type { GatewayContext } from './context.js';
 import { type ValidOperation, createDocumentCache, type DocumentOptions } from './documents.js';
 import type { ErrorHandler } from './errors/error-handler.js';
+import { GraphQLHttpError } from './errors/http-error.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
 import { createPlanner, type OperationPlan } from './execution/plan.js';
 import { createCostEstimator } from './limits/cost.js';
@@ -17,12 +20,9 @@ import { createIntrospectionMeter } from './limits/introspection-size.js';
 import { limitExceeded } from './limits/limits.js';
 import { rateLimited, type RateLimiter } from './limits/rate-limiter.js';
 import { checkVariableDepth } from './limits/variable-depth.js';
-import { GraphQLHttpError } from './errors/http-error.js';
-import { createOperationAuthorizer } from './authorization/operation-authorization.js';
-import type { FieldPermissions } from './authorization/permission-table.js';
 import { PersistedQueries } from './persisted-queries.js';
-import type { TrustedDocuments } from './trusted-documents.js';
 import { checkOperationType } from './transport.js';
+import type { TrustedDocuments } from './trusted-documents.js';
 
 /** The parameters of a request, on any transport. */
 export interface OperationRequest {

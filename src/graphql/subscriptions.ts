@@ -11,11 +11,11 @@ import { createGenerator, end, type ClosableGenerator } from '../closable-genera
 import { DeclarationReplacedError } from '../records/query/position.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
+import { DeniedFields } from './authorization/field-authorization.js';
 import type { ContextOptions } from './context.js';
 import type { FailedOperation } from './errors/error-handler.js';
 import { executePrepared } from './execute-prepared.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
-import { DeniedFields } from './authorization/field-authorization.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
 /** Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. */

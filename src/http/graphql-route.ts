@@ -1,15 +1,15 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { ServedApi } from '../graphql/served-api.js';
 import { eventStream, negotiateMediaType } from '../graphql/media-type.js';
-import { isVisit, sendApiNotice } from './pages/api-notice.js';
+import type { OperationTracker } from '../graphql/operation-tracker.js';
+import type { ServedApi } from '../graphql/served-api.js';
+import { handleByApollo } from './apollo-post.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
 import type { PageOrigins } from './cross-origin.js';
-import { sourceOf, HttpRequestError, parseOperation } from './operation-request.js';
-import type { EventStreams } from './streams/event-streams.js';
-import type { PageName } from './pages/page-names.js';
-import { handleByApollo } from './apollo-post.js';
 import { handleJsonPost } from './json-post.js';
-import type { OperationTracker } from '../graphql/operation-tracker.js';
+import { sourceOf, HttpRequestError, parseOperation } from './operation-request.js';
+import { isVisit, sendApiNotice } from './pages/api-notice.js';
+import type { PageName } from './pages/page-names.js';
+import type { EventStreams } from './streams/event-streams.js';
 
 export interface GraphQLRouteOptions {
   readonly api: ServedApi;

@@ -2,10 +2,10 @@ import type { FastifyReply } from 'fastify';
 import type { FormattedExecutionResult } from 'graphql';
 import type { GatewayContext } from '../graphql/context.js';
 import { headOf } from '../graphql/errors/http-error.js';
+import { executePrepared } from '../graphql/execute-prepared.js';
 import { statusForMediaType } from '../graphql/media-type.js';
 import type { Pipeline } from '../graphql/pipeline.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';
-import { executePrepared } from '../graphql/execute-prepared.js';
 
 /** What the response to an operation depends on, beside the operation itself. */
 interface JsonPostOptions {

@@ -1,14 +1,14 @@
 import type { FastifyInstance } from 'fastify';
+import type { PipelineOptions } from '../graphql/pipeline.js';
 import { createApp } from './app.js';
 import { addAuthentication, addRateLimit, hasPermission } from './authentication.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { limitHttpConnections } from './connections.js';
 import { addCors, addHostCheck } from './cross-origin.js';
 import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
+import { addHealthRoutes } from './health.js';
 import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
 import { addPages, schemaPath, spacesPath } from './pages/pages.js';
-import { addHealthRoutes } from './health.js';
-import type { PipelineOptions } from '../graphql/pipeline.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
 

@@ -5,19 +5,19 @@ import { type Address, formatAddress, urlOf } from '../address.js';
 import { type Authenticator, allowAll } from '../auth/identity.js';
 import { OperatorError } from '../errors.js';
 import type { GatewayContext, ContextOptions } from '../graphql/context.js';
-import type { PipelineOptions } from '../graphql/pipeline.js';
-import { ServedApi } from '../graphql/served-api.js';
-import { ConnectionLimiter } from './connection-limiter.js';
-import { PageOrigins } from './cross-origin.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
 import { RateLimiter } from '../graphql/limits/rate-limiter.js';
-import type { LocalNodeControl } from './local-nodes.js';
-import { EventStreams } from './streams/event-streams.js';
+import type { PipelineOptions } from '../graphql/pipeline.js';
 import { plugins as defaultPlugins } from '../graphql/plugins.js';
-import { createRoutes, graphqlPath } from './routes.js';
+import { ServedApi } from '../graphql/served-api.js';
 import { TrustedDocuments } from '../graphql/trusted-documents.js';
+import { ConnectionLimiter } from './connection-limiter.js';
+import { PageOrigins } from './cross-origin.js';
+import type { LocalNodeControl } from './local-nodes.js';
+import { createRoutes, graphqlPath } from './routes.js';
 import { defaultSettings, type HttpSettings } from './settings.js';
 import { SocketServer } from './sockets/socket-server.js';
+import { EventStreams } from './streams/event-streams.js';
 
 export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutMs'> {
   readonly logger: Logger;

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { packageRoot } from '../package-root.js';
 import type { Limits } from '../graphql/limits/limits.js';
-import { pageNames, type PageName } from './pages/page-names.js';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
+import { packageRoot } from '../package-root.js';
+import { pageNames, type PageName } from './pages/page-names.js';
 
 export interface HttpSettings {
   readonly host: string;

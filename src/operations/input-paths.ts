@@ -1,6 +1,6 @@
 import { BadInputError } from '../errors.js';
-import type { Input } from '../records/query/inputs.js';
 import type { Space } from '../records/model/space.js';
+import type { Input } from '../records/query/inputs.js';
 import type { Shape, Shapes } from './declaration.js';
 
 /** What a function has passed to a method of `db`. */

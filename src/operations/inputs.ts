@@ -1,14 +1,14 @@
 import { BadInputError } from '../errors.js';
 import { asObject } from '../json.js';
-import { fieldTypeOf } from '../records/values/field-types.js';
-import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter-keys.js';
-import { operatorsOf } from '../records/query/filter.js';
 import { formatId, keyOfId, parseId, type Id } from '../records/model/ids.js';
-import type { Input } from '../records/query/inputs.js';
-import { filterLimits } from '../records/query/parse-filter.js';
-import { isAcceptedBy } from '../records/values/scalars.js';
 import { findSpace, hasSerialIds, type Space, type SpaceField } from '../records/model/space.js';
 import { keyOfValue } from '../records/model/values.js';
+import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter-keys.js';
+import { operatorsOf } from '../records/query/filter.js';
+import type { Input } from '../records/query/inputs.js';
+import { filterLimits } from '../records/query/parse-filter.js';
+import { fieldTypeOf } from '../records/values/field-types.js';
+import { isAcceptedBy } from '../records/values/scalars.js';
 import { toPlain } from './values.js';
 
 /* GraphQL validates the inputs of clients, but not those of a function. An ignored typo in a filter would match every row. */

@@ -2,11 +2,11 @@ import { GraphQLError, type GraphQLFieldResolver } from 'graphql';
 import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../clock.js';
 import { parseBoth } from '../errors.js';
+import { beginMutation, type MutationCall } from '../records/api/mutation.js';
 import type { RecordContext } from '../records/context.js';
 import { IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/model/errors.js';
-import type { Input } from '../records/query/inputs.js';
-import { beginMutation, type MutationCall } from '../records/api/mutation.js';
 import { rowClassOf } from '../records/model/row.js';
+import type { Input } from '../records/query/inputs.js';
 import type { Step } from '../records/query/write.js';
 import {
   CancelledError,

@@ -3,12 +3,12 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, OperatorError } from '../errors.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
-import { fieldTypeOf } from '../records/values/field-types.js';
+import { permissionsOfSpaces } from '../records/model/permissions.js';
+import { isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
 import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter-keys.js';
 import { operatorsOf } from '../records/query/filter.js';
 import { ordersBy } from '../records/query/order.js';
-import { permissionsOfSpaces } from '../records/model/permissions.js';
-import { isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
+import { fieldTypeOf } from '../records/values/field-types.js';
 import { operationsFolderOf, type Project } from './load.js';
 
 /** Without a tsconfig.json, an editor does not find spaces.d.ts. */

@@ -2,14 +2,14 @@ import { GraphQLID } from 'graphql';
 import { BadInputError, parseEach } from '../errors.js';
 import { asObject } from '../json.js';
 import { InvalidStoredValueError } from '../records/model/errors.js';
-import { fieldScalars, fieldTypeOf } from '../records/values/field-types.js';
 import { parseSerialId, toIdPart } from '../records/model/ids.js';
-import type { Input } from '../records/query/inputs.js';
-import { jsonScalar } from '../records/values/json.js';
 import { outputOf, rowClassOf, type Row } from '../records/model/row.js';
-import { bigIntScalar } from '../records/values/scalars.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { toStored, toStoredIn } from '../records/model/values.js';
+import type { Input } from '../records/query/inputs.js';
+import { fieldScalars, fieldTypeOf } from '../records/values/field-types.js';
+import { jsonScalar } from '../records/values/json.js';
+import { bigIntScalar } from '../records/values/scalars.js';
 import type { Shape, Shapes } from './declaration.js';
 
 /* Converts between the values of the gateway and the plain ones of a project's functions. */

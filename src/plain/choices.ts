@@ -1,6 +1,6 @@
 /* Chooses the ranges of indexes that have all rows of a filter. */
-import type { RowFilter } from '../records/query/filter.js';
 import type { Space, SpaceField } from '../records/model/space.js';
+import type { RowFilter } from '../records/query/filter.js';
 import { narrownessOf, type Range, rangesOf } from './ranges.js';
 import { addRole, Refusal } from './session.js';
 import { createIndex, type Table } from './table.js';

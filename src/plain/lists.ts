@@ -1,9 +1,9 @@
 /* Pages and counts. An index selects the candidates, and the gateway tests each against the filter. */
-import { matcherOf, type RowFilter } from '../records/query/filter.js';
-import type { Scan } from '../records/protocol/reads.js';
-import type { Key } from '../records/query/order.js';
 import { rowClassOf } from '../records/model/row.js';
 import type { Space, SpaceField } from '../records/model/space.js';
+import type { Scan } from '../records/protocol/reads.js';
+import { matcherOf, type RowFilter } from '../records/query/filter.js';
+import type { Key } from '../records/query/order.js';
 import { encodeValue, type Tuple } from '../tarantool/msgpack.js';
 import { bucketIn } from './buckets.js';
 import { assertServed, choicesOf, narrowestOf, type Ranges } from './choices.js';

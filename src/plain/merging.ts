@@ -1,6 +1,6 @@
 /* What the gateway needs to merge the pages of several shards, as in sharding/merging.lua. */
-import type { Key } from '../records/query/order.js';
 import type { Scan } from '../records/protocol/reads.js';
+import type { Key } from '../records/query/order.js';
 import { namedFieldsOf, orderedRangesOf, orderFieldsOf, positionOf } from './lists.js';
 import { comparatorOf, isBinary } from './order.js';
 import { orderOf, type Table } from './table.js';

@@ -1,7 +1,7 @@
-import { endOfPrefix } from '../records/values/collation.js';
-import type { RowFilter } from '../records/query/filter.js';
-import { maxListLength } from '../records/values/operators.js';
 import type { Space, SpaceField } from '../records/model/space.js';
+import type { RowFilter } from '../records/query/filter.js';
+import { endOfPrefix } from '../records/values/collation.js';
+import { maxListLength } from '../records/values/operators.js';
 import { encodeValue, nil } from '../tarantool/msgpack.js';
 import type { StoredIndex } from './catalog.js';
 import { compareFields, isBinary, type Part } from './order.js';

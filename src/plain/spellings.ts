@@ -1,4 +1,6 @@
 /* The spellings of a text that a filter finds, and an index keeps apart. records/spellings.lua does the same with the role. */
+import type { SpaceField } from '../records/model/space.js';
+import { combined, type Conditions, type RowFilter } from '../records/query/filter.js';
 import {
   compareCollated,
   continuationsOf,
@@ -6,9 +8,7 @@ import {
   piecesOf,
   startsWith,
 } from '../records/values/collation.js';
-import { combined, type Conditions, type RowFilter } from '../records/query/filter.js';
 import { maxListLength } from '../records/values/operators.js';
-import type { SpaceField } from '../records/model/space.js';
 import { decodeScalar, encodeValue } from '../tarantool/msgpack.js';
 import { rangesOf } from './ranges.js';
 import type { TableReader } from './table-reader.js';

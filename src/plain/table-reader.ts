@@ -1,5 +1,5 @@
-import { isPortableDecimal, maxPortableDigits } from '../records/values/exact-number.js';
 import { maxResponseBytes } from '../records/store/operation.js';
+import { isPortableDecimal, maxPortableDigits } from '../records/values/exact-number.js';
 import type { BucketSet } from '../shards/bucket-set.js';
 import { Extension, isExtension } from '../tarantool/extensions.js';
 import { decodeScalar, nil, type Tuple } from '../tarantool/msgpack.js';

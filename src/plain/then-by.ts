@@ -1,6 +1,6 @@
 /* Orders by several fields that no index has in this sequence. The gateway sorts the rows. */
-import type { Scan } from '../records/protocol/reads.js';
 import type { SpaceField } from '../records/model/space.js';
+import type { Scan } from '../records/protocol/reads.js';
 import { nil, type Tuple } from '../tarantool/msgpack.js';
 import { comparatorOf, compareFields, type Part } from './order.js';
 import type { Table } from './table.js';

@@ -1,9 +1,9 @@
 /* Converts between the fields of tuples and the values that the role of the nodes would send and accept (records/types.lua). */
 import { parseJson } from '../json.js';
-import { fieldTypes, type TypeName } from '../records/values/field-types.js';
-import { isFloat } from '../records/values/number-types.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { keyOfValue } from '../records/model/values.js';
+import { fieldTypes, type TypeName } from '../records/values/field-types.js';
+import { isFloat } from '../records/values/number-types.js';
 import { encodeExtension, Extension } from '../tarantool/extensions.js';
 import {
   decodeValue,

@@ -1,13 +1,13 @@
 import type { GraphQLResolveInfo } from 'graphql';
+import { beginMutation, type MutationCall } from './api/mutation.js';
+import { parsePageRequest, readPage } from './api/page.js';
 import type { RecordContext } from './context.js';
 import { parseId } from './model/ids.js';
-import { valuesIn } from './query/inputs.js';
-import { parsePageRequest, readPage } from './api/page.js';
-import { leaderMode } from './query/read-mode.js';
-import { beginMutation, type MutationCall } from './api/mutation.js';
 import type { Row } from './model/row.js';
 import { findSpace } from './model/space.js';
 import { toStoredIn } from './model/values.js';
+import { valuesIn } from './query/inputs.js';
+import { leaderMode } from './query/read-mode.js';
 import { maxSteps, type Origin, type Step } from './query/write.js';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -32,7 +32,7 @@ declare module 'tarantool-driver' {
     connect(): Promise<void>;
     ping(): Promise<boolean>;
     /** Only for benchmarks: resolves with the result of IPROTO_CALL_16, an array of tuples. */
-    call(fn: string, ...args: readonly unknown[]): Promise<unknown>;
+    call<Result = unknown>(fn: string, ...args: readonly unknown[]): Promise<Result>;
   }
 
   export = TarantoolConnection;

@@ -110,7 +110,10 @@ test('resolvers and own operations reach rows only through a Store', () => {
 });
 
 test('no source casts a value with Object()', () => {
-  expect([...texts].filter(([, text]) => /(?<![\w.])Object\(/.test(text)).map(([file]) => file)).toEqual([]);
+  const sources = ['src', 'web', 'tools'].flatMap(filesIn);
+  expect(
+    sources.filter((file) => /(?<![\w.])Object\(/.test(readFileSync(packageRoot + file, 'utf8'))),
+  ).toEqual([]);
 });
 
 test('no folder has more than about 20 files', () => {

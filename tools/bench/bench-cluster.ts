@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
 import { encodeList } from '../../src/records/query/cursor.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
-import type { Adjust } from '../testkit/private-config.js';
+import { sectionOf, type Adjust } from '../testkit/private-config.js';
 import {
   groupByShard,
   nodeNames,
@@ -51,15 +51,15 @@ export class BenchCluster {
   static async start(
     tarantool: TarantoolBinary,
     directory: string,
-    settings: object = {},
+    settings: { readonly spaces?: object; readonly [setting: string]: unknown } = {},
   ): Promise<BenchCluster> {
     const cluster = await PrivateCluster.start({
       tarantool,
       directory: join(directory, 'cluster'),
       adjust: (config) => {
-        config['replication'] = { ...Object(config['replication']), timeout: replicationTimeout };
-        const role = Object(config['roles_cfg'])['roles.records'];
-        Object.assign(role, settings, { spaces: { ...role.spaces, ...Object(settings).spaces } });
+        sectionOf(config, 'replication')['timeout'] = replicationTimeout;
+        const role = sectionOf(config, 'roles_cfg', 'roles.records');
+        Object.assign(role, settings, { spaces: { ...sectionOf(role, 'spaces'), ...settings.spaces } });
       },
     });
     try {
@@ -152,8 +152,8 @@ const sharded =
   (config) => {
     groupByShard(config);
     withSharding({ bucket_count: 3_000, rebalancer_mode: rebalancerMode })(config);
-    Object(config['replication']).timeout = replicationTimeout;
-    Object(config['roles_cfg'])['roles.records'].spaces.employees.sharding_key = ['id'];
+    sectionOf(config, 'replication')['timeout'] = replicationTimeout;
+    sectionOf(config, 'roles_cfg', 'roles.records', 'spaces', 'employees')['sharding_key'] = ['id'];
   };
 
 async function fill(cluster: PrivateCluster, leader: string): Promise<void> {

@@ -1,3 +1,4 @@
+import { asObject } from '../../src/json.js';
 /** A request body, and the expected response as JSON without white space. */
 export interface CheckedRequest {
   readonly body: string;
@@ -45,7 +46,7 @@ export function isCorrect(response: string, expected: string): boolean {
 
 function normalize(response: string): string {
   try {
-    const { extensions: _, ...rest }: Readonly<Record<string, unknown>> = Object(JSON.parse(response));
+    const { extensions: _, ...rest } = asObject(JSON.parse(response));
     return JSON.stringify(rest);
   } catch {
     return response;

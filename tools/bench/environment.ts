@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { cpus, loadavg, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { asObject } from '../../src/json.js';
 import { packageRoot } from '../../src/package-root.js';
 
 const packages = ['mercurius', 'graphql-jit', '@apollo/server', 'fastify', 'graphql', 'tarantool-driver'];
@@ -19,6 +20,6 @@ export async function describeEnvironment(): Promise<string> {
 
 async function readVersion(name: string): Promise<string> {
   const text = await readFile(join(packageRoot, 'node_modules', name, 'package.json'), 'utf8');
-  const { version }: Readonly<Record<string, unknown>> = Object(JSON.parse(text));
+  const { version } = asObject(JSON.parse(text));
   return String(version);
 }

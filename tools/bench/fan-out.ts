@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { asObject } from '../../src/json.js';
 import { GraphQLClient, type GraphQLResult } from '../testkit/graphql-client.js';
 import { percentile } from '../testkit/percentile.js';
 import { type TargetOptions, startGateway } from './bench-targets.js';
@@ -86,8 +87,8 @@ const queryIntervalMs = 10;
 async function transferLeadership(pid: number, url: string, subscribers: Subscribers) {
   const client = new GraphQLClient(url);
   const topology = valueOf(await client.ask({ query: '{ topology { leader { name } nodes { name } } }' }));
-  const names = [topology['nodes']].flat().map((node) => Object(node).name);
-  const to: unknown = names.find((name) => name !== Object(topology['leader']).name);
+  const names = [topology['nodes']].flat().map((node) => asObject(node)['name']);
+  const to: unknown = names.find((name) => name !== asObject(topology['leader'])['name']);
   await delay(settleMs);
   const before = await readUsage(pid);
   const ended = new AbortController();
@@ -121,5 +122,5 @@ async function measureLongestQuery(client: GraphQLClient, ended: AbortSignal): P
 /** The value of the only field. */
 function valueOf(result: GraphQLResult): Readonly<Record<string, unknown>> {
   if (result.kind !== 'data') throw new Error(`The gateway returned ${JSON.stringify(result)}`);
-  return Object(Object.values(result.data)[0]);
+  return asObject(Object.values(result.data)[0]);
 }

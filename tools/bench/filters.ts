@@ -1,3 +1,4 @@
+import { asObject } from '../../src/json.js';
 import { LoadError, type TargetOptions, startGateway } from './bench-targets.js';
 import type { Output } from './compare.js';
 import { median } from './results.js';
@@ -111,9 +112,9 @@ async function isRefused(url: string, query: string, matches: number): Promise<b
     body: JSON.stringify({ query }),
     signal: AbortSignal.timeout(timeoutMs),
   });
-  const { data, errors } = Object(await response.json());
-  if (errors?.[0].extensions?.code === 'FILTER_TOO_EXPENSIVE') return true;
-  const { nodes, totalCount = matches } = data?.list ?? {};
-  if (nodes?.length === Math.min(matches, 20) && totalCount === matches) return false;
+  const { data, errors } = asObject(await response.json());
+  if (asObject(asObject([errors].flat()[0])['extensions'])['code'] === 'FILTER_TOO_EXPENSIVE') return true;
+  const { nodes, totalCount = matches } = asObject(asObject(data)['list']);
+  if (Array.isArray(nodes) && nodes.length === Math.min(matches, 20) && totalCount === matches) return false;
   throw new LoadError(`incorrect response to ${query}: ${JSON.stringify(errors ?? data)}`);
 }

@@ -1,5 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import { asObject } from '../../src/json.js';
 import type { CheckedRequest } from './check-response.js';
 
 export interface LoadOptions {
@@ -38,9 +39,7 @@ export class LoadProcess {
   /** One load at a time. Rejects if the process exits. */
   async run(options: LoadOptions): Promise<LoadReport> {
     this.#child.send(options);
-    const { elapsedMs, latenciesMs, problems }: Readonly<Record<string, unknown>> = Object(
-      await this.#nextMessage(),
-    );
+    const { elapsedMs, latenciesMs, problems } = asObject(await this.#nextMessage());
     if (typeof elapsedMs !== 'number' || !(latenciesMs instanceof Float64Array) || !Array.isArray(problems))
       throw new TypeError('Not a report of a load process');
     return { elapsedMs, latenciesMs, problems: problems.map(String) };

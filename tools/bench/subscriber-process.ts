@@ -1,5 +1,6 @@
 import { request } from 'node:http';
 import { WebSocket } from 'ws';
+import { asObject } from '../../src/json.js';
 import { decodeList } from '../../src/records/query/cursor.js';
 import { probe } from './changes/probes.js';
 import type { ReceivedEvent, SubscriberOptions } from './subscribers.js';
@@ -51,11 +52,11 @@ const openStream: Open = (url, body, onResult) => {
 
 /** The key and the time of an election or a probe; null for other events. */
 function parseEvent(data: unknown): { key: number; atMs: number } | null {
-  const { kind, term, at, id, cursor, employee } = Object(Object.values(Object(data))[0]);
-  if (kind === 'ELECTED') return { key: Number(term), atMs: Date.parse(at) };
-  if (employee?.name !== probe.name) return null;
+  const { kind, term, at, id, cursor, employee } = asObject(Object.values(asObject(data))[0]);
+  if (kind === 'ELECTED') return { key: Number(term), atMs: Date.parse(String(at)) };
+  if (asObject(employee)['name'] !== probe.name) return null;
   // Unlike `at`, the cursor has microseconds. They are from before the commit, so the delay includes the replication.
-  return { key: Number(id), atMs: Object(decodeList(cursor)[1])[1] / 1_000 };
+  return { key: Number(id), atMs: Number([decodeList(String(cursor))[1]].flat()[1]) / 1_000 };
 }
 
 const delaysByKey = new Map<number, number[]>();

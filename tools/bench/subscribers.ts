@@ -2,6 +2,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { DisposeStack } from '../../src/dispose-stack.js';
+import { asObject } from '../../src/json.js';
 import { packageRoot } from '../../src/package-root.js';
 import { waitFor } from '../testkit/wait-for.js';
 
@@ -57,7 +58,7 @@ class SubscriberProcess {
 
   private constructor(child: ChildProcess) {
     this.#child = child;
-    child.on('message', (message: unknown) => this.#receive(Object(message)));
+    child.on('message', (message: unknown) => this.#receive(asObject(message)));
     child.once('exit', (code) => (this.#problem ??= `it exited with ${String(code)}`));
   }
 

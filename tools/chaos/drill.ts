@@ -1,15 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { OperatorError } from '../../src/errors.js';
-import type { ReplicaSetView } from '../../src/replicaset/view.js';
-import { type ReplicaSetObserver, waitForView } from '../../src/replicaset/replica-set.js';
 import { timeoutSignal } from '../../src/clock.js';
-import { waitFor } from '../testkit/wait-for.js';
+import { OperatorError } from '../../src/errors.js';
+import { type ReplicaSetObserver, waitForView } from '../../src/replicaset/replica-set.js';
+import type { ReplicaSetView } from '../../src/replicaset/view.js';
 import type { EmployeesApi } from '../testkit/employees-api.js';
-import type { ClientPool } from './client-pool.js';
+import { waitFor } from '../testkit/wait-for.js';
 import { checkReplication } from './checks/check-view.js';
+import type { ClientPool } from './client-pool.js';
 import type { InjectedFault, Injector } from './injector.js';
-import { findKillBlocker } from './precheck.js';
 import type { Target } from './open-cluster.js';
+import { findKillBlocker } from './precheck.js';
 
 /** An observation for the timeline. */
 export interface TimelineEvent {

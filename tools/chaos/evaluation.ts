@@ -5,13 +5,13 @@ import { checkCounters } from './checks/check-counters.js';
 import { type FeedHistory, checkFeed } from './checks/check-feed.js';
 import { checkReferences } from './checks/check-references.js';
 import { checkSubscribers } from './checks/check-subscribers.js';
+import { describeViolation } from './checks/explain-violation.js';
+import { type RegisterOperation, checkRegister } from './checks/linearizability.js';
 import type { Action } from './clients/client-context.js';
 import { counterPosition } from './clients/counters.js';
 import { registerPosition } from './clients/registers.js';
 import { writerPosition } from './clients/writers.js';
-import { describeViolation } from './checks/explain-violation.js';
 import type { FinalState, RowsByNode } from './final-state.js';
-import { type RegisterOperation, checkRegister } from './checks/linearizability.js';
 import type { Run } from './run.js';
 
 /** One guarantee, and what violates it. */

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { z } from 'zod';
 import type { NodeStatus } from '../../src/tarantool/node-status.js';
 import type { EmployeesApi, StoredEmployee, StoredReferences } from '../testkit/employees-api.js';
 import type { GraphQLClient } from '../testkit/graphql-client.js';
@@ -91,16 +92,16 @@ async function readTopology(client: GraphQLClient): Promise<SeenTopology> {
   const query = '{ topology { term leader { name } nodes { name reachable } } }';
   const result = await client.ask({ query, signal: AbortSignal.timeout(topologyTimeoutMs) });
   if (result.kind !== 'data') throw new Error(`The gateway does not return its topology: ${result.kind}`);
-  const { term, leader, nodes }: Topology = Object(result.data['topology']);
+  const { term, leader, nodes } = topologyFields.parse(result.data['topology']);
   const unreachable = nodes.filter(({ reachable }) => !reachable).map(({ name }) => name);
   return { term, leader: leader?.name ?? null, unreachable };
 }
 
-interface Topology {
-  readonly term: number;
-  readonly leader: { readonly name: string } | null;
-  readonly nodes: readonly { readonly name: string; readonly reachable: boolean }[];
-}
+const topologyFields = z.object({
+  term: z.number(),
+  leader: z.object({ name: z.string() }).nullable(),
+  nodes: z.array(z.object({ name: z.string(), reachable: z.boolean() })),
+});
 
 /** A write of unknown outcome can be applied until its deadline. */
 async function waitForDeadlines({ history, requestTimeoutMs }: FinalStateDeps): Promise<void> {

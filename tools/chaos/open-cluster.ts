@@ -5,7 +5,7 @@ import { type TarantoolBinary, findTarantool } from '../../src/local/tarantool-b
 import { OperatorError } from '../../src/errors.js';
 import type { Terminal } from '../../src/terminal.js';
 import { PrivateCluster, type PrivateClusterOptions, accepts } from '../testkit/private-cluster.js';
-import type { Adjust } from '../testkit/private-config.js';
+import { sectionOf, type Adjust } from '../testkit/private-config.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { RunningCluster, type TargetCluster } from './running-cluster.js';
 
@@ -29,19 +29,16 @@ export async function startPrivateCluster(
 }
 
 function declareDepartments(config: Parameters<Adjust>[0]): void {
-  const { spaces } = Object(config['roles_cfg'])['roles.records'];
-  spaces.departments = {
+  const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
+  spaces['departments'] = {
     fields: [
       { name: 'id', type: 'unsigned' },
       { name: 'title', type: 'string', unique: true },
     ],
   };
-  spaces.employees.fields.push({
-    name: 'department_id',
-    type: 'unsigned',
-    is_nullable: true,
-    references: 'departments',
-  });
+  const employees = sectionOf(spaces, 'employees');
+  const reference = { name: 'department_id', type: 'unsigned', is_nullable: true, references: 'departments' };
+  employees['fields'] = [employees['fields'], reference].flat();
 }
 
 export function findBinary(terminal: Terminal, signal: AbortSignal): Promise<TarantoolBinary> {

@@ -1,6 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
+import { z } from 'zod';
+import { asObject } from '../../src/json.js';
 import type { Change, List, SelectedRow } from './check-changes.js';
 import { GraphQLClient } from './graphql-client.js';
 
@@ -16,6 +18,12 @@ export interface Selection {
 
 const reconnectDelayMs = 50;
 const pageTimeoutMs = 10_000;
+
+const pageFields = z.object({
+  nodes: z.array(z.looseObject({ id: z.string() })),
+  changesCursor: z.string('The list has no changesCursor'),
+  pageInfo: z.object({ hasNextPage: z.boolean(), endCursor: z.string().nullable() }),
+});
 
 /** Loads all pages of a list. Rejects if a request fails. */
 export async function loadList(url: string, { one, fields, filter = '{}' }: Selection): Promise<List> {
@@ -34,8 +42,7 @@ export async function loadList(url: string, { one, fields, filter = '{}' }: Sele
       signal: AbortSignal.timeout(pageTimeoutMs),
     });
     if (result.kind !== 'data') throw new Error(`The list was not loaded: ${JSON.stringify(result)}`);
-    const { nodes, changesCursor, pageInfo } = Object(result.data['page']);
-    if (typeof changesCursor !== 'string') throw new Error('The list has no changesCursor');
+    const { nodes, changesCursor, pageInfo } = pageFields.parse(result.data['page']);
     rows.push(...nodes);
     cursor ??= changesCursor;
     if (!pageInfo.hasNextPage) return { rows, cursor, isSnapshot: after === null };
@@ -108,6 +115,7 @@ export class ChangeSubscriber {
   }
 
   #fail(errors: readonly unknown[]): void {
-    this.failure = Object(errors[0]).extensions?.code ?? JSON.stringify(errors);
+    const { code } = asObject(asObject(errors[0])['extensions']);
+    this.failure = typeof code === 'string' ? code : JSON.stringify(errors);
   }
 }

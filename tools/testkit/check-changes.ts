@@ -55,7 +55,7 @@ export function checkChangesByRow(history: ChangeHistory): readonly string[] {
   return [checkShapes, checkReplay, checkWrites].flatMap((check) => [...check(history)]);
 }
 
-export const numberOf = (cursor: string): number => Number(Object(decodeList(cursor)[1])[0]);
+export const numberOf = (cursor: string): number => Number([decodeList(cursor)[1]].flat()[0]);
 const show = (value: unknown): string => JSON.stringify(value ?? null).slice(0, 200);
 const nameOf = ({ cursor, kind, id }: Change): string => `change ${numberOf(cursor)} (${kind} ${id})`;
 

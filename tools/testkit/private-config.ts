@@ -1,12 +1,20 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { asObject, isObject } from '../../src/json.js';
 import { packageRoot } from '../../src/package-root.js';
 
 type Config = Record<string, unknown>;
 
 /** Changes the default configuration. */
 export type Adjust = (config: Config) => void;
+
+/** The map at a path of the configuration, to be changed. @throws Error if there is none */
+export function sectionOf(config: Config, ...path: readonly string[]): Config {
+  const section = path.reduce<unknown>((parent, key) => asObject(parent)[key], config);
+  if (!isObject(section)) throw new Error(`The configuration has no ${path.join('.')}`);
+  return section;
+}
 
 /** Ports on which the nodes listen, and through which they reach each other. */
 export interface Addresses {

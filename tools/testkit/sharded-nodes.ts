@@ -5,7 +5,7 @@ import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
 import { packageRoot } from '../../src/package-root.js';
 import { findLeader } from './direct-connections.js';
 import type { PrivateCluster } from './private-cluster.js';
-import type { Adjust } from './private-config.js';
+import { sectionOf, type Adjust } from './private-config.js';
 import { waitFor } from './wait-for.js';
 
 /** The nodes of `shard-a` are `a1`, `a2` and so on. */
@@ -16,11 +16,13 @@ export const nodeNames = (shard: string, count: number): readonly string[] =>
 
 /** Puts each node into the replica set of its name. */
 export const groupByShard: Adjust = (config) => {
-  const group = Object(config['groups']).group001;
-  const { instances } = group.replicasets.replicaset001;
-  group.replicasets = {};
-  for (const [name, instance] of Object.entries(instances))
-    (group.replicasets[shardOf(name)] ??= { instances: {} }).instances[name] = instance;
+  const group = sectionOf(config, 'groups', 'group001');
+  const shards: Record<string, { instances: Record<string, unknown> }> = {};
+  for (const [name, instance] of Object.entries(
+    sectionOf(group, 'replicasets', 'replicaset001', 'instances'),
+  ))
+    (shards[shardOf(name)] ??= { instances: {} }).instances[name] = instance;
+  group['replicasets'] = shards;
 };
 
 /** Makes each replica set a storage, with these options of `sharding`. */
@@ -28,9 +30,9 @@ export const withSharding =
   (sharding: object): Adjust =>
   (config) => {
     config['sharding'] = sharding;
-    Object(config['groups']).group001.sharding = { roles: ['storage'] };
-    Object(config['iproto']).advertise.sharding = { login: 'storage' };
-    Object(config['credentials']).users.storage = { password: 'storage', roles: ['sharding'] };
+    sectionOf(config, 'groups', 'group001')['sharding'] = { roles: ['storage'] };
+    sectionOf(config, 'iproto', 'advertise')['sharding'] = { login: 'storage' };
+    sectionOf(config, 'credentials', 'users')['storage'] = { password: 'storage', roles: ['sharding'] };
   };
 
 /** False if the nodes get the stand-in, which `VSHARD=stand-in` enforces. */

@@ -3,7 +3,6 @@ import { type Algorithm, isSymmetric } from '../../auth/algorithms.js';
 import { readKeyFile } from '../../auth/create-authenticator.js';
 import { permissionsWith } from '../../auth/field-permissions.js';
 import { isLoopbackHost } from '../../auth/loopback.js';
-import { privatePermissionsOf } from '../../records/model/permissions.js';
 import {
   accessModeOf,
   defaultCredentials,
@@ -15,6 +14,7 @@ import {
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
+import { privatePermissionsOf } from '../../records/model/permissions.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
 
 /** The configuration, and facts about the files that it names. */

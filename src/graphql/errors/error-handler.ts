@@ -3,8 +3,11 @@ import type { Logger } from 'pino';
 import type { Identity } from '../../auth/identity.js';
 import { messageOf } from '../../errors.js';
 import { cutTuples } from '../../observability/log.js';
+import { describeOperation } from '../../observability/operation-log.js';
 import { MutationOutcomeUnknownError } from '../../records/model/errors.js';
 import { OutcomeUnknownError, TransferUnconfirmedError } from '../../replicaset/errors.js';
+import type { FieldPermissions } from '../authorization/permission-table.js';
+import type { OperationTracker } from '../operation-tracker.js';
 import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js';
 import {
   appliedKey,
@@ -14,9 +17,6 @@ import {
   requestIdKey,
 } from './format-error.js';
 import { addInputErrors } from './input-errors.js';
-import type { FieldPermissions } from '../authorization/permission-table.js';
-import { describeOperation } from '../../observability/operation-log.js';
-import type { OperationTracker } from '../operation-tracker.js';
 
 /** `document` and `variables` are absent if the operation failed before they were known. */
 export interface FailedOperation {

@@ -10,9 +10,9 @@ import {
   type OperationDefinitionNode,
 } from 'graphql';
 import { BadInputError, maxInputErrors, type InputError } from '../../errors.js';
+import { fragmentsOf } from '../execution/collect-fields.js';
 import { ArgumentCoercion } from './coerce-arguments.js';
 import type { InvalidOperation } from './coercion-errors.js';
-import { fragmentsOf } from '../execution/collect-fields.js';
 
 /*
  * graphql-js refuses a value of the wrong type before a resolver can check the other values. This file finds all errors in the

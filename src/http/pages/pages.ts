@@ -3,11 +3,11 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { describeSpaces } from '../../records/api/description.js';
 import type { ServedApi } from '../../graphql/served-api.js';
+import { describeSpaces } from '../../records/api/description.js';
+import { cspHeaders, type CspPolicy } from '../security-headers.js';
 import type { PageName } from './page-names.js';
 import { pageScriptHashOf } from './page-script.js';
-import { cspHeaders, type CspPolicy } from '../security-headers.js';
 
 /** A browser UI, built by `npm run pages`. */
 interface Page {

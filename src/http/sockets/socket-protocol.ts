@@ -3,17 +3,17 @@ import { CloseCode, makeServer, type ConnectionInitMessage, type Server } from '
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
 import type { Identity } from '../../auth/identity.js';
 import { createGenerator, end, type ClosableGenerator } from '../../closable-generator.js';
-import type { PreparedOperation } from '../../graphql/prepare-operation.js';
-import { StoppingError } from '../../replicaset/errors.js';
 import type { ErrorCode } from '../../graphql/errors/error-codes.js';
-import type { ActiveOperations } from '../active-operations.js';
-import type { OperationTracker } from '../../graphql/operation-tracker.js';
-import type { TraceContext } from '../../observability/operation-observer.js';
-import type { Pipeline } from '../../graphql/pipeline.js';
-import type { ServedApi } from '../../graphql/served-api.js';
 import { executePrepared } from '../../graphql/execute-prepared.js';
+import type { OperationTracker } from '../../graphql/operation-tracker.js';
+import type { Pipeline } from '../../graphql/pipeline.js';
+import type { PreparedOperation } from '../../graphql/prepare-operation.js';
 import { isSubscription } from '../../graphql/run-operation.js';
+import type { ServedApi } from '../../graphql/served-api.js';
 import type { Transport } from '../../graphql/transport.js';
+import type { TraceContext } from '../../observability/operation-observer.js';
+import { StoppingError } from '../../replicaset/errors.js';
+import type { ActiveOperations } from '../active-operations.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 
 /** `id` is that of the operation in graphql-ws. */

@@ -7,13 +7,13 @@ import { WebSocket, WebSocketServer, type RawData } from 'ws';
 import { unauthenticated } from '../../auth/identity.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { isObject, parseJson } from '../../json.js';
-import type { ConnectionLimiter } from '../connection-limiter.js';
-import { keepAliveFrame, legacyProtocol, adaptLegacySocket, type Wire } from './legacy-protocol.js';
 import { ActiveOperations } from '../active-operations.js';
+import type { ConnectionLimiter } from '../connection-limiter.js';
 import { foreignHostMessage, hasLoopbackHost, type PageOrigins } from '../cross-origin.js';
 import { decodeUtf8 } from '../decode-text.js';
 import { HttpRequestError, pathOf, presentParameters, requestIdOf } from '../operation-request.js';
 import { endWithError } from '../raw-response.js';
+import { keepAliveFrame, legacyProtocol, adaptLegacySocket, type Wire } from './legacy-protocol.js';
 import { ConnectionRejectedError, type SocketContext, createSocketProtocol } from './socket-protocol.js';
 import { SocketWriteBatcher } from './socket-write-batcher.js';
 

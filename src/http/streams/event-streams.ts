@@ -4,14 +4,14 @@ import type { Identity } from '../../auth/identity.js';
 import type { GatewayContext } from '../../graphql/context.js';
 import { findHttpError, type GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { eventStream } from '../../graphql/media-type.js';
-import type { ServedApi } from '../../graphql/served-api.js';
 import { isSubscription, runOperation } from '../../graphql/run-operation.js';
+import type { ServedApi } from '../../graphql/served-api.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import type { PageOrigins } from '../cross-origin.js';
-import { EventStream } from './event-stream.js';
 import { headerOf, HttpRequestError, parseOperation, sourceOf } from '../operation-request.js';
-import { SharedStream } from './shared-stream.js';
 import { maxOperations, tooManyOperations } from '../sockets/socket-protocol.js';
+import { EventStream } from './event-stream.js';
+import { SharedStream } from './shared-stream.js';
 
 /*
  * GraphQL over server-sent events, for clients behind proxies that break WebSockets:

@@ -1,8 +1,8 @@
 import type { Identity } from '../../auth/identity.js';
 import type { Pipeline } from '../../graphql/pipeline.js';
 import { ActiveOperations } from '../active-operations.js';
-import type { EventStream } from './event-stream.js';
 import { HttpRequestError } from '../operation-request.js';
+import type { EventStream } from './event-stream.js';
 
 // As for WebSockets without `connection_init`. Clients open their stream at once.
 const openTimeoutMs = 3_000;

@@ -1,13 +1,13 @@
 import { nameOfValue } from '../values/enum-type.js';
 import { getNamedType, type GraphQLSchema } from 'graphql';
-import type { FieldType } from '../values/field-type.js';
-import { fieldTypeOf } from '../values/field-types.js';
+import type { Permissions } from '../model/permissions.js';
+import { isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 import { filterKeysOf } from '../query/filter-keys.js';
 import { operatorsOf } from '../query/filter.js';
 import { conditionOf, ordersBy } from '../query/order.js';
-import type { Permissions } from '../model/permissions.js';
+import type { FieldType } from '../values/field-type.js';
+import { fieldTypeOf } from '../values/field-types.js';
 import { findMember } from './feature.js';
-import { isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 

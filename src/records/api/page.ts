@@ -1,15 +1,15 @@
 import { BadInputError } from '../../errors.js';
-import { encodeChangesCursor } from '../query/position.js';
-import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from '../query/cursor.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { FilterTooExpensiveError } from '../model/errors.js';
+import type { Row } from '../model/row.js';
+import type { Space, SpaceField } from '../model/space.js';
+import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from '../query/cursor.js';
 import { withEqual, type RowFilter } from '../query/filter.js';
 import { formatKey, keyOf, parseOrder, type Key, type Order, type OrderBy } from '../query/order.js';
 import { parseFilter } from '../query/parse-filter.js';
+import { encodeChangesCursor } from '../query/position.js';
 import type { ReadMode } from '../query/read-mode.js';
 import type { Read, Readable, Results } from '../query/read.js';
-import type { Row } from '../model/row.js';
-import type { Space, SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 
 export const defaultPageSize = 20;

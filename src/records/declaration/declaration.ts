@@ -1,8 +1,4 @@
 import { asObject } from '../../json.js';
-import { isEntry, type Entry, type Report } from './declared-entries.js';
-import { parseSpace } from './declared-space.js';
-import { nameEnums } from './declared-values.js';
-import { checkFirstRows } from './first-rows.js';
 import {
   avoiding,
   builtInNamesWith,
@@ -15,6 +11,10 @@ import {
 } from '../model/names.js';
 import { formerSingularOf, hasDoubtfulSingular } from '../model/plurals.js';
 import { relationNameOf, type Referrer, type Space, type SpaceField } from '../model/space.js';
+import { isEntry, type Entry, type Report } from './declared-entries.js';
+import { parseSpace } from './declared-space.js';
+import { nameEnums } from './declared-values.js';
+import { checkFirstRows } from './first-rows.js';
 
 /*
  * The spaces that config.yaml declares. The nodes read the same declaration (records/declaration.lua) and report the same

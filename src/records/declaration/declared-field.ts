@@ -1,3 +1,11 @@
+import { avoiding, camelCase } from '../model/names.js';
+import type { SpaceField } from '../model/space.js';
+import { toNormal } from '../model/values.js';
+import { problemWithChoice } from '../values/enum-type.js';
+import { noLimits } from '../values/field-type.js';
+import { fieldTypes, isTypeName, storedTypeOf, typeNames } from '../values/field-types.js';
+import { idLimits } from '../values/number-types.js';
+import { isStoredValue, type Limits, type StoredValue } from '../values/stored-value.js';
 import {
   checkKeys,
   identifierRule,
@@ -7,14 +15,6 @@ import {
   type Values,
 } from './declared-entries.js';
 import { problemsWithValues } from './declared-values.js';
-import { problemWithChoice } from '../values/enum-type.js';
-import { noLimits } from '../values/field-type.js';
-import { fieldTypes, isTypeName, storedTypeOf, typeNames } from '../values/field-types.js';
-import { avoiding, camelCase } from '../model/names.js';
-import { idLimits } from '../values/number-types.js';
-import type { SpaceField } from '../model/space.js';
-import { isStoredValue, type Limits, type StoredValue } from '../values/stored-value.js';
-import { toNormal } from '../model/values.js';
 
 /* The fields of a declaration. See declaration.ts. */
 

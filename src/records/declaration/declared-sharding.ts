@@ -1,5 +1,5 @@
-import type { Report } from './declared-entries.js';
 import type { Fields, Space, SpaceField } from '../model/space.js';
+import type { Report } from './declared-entries.js';
 
 /* The `sharding_key` of a space. See declaration.ts. */
 

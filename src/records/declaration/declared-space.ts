@@ -1,4 +1,7 @@
 import { asObject } from '../../json.js';
+import { namesOf, snakeCase, type SpaceNames } from '../model/names.js';
+import { hasCertainSingular, pluralOf, singularOf } from '../model/plurals.js';
+import type { Fields, Space, SpaceField } from '../model/space.js';
 import {
   checkKeys,
   identifierRule,
@@ -10,9 +13,6 @@ import {
 import { parseField, problemWith, problemWithIndexOn, type Outline } from './declared-field.js';
 import { parseSharding } from './declared-sharding.js';
 import type { FirstRows } from './first-rows.js';
-import { namesOf, snakeCase, type SpaceNames } from '../model/names.js';
-import { hasCertainSingular, pluralOf, singularOf } from '../model/plurals.js';
-import type { Fields, Space, SpaceField } from '../model/space.js';
 
 /* One space of a declaration. See declaration.ts. */
 

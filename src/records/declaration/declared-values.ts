@@ -1,6 +1,6 @@
-import { nameOfValue } from '../values/enum-type.js';
 import { fixedNamesOf, Names, namesOfScalar, pascalCase } from '../model/names.js';
 import { isId, type Fields, type Space, type SpaceField } from '../model/space.js';
+import { nameOfValue } from '../values/enum-type.js';
 
 /* The `values` of a field in a declaration. The nodes check them in records/declared_values.lua. */
 

@@ -1,7 +1,7 @@
-import type { Report } from './declared-entries.js';
 import { uniqueKeysOf, type Space } from '../model/space.js';
-import type { StoredValue } from '../values/stored-value.js';
 import { keyMakerOf } from '../model/values.js';
+import type { StoredValue } from '../values/stored-value.js';
+import type { Report } from './declared-entries.js';
 
 /* Checks the first rows of a space for duplicates. The nodes do the same in records/first_rows.lua. */
 

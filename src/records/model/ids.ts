@@ -1,8 +1,8 @@
 import { BadInputError } from '../../errors.js';
 import { idTypeOf } from '../values/field-types.js';
 import { checkId } from '../values/number-types.js';
-import type { Space, SpaceField } from './space.js';
 import type { StoredValue } from '../values/stored-value.js';
+import type { Space, SpaceField } from './space.js';
 import { keyOfValue } from './values.js';
 
 /* The `id` of a row is its primary key as text: docs/spaces.md#ids. */

@@ -1,13 +1,13 @@
 import 'reflect-metadata';
 import { GraphQLID, GraphQLInt } from 'graphql';
 import { ObjectType } from 'type-graphql';
-import { InvalidStoredValueError } from './errors.js';
 import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
-import { formatId, toIdPart, type Id } from './ids.js';
 import { jsonScalar, parseStoredJson } from '../values/json.js';
 import { isAcceptedBy } from '../values/scalars.js';
-import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
 import type { StoredValue } from '../values/stored-value.js';
+import { InvalidStoredValueError } from './errors.js';
+import { formatId, toIdPart, type Id } from './ids.js';
+import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
 import { hasType } from './values.js';
 
 /**

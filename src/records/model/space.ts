@@ -1,6 +1,6 @@
 import type { TypeName } from '../values/field-types.js';
-import { avoiding, snakeCase, type SpaceNames } from './names.js';
 import type { Limits, StoredValue } from '../values/stored-value.js';
+import { avoiding, snakeCase, type SpaceNames } from './names.js';
 
 export interface SpaceField extends Required<Limits> {
   /** In the declaration and in Tarantool. */

@@ -2,8 +2,8 @@ import { BadInputError, requiredInput } from '../../errors.js';
 import { firstSpellings } from '../values/collation.js';
 import { fieldTypeOf, fieldTypes, storedTypeOf, type TypeName } from '../values/field-types.js';
 import { jsonScalar } from '../values/json.js';
-import type { SpaceField } from './space.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
+import type { SpaceField } from './space.js';
 
 /*
  * Applies the rules of field-types.ts to values. The nodes check the same limits to protect the data; the gateway checks them first, so

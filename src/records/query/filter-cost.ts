@@ -1,7 +1,7 @@
 import { asObject } from '../../json.js';
+import { findSpace, type Space } from '../model/space.js';
 import { filterKeysOf } from './filter-keys.js';
 import { filterLimits } from './parse-filter.js';
-import { findSpace, type Space } from '../model/space.js';
 
 // A relation reads a second space for the rows of the first: twice the cost of a list.
 const relation = 20;

@@ -1,11 +1,11 @@
-import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
-import { hasIdType } from './filter-keys.js';
 import { camelCase } from '../model/names.js';
-import { isFloat } from '../values/number-types.js';
-import { operators } from '../values/operators.js';
 import { fits, Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
+import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
+import { isFloat } from '../values/number-types.js';
+import { operators } from '../values/operators.js';
 import type { StoredValue } from '../values/stored-value.js';
+import { hasIdType } from './filter-keys.js';
 
 /** Operands by the name of their operator. */
 export type Conditions = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;

@@ -1,7 +1,6 @@
 import { GraphQLID } from 'graphql';
 import { BadInputError, parseBoth, parseEach } from '../../errors.js';
 import { asObject } from '../../json.js';
-import { fieldTypeOf } from '../values/field-types.js';
 import { keyOfId, parseId } from '../model/ids.js';
 import {
   changeableFieldsOf,
@@ -11,8 +10,9 @@ import {
   type Space,
   type SpaceField,
 } from '../model/space.js';
-import type { StoredValue } from '../values/stored-value.js';
 import { keyMakerOf, parseOperand, parseValue, toStoredIn } from '../model/values.js';
+import { fieldTypeOf } from '../values/field-types.js';
+import type { StoredValue } from '../values/stored-value.js';
 import { maxSteps, type FieldValues, type Step } from './write.js';
 
 /** An input object: its fields are those of the declaration. */

@@ -1,12 +1,12 @@
 import { BadInputError } from '../../errors.js';
-import { idTypeOf } from '../values/field-types.js';
-import type { RowFilter } from './filter.js';
 import { formatId, toIdPart } from '../model/ids.js';
-import { isFloat } from '../values/number-types.js';
 import { Row } from '../model/row.js';
 import { orderNameOf, type Space, type SpaceField } from '../model/space.js';
-import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { hasType, toStored } from '../model/values.js';
+import { idTypeOf } from '../values/field-types.js';
+import { isFloat } from '../values/number-types.js';
+import { isStoredValue, type StoredValue } from '../values/stored-value.js';
+import type { RowFilter } from './filter.js';
 
 /** An order that an index serves. */
 export interface Order {

@@ -1,7 +1,13 @@
 import { GraphQLInt } from 'graphql';
 import { BadInputError } from '../../errors.js';
 import { asObject } from '../../json.js';
+import { formatId, splitId } from '../model/ids.js';
+import { findSpace, type Space, type SpaceField } from '../model/space.js';
+import { parseOperand } from '../model/values.js';
 import { fieldTypeOf } from '../values/field-types.js';
+import { maxListLength } from '../values/operators.js';
+import type { StoredValue } from '../values/stored-value.js';
+import { lengthOf, normalText } from '../values/texts.js';
 import { filterKeysOf, idFieldOf, type FilterKey, type RelationKey } from './filter-keys.js';
 import {
   allOf,
@@ -12,12 +18,6 @@ import {
   type Conditions,
   type RowFilter,
 } from './filter.js';
-import { formatId, splitId } from '../model/ids.js';
-import { maxListLength } from '../values/operators.js';
-import { findSpace, type Space, type SpaceField } from '../model/space.js';
-import type { StoredValue } from '../values/stored-value.js';
-import { lengthOf, normalText } from '../values/texts.js';
-import { parseOperand } from '../model/values.js';
 
 /** Of the filters inside `and`, `or`, `not` and relations, together. They bound the work of a node for each row. */
 export const filterLimits = { filters: 100, values: 1_000, depth: 10, relations: 3 } as const;

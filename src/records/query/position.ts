@@ -1,7 +1,7 @@
 import { GraphQLError } from 'graphql';
 import { BadInputError } from '../../errors.js';
-import { decodeList, encodeList } from './cursor.js';
 import type { Space } from '../model/space.js';
+import { decodeList, encodeList } from './cursor.js';
 
 /** An entry of the change log of a space. After a restored backup, a number can come again, but not with the same time. */
 export interface Position {

@@ -58,7 +58,10 @@ describe('rows by id', () => {
   });
 
   test('are null if they do not match the filter of their read', async () => {
-    const reads = [2, 3, 52].map((id) => ({ ...rowById(things, id, leaderMode), filter: { size: { eq: 2 } } }));
+    const reads = [2, 3, 52].map((id) => ({
+      ...rowById(things, id, leaderMode),
+      filter: { size: { eq: 2 } },
+    }));
     expect(await Promise.all(reads.map((read) => store.read(read)))).toMatchObject([{ id: 2 }, null, null]);
   });
 

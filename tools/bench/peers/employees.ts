@@ -107,7 +107,7 @@ export class Employees {
 
   async #call(fn: string, ...args: readonly unknown[]): Promise<Reply> {
     // IPROTO_CALL_16 wraps each result of a function in a tuple.
-    const [[reply]]: [[Reply]] = Object(await this.#connection.call(fn, ...args));
+    const [[reply]] = await this.#connection.call<[[Reply]]>(fn, ...args);
     if (reply.status !== 'ok') throw new Error(`${fn} returned ${JSON.stringify(reply)}`);
     return reply;
   }

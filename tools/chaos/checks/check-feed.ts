@@ -8,8 +8,8 @@ import {
   numberOf,
 } from '../../testkit/check-changes.js';
 import type { Operation } from '../../testkit/history.js';
-import { namesInBatch } from './check-batches.js';
 import type { Action } from '../clients/client-context.js';
+import { namesInBatch } from './check-batches.js';
 
 /** A list, and what its client has received since. */
 export interface LiveList {

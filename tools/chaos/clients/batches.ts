@@ -1,5 +1,5 @@
-import { type BatchRead, namesInBatch } from '../checks/check-batches.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
+import { type BatchRead, namesInBatch } from '../checks/check-batches.js';
 import type { ClientContext } from './client-context.js';
 
 const pauseMs = 40;

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { z } from 'zod';
 import type { GraphQLClient } from '../../testkit/graphql-client.js';
 import type { ReceivedEvent, Subscriber } from '../checks/check-subscribers.js';
 
@@ -38,12 +39,14 @@ export class SubscriptionRecorder implements Subscriber {
   }
 }
 
+const eventFields = z.object({
+  sequence: z.number(),
+  kind: z.enum(['CURRENT', 'ELECTED', 'LOST']),
+  term: z.number(),
+  leader: z.object({ name: z.string() }).nullable(),
+});
+
 function parseEvent(value: unknown): ReceivedEvent {
-  const {
-    sequence,
-    kind,
-    term,
-    leader,
-  }: Omit<ReceivedEvent, 'leader'> & { leader: { name: string } | null } = Object(value);
+  const { sequence, kind, term, leader } = eventFields.parse(value);
   return { at: performance.now(), sequence, kind, term, leader: leader?.name ?? null };
 }

@@ -2,8 +2,8 @@ import type { Client } from 'graphql-ws';
 import { createSocketClient } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';
 import type { Subscription } from '../graphql/operations.js';
-import { endpoint } from './query.js';
 import { ApiError, type GraphQLResponse, noResponse, readResponse } from '../graphql/response.js';
+import { endpoint } from './query.js';
 import { overEventStream } from './transports.js';
 
 /** The next read finds what no event reports, such as a dead event stream. */

@@ -1,10 +1,10 @@
 import { backoffMs } from '../../socket-client.js';
-import { describeInterruption } from '../state/messages.js';
-import type { ChangeWatcher } from './change-watcher.js';
 import type { Subscription } from '../graphql/operations.js';
-import { type PageRequest, readPage } from './read-page.js';
 import type { Page } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
+import { describeInterruption } from '../state/messages.js';
+import type { ChangeWatcher } from './change-watcher.js';
+import { type PageRequest, readPage } from './read-page.js';
 
 /** At most three reads a second; and a slow one takes a fifth of the time, unless it has waited for a leader. */
 const intervalAfter = (readMs: number): number => Math.min(Math.max(333, 5 * readMs), readMs + 3_000);

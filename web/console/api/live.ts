@@ -1,9 +1,9 @@
 import { backoff } from '../../socket-client.js';
+import { Ping, type Snapshot, Snapshots } from '../graphql/operations.js';
+import { ApiError, readResponse } from '../graphql/response.js';
 import type { LiveState } from '../state/live-state.js';
 import { describeError } from '../state/messages.js';
-import { Ping, type Snapshot, Snapshots } from '../graphql/operations.js';
 import { query } from './query.js';
-import { ApiError, readResponse } from '../graphql/response.js';
 import { overEventStream, overSocket, type Transport } from './transports.js';
 
 /** The gateway sends a snapshot every second. After four missing ones it is frozen, or the connection is dead. */

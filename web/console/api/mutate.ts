@@ -1,6 +1,6 @@
-import { query } from './query.js';
 import type { Mutation } from '../graphql/records.js';
 import { ApiError, noResponse } from '../graphql/response.js';
+import { query } from './query.js';
 
 const retryForMs = 60_000;
 const retryDelayMs = 400;

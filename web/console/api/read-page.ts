@@ -1,9 +1,9 @@
-import { fromAddress } from '../state/address.js';
-import { type ListRequest, readOptionsOf, searchesOf, variablesOf } from '../state/list-request.js';
 import type { Subscription } from '../graphql/operations.js';
-import { query } from './query.js';
 import { changesSubscription, listOperation, type Page, rowOperation } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
+import { fromAddress } from '../state/address.js';
+import { type ListRequest, readOptionsOf, searchesOf, variablesOf } from '../state/list-request.js';
+import { query } from './query.js';
 
 export interface PageRequest extends ListRequest {
   readonly bookmark: string | null;

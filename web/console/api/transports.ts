@@ -2,8 +2,8 @@ import { createClient } from 'graphql-ws';
 import { authorizationHeader, isTokenRejection } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';
 import type { Subscription } from '../graphql/operations.js';
-import { endpoint } from './query.js';
 import type { GraphQLResponse } from '../graphql/response.js';
+import { endpoint } from './query.js';
 
 /** The responses of a subscription on one connection. Ends or throws when that closes, or when the signal aborts. */
 export type Transport = <Result>(

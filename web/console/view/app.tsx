@@ -3,13 +3,13 @@ import { wordsOf } from '../../spaces.js';
 import { watchCluster } from '../api/live.js';
 import { initialLiveState, type LiveState, ofShard } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
-import { Header } from './header.js';
 import { LeadershipPanel } from './cluster/leadership-panel.js';
-import { RecordsPanel } from './records/records-panel.js';
 import { ShardsPanel } from './cluster/shards-panel.js';
-import { TokenForm } from './token-form.js';
 import { TopologyPanel } from './cluster/topology-panel.js';
+import { Header } from './header.js';
 import { useSpaces, useToken } from './hooks.js';
+import { RecordsPanel } from './records/records-panel.js';
+import { TokenForm } from './token-form.js';
 
 /** The key drops all loaded data when the token changes: the next user can have fewer permissions. */
 export function App() {

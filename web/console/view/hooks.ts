@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { backoff } from '../../socket-client.js';
 import { fetchSpaces } from '../../fetch-spaces.js';
 import { pageHeaders, watchSchema } from '../../page-headers.js';
+import { backoff } from '../../socket-client.js';
 import type { SpaceDescription } from '../../spaces.js';
 import { onTokenChange, type TokenState, tokenState } from '../../token-store.js';
 import { type LocalNode, hasLocalNodes, listLocalNodes } from '../api/local-nodes.js';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
-import { beginning, CursorExpiredError, isSamePosition, type Position } from '../../query/position.js';
 import type { Entry, Segment, SegmentRequest } from '../../protocol/changes.js';
+import { beginning, CursorExpiredError, isSamePosition, type Position } from '../../query/position.js';
 import { bytesOf, endOf, entriesAfter, join } from './segment.js';
 
 /** About 3,000 changes of small rows. */

@@ -1,9 +1,9 @@
 import { setMaxListeners } from 'node:events';
 import { createGenerator, end, type ClosableGenerator } from '../../../closable-generator.js';
 import type { Space } from '../../model/space.js';
-import { ChangeLog } from './change-log.js';
-import { CursorExpiredError, DeclarationReplacedError, type Position } from '../../query/position.js';
 import { getSegment, testTexts, type Entry, type Log, type SegmentRequest } from '../../protocol/changes.js';
+import { CursorExpiredError, DeclarationReplacedError, type Position } from '../../query/position.js';
+import { ChangeLog } from './change-log.js';
 import type { PrepareRow } from './row-matcher.js';
 import { textTesterOf, type TestText } from './text-tests.js';
 import { Turns } from './turns.js';

@@ -1,6 +1,6 @@
 import type { ClosableGenerator } from '../../../closable-generator.js';
-import { beginning, type Position, type Positions } from '../../query/position.js';
 import type { Entry } from '../../protocol/changes.js';
+import { beginning, type Position, type Positions } from '../../query/position.js';
 
 /** Yields the entries of a shard after a position. */
 export type OpenLog = (shard: string, after: Position) => ClosableGenerator<Entry>;

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
-import { encodeChangesCursor, type Positions } from '../../query/position.js';
 import type { Entry } from '../../protocol/changes.js';
+import { encodeChangesCursor, type Positions } from '../../query/position.js';
 
 type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 

@@ -1,6 +1,6 @@
-import { combined, matcherOf, type Conditions, type RowFilter } from '../../query/filter.js';
 import { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
+import { combined, matcherOf, type Conditions, type RowFilter } from '../../query/filter.js';
 import type { TestText } from './text-tests.js';
 
 /*

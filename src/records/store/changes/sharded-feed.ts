@@ -3,10 +3,8 @@ import { createGenerator, type ClosableGenerator } from '../../../closable-gener
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
 import { Scatter } from '../../../shards/scatter.js';
 import type { Shard, Shards } from '../../../shards/shards.js';
-import { positionsOf } from '../sharded/sharded-page.js';
 import type { Space } from '../../model/space.js';
-import { ChangeFeed, type LogSource } from './feed.js';
-import { MergedLogs } from './merge.js';
+import { getEnd, type Entry } from '../../protocol/changes.js';
 import {
   beginning,
   CursorExpiredError,
@@ -14,8 +12,10 @@ import {
   type Position,
   type Positions,
 } from '../../query/position.js';
+import { positionsOf } from '../sharded/sharded-page.js';
+import { ChangeFeed, type LogSource } from './feed.js';
+import { MergedLogs } from './merge.js';
 import type { PrepareRow } from './row-matcher.js';
-import { getEnd, type Entry } from '../../protocol/changes.js';
 
 /** Longer than an election, and than a gateway needs to notice a saved config.yaml. */
 const waitLimitMs = 10_000;

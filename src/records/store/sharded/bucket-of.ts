@@ -1,9 +1,9 @@
 import { homeBucket } from '../../../shards/bucket-router.js';
 import { bucketOfText } from '../../../shards/hash.js';
-import type { RowFilter } from '../../query/filter.js';
-import { idOfStep, newRowOf, type Step } from '../../query/write.js';
 import type { Id } from '../../model/ids.js';
 import { isShardedById, type Fields, type Space, type SpaceField } from '../../model/space.js';
+import type { RowFilter } from '../../query/filter.js';
+import { idOfStep, newRowOf, type Step } from '../../query/write.js';
 import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
 
 /** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in sharding/buckets.lua. */

@@ -1,10 +1,10 @@
-import { compareBytes } from '../../values/collation.js';
-import { fieldTypes } from '../../values/field-types.js';
-import { isFloat } from '../../values/number-types.js';
-import type { Read } from '../../query/read.js';
 import { Row } from '../../model/row.js';
 import type { SpaceField } from '../../model/space.js';
 import { hasType } from '../../model/values.js';
+import type { Read } from '../../query/read.js';
+import { compareBytes } from '../../values/collation.js';
+import { fieldTypes } from '../../values/field-types.js';
+import { isFloat } from '../../values/number-types.js';
 
 type SortKey = readonly unknown[];
 

@@ -1,8 +1,8 @@
 import { GraphQLError } from 'graphql';
-import { allOf, combined, type Conditions, type Related, type RowFilter } from '../../query/filter.js';
-import { maxListLength } from '../../values/operators.js';
 import { fits, Row } from '../../model/row.js';
 import { findSpace, isShardedById, type Space, type SpaceField } from '../../model/space.js';
+import { allOf, combined, type Conditions, type Related, type RowFilter } from '../../query/filter.js';
+import { maxListLength } from '../../values/operators.js';
 
 /** Of all relations of one filter. It is the number of values that a client can put in a filter itself. */
 const maxRelatedRows = 1_000;

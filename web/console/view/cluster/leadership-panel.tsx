@@ -1,12 +1,12 @@
 import type { Change } from '../../graphql/operations.js';
 import { formatDuration, formatTime, splitDuration } from '../../state/format.js';
-import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import {
   lastLeaderlessInterval,
   leaderIntervalsOf,
   timelineSpanOf,
   timelineOf,
 } from '../../state/leader-intervals.js';
+import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { useNow } from '../hooks.js';
 
 /** Number of changes in the list. */

@@ -1,6 +1,6 @@
 import type { LinkState, StreamState, TopologyState } from '../../graphql/operations.js';
-import { stateOf } from '../../state/topology-layout.js';
 import { formatLag } from '../../state/format.js';
+import { stateOf } from '../../state/topology-layout.js';
 
 export function StreamTable({ topology: { nodes } }: { topology: TopologyState }) {
   const rows = nodes.flatMap(({ name, replication }) => replication.map((link) => ({ name, link })));

@@ -1,4 +1,6 @@
 import type { NodeState, TopologyState } from '../../graphql/operations.js';
+import { formatDuration, formatLag } from '../../state/format.js';
+import { describeTopology, hasQuorum, roleOf, shorten } from '../../state/messages.js';
 import {
   type Canvas,
   type Point,
@@ -7,8 +9,6 @@ import {
   canvasFor,
   layOutNodes,
 } from '../../state/topology-layout.js';
-import { formatDuration, formatLag } from '../../state/format.js';
-import { describeTopology, hasQuorum, roleOf, shorten } from '../../state/messages.js';
 import { useMedia, useNow } from '../hooks.js';
 
 interface Props {

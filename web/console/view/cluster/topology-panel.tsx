@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks';
 import { actOnNode, type LocalAction } from '../../api/local-nodes.js';
-import { TransferLeadership } from '../../graphql/operations.js';
 import { query } from '../../api/query.js';
+import { TransferLeadership } from '../../graphql/operations.js';
 import { ApiError } from '../../graphql/response.js';
 import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
+import { useIsReadOnly, useLocalNodes } from '../hooks.js';
 import { NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
 import { TopologyDrawing } from './topology-drawing.js';
-import { useIsReadOnly, useLocalNodes } from '../hooks.js';
 
 interface Props {
   readonly live: LiveState<ShardSnapshot>;

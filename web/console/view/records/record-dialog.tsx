@@ -18,10 +18,10 @@ import { fieldTitle, formatValue, nameOf } from '../../state/values.js';
 import { Button } from '../button.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { readDraft, writeDraft } from '../drafts.js';
-import { Field } from './field.js';
 import { closeDialog } from '../navigation.js';
-import { useMutation } from '../use-mutation.js';
 import { PendingNotice } from '../pending-notice.js';
+import { useMutation } from '../use-mutation.js';
+import { Field } from './field.js';
 import { completeReference } from './value-input.js';
 
 interface Props extends RowDialogProps {

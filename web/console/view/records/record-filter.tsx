@@ -5,9 +5,9 @@ import { filterFieldsOf, newCondition } from '../../state/conditions.js';
 import { searchesOf } from '../../state/list-request.js';
 import { fieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
-import { ConditionRow } from './condition-row.js';
 import { entryOfTyping, navigate } from '../navigation.js';
 import { Select } from '../select.js';
+import { ConditionRow } from './condition-row.js';
 
 interface List {
   readonly space: SpaceDescription;

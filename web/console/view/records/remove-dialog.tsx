@@ -4,8 +4,8 @@ import { removeManyOperation, type Row, writeOperation, type Written } from '../
 import { describeError } from '../../state/messages.js';
 import { formatValue, nameOf } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
-import { useMutation } from '../use-mutation.js';
 import { PendingNotice } from '../pending-notice.js';
+import { useMutation } from '../use-mutation.js';
 
 interface Props extends RowDialogProps {
   readonly rows: readonly Row[];
