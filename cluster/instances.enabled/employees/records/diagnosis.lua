@@ -1,12 +1,12 @@
 -- records.diagnosis(): the configuration and state of this node, for `employee-gateway check`. Changes nothing.
 local clock = require('clock')
 local leadership = require('replicaset.leadership')
-local ownership = require('records.ownership')
-local problems = require('records.problems')
-local public_role = require('records.public_role')
-local schema = require('records.schema')
-local shard = require('sharding.shard')
-local spaces = require('records.spaces')
+local ownership = require('records.catalog.ownership')
+local problems = require('records.declaration.problems')
+local public_role = require('records.schema.public_role')
+local schema = require('records.schema.schema')
+local shard = require('records.sharding.shard')
+local spaces = require('records.catalog.spaces')
 
 -- The privileges of a user, including those of its roles: a list of {privileges, object, name}.
 local function privileges_of(user)

@@ -1,15 +1,15 @@
 -- The steps by which `start` applies a saved config.yaml (src/local/node-reloader.ts). They are called on the console
 -- of a node, and only in development. A position is {id, lsn} in the log of the leader.
-local bucket_field = require('sharding.bucket_field')
-local enums = require('records.enums')
+local bucket_field = require('records.catalog.bucket_field')
+local enums = require('records.schema.enums')
 local fiber = require('fiber')
 local json = require('json')
 local leadership = require('replicaset.leadership')
-local ownership = require('records.ownership')
-local problems = require('records.problems')
-local schema = require('records.schema')
-local spaces = require('records.spaces')
-local unused_fields = require('records.unused_fields')
+local ownership = require('records.catalog.ownership')
+local problems = require('records.declaration.problems')
+local schema = require('records.schema.schema')
+local spaces = require('records.catalog.spaces')
+local unused_fields = require('records.schema.unused_fields')
 
 -- Seconds. An index of 1,000,000 rows takes about 5.
 local TIMEOUT = 20

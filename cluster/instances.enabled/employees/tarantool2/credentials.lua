@@ -1,4 +1,4 @@
--- Creates the users of config.yaml, with passwords and roles, on a writable node. records/schema.lua grants the
+-- Creates the users of config.yaml, with passwords and roles, on a writable node. schema/schema.lua grants the
 -- functions.
 local credentials = {}
 

@@ -1,0 +1,67 @@
+-- Decides which fields have a collation. In a space of this project, the format says so, as `compared_by`: Tarantool would
+-- pass a `collation` on to new indexes. The leader sets it when the indexes are complete (schema/space_schema.lua). So all
+-- nodes change their order at the same point of the log, whatever each of them declares.
+--
+-- Each function takes a declared space, and returns a copy whose fields have those collations, and types that sort by them.
+local collation = require('records.values.collation')
+
+local collated_fields = {}
+
+-- The declared fields that this node has seen stored as declared.
+local was_applied = setmetatable({}, {__mode = 'k'})
+
+local function with_collation(field, name)
+    local copy = table.copy(field)
+    copy.collation = name
+    copy.type = name and setmetatable({less = collation.less}, {__index = field.type}) or field.type
+    return copy
+end
+
+local function map(list, convert)
+    local converted = {}
+    for i, item in ipairs(list) do
+        converted[i] = convert(item)
+    end
+    return converted
+end
+
+local function copy_of(declared, collation_of)
+    local space = table.copy(declared)
+    space.fields = map(declared.fields, function(field) return with_collation(field, collation_of(field)) end)
+    local function copies_of(fields)
+        return map(fields, function(field) return space.fields[field.number] end)
+    end
+    space.key, space.sorted_by, space.unique = copies_of(declared.key), map(declared.sorted_by, copies_of), map(declared.unique, copies_of)
+    space.sharding_key = declared.sharding_key and copies_of(declared.sharding_key)
+    return space
+end
+
+local function format_of(space)
+    return box.space[space.name] and box.space[space.name]:format() or {}
+end
+
+-- For a space of another program.
+function collated_fields.as_declared(declared)
+    return copy_of(declared, function(field) return field.collation end)
+end
+
+function collated_fields.as_stored(declared)
+    local format = format_of(declared)
+    return copy_of(declared, function(field)
+        local stored = format[field.number]
+        if stored == nil then
+            return field.collation
+        end
+        was_applied[field] = was_applied[field] or stored.compared_by == field.collation
+        return stored.compared_by
+    end)
+end
+
+-- What this node stores as the leader. It does not undo the change of another leader, whose declaration is newer: during
+-- a rolling restart, the order would change with each election.
+function collated_fields.as_wanted(declared)
+    local stored = collated_fields.as_stored(declared)
+    return copy_of(declared, function(field) return (was_applied[field] and stored.fields[field.number] or field).collation end)
+end
+
+return collated_fields

@@ -1,0 +1,230 @@
+-- The indexes that a space has, found by their parts, not by their names.
+--
+-- An index is {handle, is_tree, width, columns, by_number, is_complete}. Its columns are its `width` parts, then the rest of the
+-- primary key, by which Tarantool sorts equal rows. They end before the first part that is unusable; `is_complete` is false then.
+-- It also has `is_vinyl`, `equal` from equal_of() below, and `has_time_hints` from catalog/time_hints.lua.
+-- A column is {field, number, is_nullable, collation, compare(a, b)}.
+local binary = require('records.values.binary')
+local fiber = require('fiber')
+local key_def = require('key_def')
+local time_hints = require('records.catalog.time_hints')
+
+local indexes = {
+    -- Follows the name of a field with a collation, in the name of an index of this project.
+    COLLATED = ':ci',
+}
+
+-- {type -> the next type that has all of its values}; `scalar` for the others.
+local WIDER = {unsigned = 'integer', integer = 'number', double = 'number', decimal = 'number', scalar = 'any', map = 'any', array = 'any'}
+-- In formats of old versions of Tarantool.
+local ALIASES = {num = 'unsigned', uint = 'unsigned', int = 'integer', str = 'string', ['*'] = 'any'}
+-- A time has a zone, and a decimal has a scale, so equal values can have different bytes. A hash index hashes the bytes.
+local IS_UNHASHABLE = {datetime = true, decimal = true}
+-- The types of parts whose equal values have equal bytes.
+local HAS_ONE_FORM = {unsigned = true, integer = true, string = true, boolean = true, uuid = true}
+-- Rows skipped between two yields.
+local CHUNK = 1000
+
+local function normal(type_name)
+    return ALIASES[type_name:lower()] or type_name:lower()
+end
+
+-- True if the type `outer` has all values of `inner`.
+function indexes.type_includes(outer, inner)
+    outer, inner = normal(outer), normal(inner)
+    return outer == inner or (inner ~= 'any' and indexes.type_includes(outer, WIDER[inner] or 'scalar'))
+end
+
+-- The result of the function is negative if `a` comes before `b`, and 0 if they are equal. Nulls come first.
+function indexes.comparison(field, part)
+    local less = field.type.less
+    if less == nil or part.collation ~= field.collation or part.type ~= field.type_name or (part.type == 'number' and field.is_key) then
+        local definition = key_def.new({{fieldno = 1, type = 'scalar', collation = part.collation, is_nullable = true}})
+        return function(a, b)
+            return definition:compare(binary.pack({a == nil and box.NULL or a}), binary.pack({b == nil and box.NULL or b}))
+        end
+    end
+    return function(a, b)
+        if a == nil or b == nil then
+            return (a == nil and 0 or 1) - (b == nil and 0 or 1)
+        end
+        return less(a, b) and -1 or (less(b, a) and 1 or 0)
+    end
+end
+
+-- False for a hash index that misses equal values of this field.
+function indexes.can_find(handle, field)
+    return handle.type ~= 'HASH' or not IS_UNHASHABLE[field.type_name]
+end
+
+-- The iterator type that finds all rows with a key. In vinyl, EQ asks bloom filters, which hash the bytes; REQ does not.
+function indexes.equal_of(handle)
+    for _, part in ipairs(box.space[handle.space_id].engine == 'vinyl' and handle.parts or {}) do
+        if not HAS_ONE_FORM[normal(part.type)] then
+            return 'REQ'
+        end
+    end
+    return 'EQ'
+end
+
+-- The row of a space with this primary key, or nil.
+function indexes.get(name, key)
+    local primary = box.space[name].index[0]
+    if indexes.equal_of(primary) == 'EQ' then
+        return primary:get(key)
+    end
+    return primary:select(key, {iterator = 'REQ', limit = 1})[1]
+end
+
+-- A field with a collation needs it in the index. Another field takes any index, but not one made for its former collation.
+local function serves(handle, part, field)
+    local is_foreign = field.collation == nil and not handle.name:find(indexes.COLLATED, 1, true)
+    return (part.collation == field.collation or is_foreign) and indexes.type_includes(part.type, field.type_name)
+        and indexes.can_find(handle, field)
+end
+
+local function column_of(space, handle, part)
+    local field = space.fields[part.fieldno]
+    if field == nil or part.sort_order == 'desc' or not serves(handle, part, field) then
+        return nil
+    elseif field.default ~= nil and part.is_nullable and not space.is_filled[field] then
+        -- Its nulls are shown as the default, but not sorted as such.
+        return nil
+    end
+    local compare = indexes.comparison(field, part)
+    return {field = field, number = field.number, is_nullable = part.is_nullable, collation = part.collation, compare = compare}
+end
+
+local function describe(space, handle, primary)
+    local index = {handle = handle, is_tree = handle.type == 'TREE', width = #handle.parts, columns = {}, by_number = {}}
+    index.is_vinyl, index.equal = space.is_vinyl, indexes.equal_of(handle)
+    index.has_time_hints = time_hints.are_in(handle, space.fields[handle.parts[1].fieldno])
+    for _, parts in ipairs({handle.parts, primary.parts}) do
+        for _, part in ipairs(parts) do
+            if index.by_number[part.fieldno] == nil then
+                local column = column_of(space, handle, part)
+                if column == nil then
+                    return index
+                end
+                table.insert(index.columns, column)
+                index.by_number[part.fieldno] = column
+            end
+        end
+    end
+    index.is_complete = true
+    return index
+end
+
+-- The indexes of a space of Tarantool, in the order of their ids.
+function indexes.handles(existing)
+    local handles = {}
+    for id, handle in pairs(existing.index) do
+        handles[#handles + 1] = type(id) == 'number' and handle or nil
+    end
+    table.sort(handles, function(a, b) return a.id < b.id end)
+    return handles
+end
+
+-- True if the index has each row once, by the values of whole fields. It may omit nulls in its first `count` parts.
+local function is_plain(handle, count)
+    for i, part in ipairs(handle.parts) do
+        if part.path ~= nil or (part.exclude_null and i > count) then
+            return false
+        end
+    end
+    return handle.func == nil and (handle.type == 'TREE' or handle.type == 'HASH')
+end
+
+-- The indexes that can serve reads of a served space (catalog/spaces.lua).
+function indexes.of(space, existing)
+    local found = {}
+    for _, handle in ipairs(indexes.handles(existing)) do
+        found[#found + 1] = is_plain(handle, 0) and describe(space, handle, existing.index[0]) or nil
+    end
+    return found
+end
+
+-- The first index of Tarantool that finds rows by values of these fields, or nil.
+function indexes.beginning_with(existing, fields)
+    for _, handle in ipairs(indexes.handles(existing)) do
+        local fits = is_plain(handle, #fields) and (handle.type == 'TREE' or #handle.parts == #fields)
+        for i, field in ipairs(fields) do
+            local part = handle.parts[i]
+            fits = fits and part ~= nil and part.fieldno == field.number and serves(handle, part, field)
+        end
+        if fits then
+            return handle
+        end
+    end
+    return nil
+end
+
+-- The key_def of an index of Tarantool, or of its first `count` parts. Version 2.6 has none for varbinary.
+function indexes.definition_of(handle, count)
+    local parts = table.deepcopy({unpack(handle.parts, 1, count)})
+    for _, part in ipairs(parts) do
+        part.type = part.type == 'varbinary' and 'scalar' or part.type
+    end
+    return key_def.new(parts)
+end
+
+function indexes.names_of(fields, separator)
+    local names = {}
+    for i, field in ipairs(fields) do
+        names[i] = field.name
+    end
+    return table.concat(names, separator)
+end
+
+-- Returns a function that returns the next row, or nil at the end. In vinyl, it yields.
+function indexes.open(index, key, options)
+    local step, parameter, state = index.handle:pairs(binary.pack(key), options):unwrap()
+    return function()
+        local row
+        state, row = step(parameter, state)
+        return row
+    end
+end
+
+-- Omits the first rows of an iterator, until `is_wanted(row)`. Yields if they are many.
+function indexes.skip(next_row, is_wanted)
+    local has_begun = false
+    return function()
+        local row, skipped = next_row(), 0
+        while not has_begun and row ~= nil and not is_wanted(row) do
+            skipped = skipped + 1
+            if skipped % CHUNK == 0 then
+                fiber.yield()
+            end
+            row = next_row()
+        end
+        has_begun = true
+        return row
+    end
+end
+
+-- Like open(), after a value for each column. A key can have only the parts of the index. Where these are not unique,
+-- Tarantool 2.6 has to skip the earlier rows with equal parts, until `is_after(row)`.
+function indexes.open_after(index, position, direction, is_after)
+    if #position == index.width then
+        return indexes.open(index, position, {iterator = direction.exclusive})
+    end
+    local key, row, has_null = {unpack(position, 1, index.width)}, {}, false
+    for i, column in ipairs(index.columns) do
+        for number = #row + 1, column.number do
+            row[number] = box.NULL
+        end
+        row[column.number], has_null = position[i], has_null or position[i] == nil
+    end
+    -- In memtx, `after` searches without hints.
+    local is_misled = index.has_time_hints and not index.is_vinyl and time_hints.has_misplaced_row(index)
+    if index.handle.tuple_pos ~= nil and (has_null or not index.handle.unique) and not is_misled then
+        return indexes.open(index, key, {iterator = direction.inclusive, after = row})
+    end
+    local first = index.columns[1]
+    return indexes.skip(indexes.open(index, key, {iterator = direction.inclusive}), function(next_row)
+        return first.compare(next_row[first.number], position[1]) ~= 0 or is_after(next_row)
+    end)
+end
+
+return indexes

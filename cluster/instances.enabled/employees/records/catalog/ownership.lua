@@ -1,0 +1,109 @@
+-- Tells the spaces and sequences of this project from those of other programs, which are never altered.
+local leadership = require('replicaset.leadership')
+local names = require('records.declaration.names')
+
+local ownership = {}
+
+-- Lower ids belong to system spaces.
+local FIRST_USER_SPACE = 512
+-- Of every sequence that any version has created.
+local SEQUENCE_MAX = 2 ^ 53 - 1
+-- Of a key in _schema.
+local CLAIM_PREFIX = 'records_owns_'
+-- Seconds.
+local COMMIT_TIMEOUT = 5
+
+function ownership.is_own_sequence(sequence)
+    return sequence.name:match('_ids$') ~= nil and sequence.max == SEQUENCE_MAX
+end
+
+-- The name of the sequence that a version up to 0.3.0 has created for a declared space, or nil.
+function ownership.sequence_of(space)
+    for _, singular in ipairs({space.singular, names.old_singular(space.name)}) do
+        local sequence = box.sequence[singular .. '_ids']
+        if sequence ~= nil and ownership.is_own_sequence(sequence) then
+            return sequence.name
+        end
+    end
+    return nil
+end
+
+function ownership.is_claimed(name)
+    return box.space._schema:get(CLAIM_PREFIX .. name) ~= nil
+end
+
+-- Must precede the creation of a space, so that the next leader completes it.
+function ownership.claim(name)
+    if not ownership.is_claimed(name) then
+        box.begin({is_sync = true})
+        box.space._schema:replace({CLAIM_PREFIX .. name})
+        leadership.commit(COMMIT_TIMEOUT)
+    end
+end
+
+-- Older versions claim nothing, but leave a sequence or an entry in _schema.
+local function has_older_marks(space)
+    local marks = box.space._schema
+    return marks:get(space.name .. '_sequence') ~= nil or marks:get(space.name .. '_sample') ~= nil or ownership.sequence_of(space) ~= nil
+end
+
+-- True if another program owns a declared space. `existing: false` hands one over, unless it is in vinyl.
+function ownership.is_existing(space)
+    local found = box.space[space.name]
+    if found ~= nil and found.engine ~= 'memtx' then
+        return true
+    elseif space.existing ~= nil then
+        return space.existing
+    end
+    return found ~= nil and not ownership.is_claimed(space.name) and not has_older_marks(space)
+end
+
+local function is_internal(name)
+    return name == 'election_terms' or name == '_bucket' or name == 'records.changes' or name == 'records.handovers'
+end
+
+-- True if a space of this replica set has a row.
+function ownership.has_rows()
+    for _, space in box.space._space:pairs({FIRST_USER_SPACE}, {iterator = 'GE'}) do
+        local primary = box.space[space.id].index[0]
+        if not is_internal(space.name) and primary ~= nil and primary:len() > 0 then
+            return true
+        end
+    end
+    return false
+end
+
+-- True if this cluster has a space, besides those that precede the space of the outcomes.
+function ownership.has_spaces()
+    for _, space in box.space._space:pairs({FIRST_USER_SPACE}, {iterator = 'GE'}) do
+        if not is_internal(space.name) then
+            return true
+        end
+    end
+    return false
+end
+
+-- True if another program had spaces in this cluster before this project.
+local function is_shared()
+    local format = box.space.requests and box.space.requests:format() or {}
+    local is_own = #format >= 4 and format[2].name == 'fingerprint' and format[4].name == 'applied_at'
+    return not is_own and ownership.has_spaces()
+end
+
+-- The space for the outcomes of writes. Another program may have the plain name, or want it later.
+function ownership.requests_name()
+    return is_shared() and 'records.requests' or 'requests'
+end
+
+local requests_name
+
+-- That space; nil until a leader has completed it.
+function ownership.requests()
+    if box.space[requests_name] == nil then
+        local found = box.space[ownership.requests_name()]
+        requests_name = found and found.index.applied_at and found.name
+    end
+    return box.space[requests_name]
+end
+
+return ownership

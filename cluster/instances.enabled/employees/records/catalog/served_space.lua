@@ -1,0 +1,112 @@
+-- A served space is a declared one (declaration/declared_space.lua), with what the database has of it:
+--
+--   fields, by_name     in a space of this project, only those that the leader has added
+--   indexes, orders     for reads: catalog/indexes.lua, and the cache of read/plans.lua
+--   unique_keys         a list of {handle, fields, name}; for an index that is not declared, with its `definition`
+--   referrers           the {space, field, handle} that refer to it; `handle` is nil without an index
+--   text_types          {field number -> type} of the values that travel as text
+--   is_filled           the set of the fields whose default the leader has written into older rows
+--   write_obstacle, add_obstacle   messages, if such writes are refused
+--   sharding_key        only on a node with `sharding`
+--   bucket_number, bucket_index    the field that has the bucket of a row, and its index of Tarantool, once they exist
+local bucket_field = require('records.catalog.bucket_field')
+local buckets = require('records.catalog.buckets')
+local collated_fields = require('records.catalog.collated_fields')
+local indexes = require('records.catalog.indexes')
+local layout = require('records.catalog.layout')
+local needs = require('records.catalog.needs')
+local types = require('records.values.types')
+
+local served_space = {}
+
+-- A rejection names one field, or a list of them.
+local function unique_key(handle, fields)
+    local names = indexes.names_of(fields, ' '):split()
+    return {handle = handle, fields = fields, name = #names > 1 and names or names[1]}
+end
+
+-- Nil for an index that the primary key makes unique, and for one whose keys only Tarantool can compute.
+local function undeclared_key(space, handle)
+    local fields, of_key = {}, 0
+    for _, part in ipairs(handle.parts) do
+        local field = space.fields[part.fieldno]
+        fields[#fields + 1] = field
+        of_key = of_key + (field and field.is_key and part.collation == nil and 1 or 0)
+    end
+    local is_plain, definition = pcall(indexes.definition_of, handle)
+    if of_key == #space.key or not is_plain or handle.func ~= nil then
+        return nil
+    end
+    local key = unique_key(handle, fields)
+    key.definition = definition
+    return key
+end
+
+-- A declared key is checked with any index of its fields: duplicates can prevent the unique one (schema/contradictions.lua).
+local function unique_keys_of(space, existing)
+    local keys, is_declared, format = {}, {}, existing:format()
+    for _, fields in ipairs(space.unique) do
+        local handle = indexes.beginning_with(existing, fields)
+        keys[#keys + 1] = handle and unique_key(handle, fields)
+        is_declared[indexes.names_of(fields, ' ')] = not space.is_existing
+    end
+    for _, handle in ipairs(indexes.handles(existing)) do
+        local is_covered = is_declared[indexes.names_of(layout.unique_fields_of(handle, format) or {}, ' ')]
+        keys[#keys + 1] = handle.id > 0 and handle.unique and not is_covered and undeclared_key(space, handle) or nil
+    end
+    return keys
+end
+
+-- Completes a copy of catalog/collated_fields.lua.
+local function new(space, existing, count)
+    space.fields, space.by_name = {unpack(space.fields, 1, count)}, {}
+    for _, field in ipairs(space.fields) do
+        space.by_name[field.name] = not field.is_hidden and field or nil
+    end
+    space.sharding_key = buckets.is_on() and space.sharding_key or nil
+    space.bucket_index = space.sharding_key and bucket_field.index_of(space.name)
+    space.orders, space.referrers, space.text_types, space.is_filled = {}, {}, {}, {}
+    space.is_vinyl, space.is_replicated = existing.engine == 'vinyl', not existing.temporary and not existing.is_local
+    space.write_obstacle = space.is_read_only and space.name .. ' is declared with read_only: true' or nil
+    return space
+end
+
+local function with_indexes(space, existing)
+    space.indexes, space.unique_keys = indexes.of(space, existing), unique_keys_of(space, existing)
+    space.key_definition = indexes.definition_of(existing.index[0])
+    return space
+end
+
+function served_space.of_other_program(declared, existing)
+    local space = new(collated_fields.as_declared(declared), existing, #declared.fields)
+    space.is_existing, space.bucket_number = true, space.sharding_key and space.bucket_field.number
+    space.write_obstacle = space.write_obstacle or needs.for_writes(space, existing)
+    space.add_obstacle = needs.for_adding(space, existing)
+    return with_indexes(space, existing)
+end
+
+-- Nil until the leader has added the key; and, where rows must be told apart by their buckets, the index of those.
+function served_space.of_this_project(declared, existing)
+    local format = existing:format()
+    for _, field in ipairs(declared.key) do
+        if format[field.number] == nil or existing.index[0] == nil then
+            return nil
+        end
+    end
+    local space = new(collated_fields.as_stored(declared), existing, math.min(#format, #declared.fields))
+    if space.sharding_key ~= nil and space.bucket_index == nil and not buckets.has_all() then
+        return nil
+    end
+    for number, part in ipairs(format) do
+        space.text_types[number] = types[part.type] and types[part.type].text and types[part.type]
+    end
+    for _, fields in ipairs(space.sorted_by) do
+        for _, field in ipairs(fields) do
+            space.is_filled[field] = true
+        end
+    end
+    space.is_sent_as_stored, space.has_serial_ids = next(space.text_types) == nil and space.bucket_number == nil, space.key[1].is_serial
+    return with_indexes(space, existing)
+end
+
+return served_space

@@ -1,0 +1,125 @@
+-- Limits the change log by age, rows and bytes: the leader removes the oldest entries. An entry is the position from which
+-- the next one is read, so it has the age of the next one, and the newest entry of a space stays.
+local fiber = require('fiber')
+local leadership = require('replicaset.leadership')
+local log = require('records.changes.log')
+local recorder = require('records.changes.recorder')
+local triggers = require('records.catalog.triggers')
+
+local retention = {}
+
+local SETTINGS = {max_bytes = true, max_rows = true, ttl = true}
+-- Seconds. A laptop that slept overnight can continue, and a leader whose clock is hours ahead removes nothing recent.
+local DEFAULT_TTL = 86400
+-- About 20 MB with the rows of the example; 20 s of the fastest writes through a gateway.
+local DEFAULT_MAX_ROWS = 200000
+-- Of memtx.memory.
+local DEFAULT_SHARE = 1 / 16
+
+-- Entries per transaction. More than MIN_BATCH are removed at once only to keep up with a bulk load.
+local MIN_BATCH, MAX_BATCH = 100, 10000
+-- Seconds.
+local IDLE_PAUSE, COMMIT_TIMEOUT = 1, 1
+
+local settings = {}
+
+-- Validates the setting `changes`. Returns a list of messages, each starting with a path.
+function retention.validate(given)
+    -- An empty key is '' on Tarantool 2.6.
+    if given == nil or given == '' or type(given) == 'boolean' then
+        return {}
+    elseif type(given) ~= 'table' or given[1] ~= nil then
+        return {'changes: must be false, or a map with max_bytes, max_rows, ttl'}
+    end
+    local problems = {}
+    for name, value in pairs(given) do
+        if not SETTINGS[name] then
+            table.insert(problems, ('changes.%s: is unknown; use max_bytes, max_rows, ttl'):format(name))
+        elseif type(value) ~= 'number' or value < 1 or value ~= math.floor(value) then
+            table.insert(problems, ('changes.%s: must be an integer from 1 on, not %s'):format(name, tostring(value)))
+        end
+    end
+    return problems
+end
+
+function retention.configure(given)
+    given = type(given) == 'table' and given or {}
+    settings = {
+        ttl = given.ttl or DEFAULT_TTL,
+        max_rows = given.max_rows or DEFAULT_MAX_ROWS,
+        max_bytes = given.max_bytes or DEFAULT_SHARE * tonumber(box.cfg.memtx_memory),
+    }
+end
+
+-- Adds the next entries of a space to its list, twice as many each time.
+local function read_more(queue)
+    local last = queue[#queue]
+    local options = {iterator = 'GT', limit = math.min(MIN_BATCH, #queue + 2)}
+    for _, entry in ipairs(log.index():select({queue.name, last and last.number or 0}, options)) do
+        -- Several times faster than entry[1] where LuaJIT does not compile the code.
+        local name, number, at = box.tuple.slice(entry, 0, 3)
+        if name == queue.name then
+            queue[#queue + 1] = {name = name, number = number, at = tonumber(at), bytes = box.tuple.bsize(entry)}
+        end
+    end
+end
+
+-- Moves to the next entry of a space. `at` is the time of the one after it.
+local function advance(queue)
+    queue.first = queue.first + 1
+    if queue[queue.first + 1] == nil then
+        read_more(queue)
+    end
+    queue.at = queue[queue.first + 1] and queue[queue.first + 1].at or math.huge
+    return queue
+end
+
+-- The oldest entries of all spaces that are beyond a limit.
+local function expired()
+    local space, queues, found = box.space[log.NAME], {}, {}
+    for name in log.names() do
+        table.insert(queues, advance({name = name, first = 0}))
+    end
+    -- Above the limits.
+    local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
+    local expired_at = 1e6 * (fiber.time() - settings.ttl)
+    while #queues > 0 and #found < MAX_BATCH do
+        local oldest = queues[1]
+        for _, queue in ipairs(queues) do
+            oldest = queue.at < oldest.at and queue or oldest
+        end
+        if oldest.at == math.huge or (rows <= 0 and bytes <= 0 and (oldest.at > expired_at or #found >= MIN_BATCH)) then
+            break
+        end
+        table.insert(found, oldest[oldest.first])
+        rows, bytes = rows - 1, bytes - oldest[oldest.first].bytes
+        advance(oldest)
+    end
+    return found
+end
+
+-- Returns true if more entries may have expired.
+local function sweep()
+    if not leadership.may_write() or log.index() == nil then
+        return false
+    end
+    local entries = expired()
+    if #entries > 0 then
+        box.begin()
+        triggers.skip_transaction()
+        for _, entry in ipairs(entries) do
+            log.index():delete({entry.name, entry.number})
+        end
+        leadership.commit(COMMIT_TIMEOUT)
+    end
+    -- Resumes the recording after a lack of memory.
+    recorder.mark_spaces()
+    return #entries >= MIN_BATCH
+end
+
+-- Removes one batch, and returns when the next is due.
+function retention.sweep()
+    log.has_grown:wait(sweep() and 0 or IDLE_PAUSE)
+end
+
+return retention

@@ -1,0 +1,51 @@
+-- Reads the spaces that config.yaml declares under roles_cfg['roles.records'].spaces. The gateway reads the same declaration
+-- (src/records/declaration.ts) and reports the same problems.
+local declared_space = require('records.declaration.declared_space')
+local entries = require('records.declaration.entries')
+local first_rows = require('records.declaration.first_rows')
+local names = require('records.declaration.names')
+local problems = require('records.declaration.problems')
+
+local declaration = {}
+
+-- Each field costs the gateway memory for its schema.
+local MAX_FIELDS_IN_ALL = 5000
+
+local function parse_spaces(given, report)
+    local spaces = {}
+    if not entries.is_map(given) then
+        report('spaces', 'must be a map with at least one space')
+        return spaces
+    end
+    for _, name in ipairs(entries.sorted_keys(given)) do
+        table.insert(spaces, (declared_space.parse(name, given, report)))
+    end
+    local count = 0
+    for _, space in ipairs(spaces) do
+        count = count + #space.fields
+    end
+    report('spaces', count > MAX_FIELDS_IN_ALL
+        and ('must have up to %d fields together, not %d'):format(MAX_FIELDS_IN_ALL, count))
+    names.free_singulars(spaces, given)
+    names.check(spaces, given, report)
+    first_rows.check(spaces, report)
+    return spaces
+end
+
+-- Returns {name -> space} of the spaces without a mistake, and all mistakes as problems (declaration/problems.lua).
+function declaration.parse(given)
+    local mistakes, valid = {}, {}
+    -- Ignores nil and false.
+    local function report(path, message)
+        mistakes[#mistakes + 1] = message and problems.at(path, message) or nil
+    end
+    for _, space in ipairs(parse_spaces(given, report)) do
+        valid[space.name] = space
+    end
+    for _, mistake in ipairs(mistakes) do
+        valid[mistake.space] = nil
+    end
+    return valid, mistakes
+end
+
+return declaration

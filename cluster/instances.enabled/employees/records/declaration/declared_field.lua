@@ -1,0 +1,137 @@
+-- One field of a declaration (declaration/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
+-- is_indexed, is_unique, is_multiline, min, max, collation, values, references, inverse, default}. `type` is an entry of
+-- values/types.lua. A serial field has the ids of write/ids.lua. `has_value` is the set of `values`.
+-- `is_indexed` and `is_unique` ask for more than the primary index.
+local declared_values = require('records.declaration.declared_values')
+local entries = require('records.declaration.entries')
+local types = require('records.values.types')
+local validation = require('records.values.validation')
+local values = require('records.values.values')
+
+local declared_field = {}
+
+local FIELD_KEYS = {
+    collation = 'string', default = 'any', description = 'string', index = 'boolean', inverse = 'string', is_nullable = 'boolean',
+    max = 'number', min = 'number', multiline = 'boolean', name = 'any', permission = 'string', references = 'string', type = 'any',
+    unique = 'boolean', values = 'list',
+}
+local SERIAL_KEYS = {description = 'string', name = 'any', type = 'any'}
+local PRIMARY_KEY_KEYS = {
+    description = 'string', index = 'boolean', inverse = 'string', max = 'number', min = 'number', name = 'any',
+    references = 'string', type = 'any', unique = 'boolean', values = 'list',
+}
+-- The gateway has serial ids as doubles, which are exact up to here.
+local MAX_ID = 2 ^ 53 - 1
+
+-- Returns why a field cannot have its type, or nil. `wanted` is the type of the key that it refers to.
+local function problem_with_type(type_name, wanted)
+    if types[wanted] ~= nil and type_name ~= wanted then
+        return ('must be %s, as the primary key that it refers to'):format(wanted)
+    elseif types[type_name] ~= nil then
+        return types[type_name].unavailable
+    end
+    for name, field_type in pairs(types) do
+        if type_name ~= nil and field_type.alias == type_name then
+            return ('must be %s, not %s'):format(name, type_name)
+        end
+    end
+    return 'must be one of ' .. table.concat(entries.sorted_keys(types), ', ')
+end
+
+function declared_field.problem_with_index_on(field)
+    return field.type.is_unordered and ('a field of type %s cannot be in a key or an index'):format(field.type_name)
+end
+
+-- Returns the declared min and max of a field, or the defaults of its type. An existing space has no defaults.
+local function parse_limits(given, field, place, report)
+    local limits, path = field.type.limits, place.path
+    if limits == nil or field.is_serial or field.references ~= nil then
+        report(path, (given.min or given.max) and 'min and max are for strings and numbers only, not for references')
+        if field.is_serial or (field.references ~= nil and place.outline_of(field.references).is_serial) then
+            return 1, MAX_ID
+        end
+        return nil, nil
+    end
+    local defaults = place.space.is_existing and {min = limits.min and limits.min >= 0 and 0 or nil} or limits
+    local min, max = tonumber(given.min) or defaults.min, tonumber(given.max) or defaults.max
+    report(path, min and max and min > max and 'min is greater than max')
+    local problem = limits.check and (min and limits.check(min) or max and limits.check(max))
+    report(path, problem and 'min and max ' .. problem)
+    if limits.convert ~= nil then
+        return limits.convert(min, max)
+    end
+    return min, max
+end
+
+local function problem_with_collation(field)
+    if field.type_name ~= 'string' or field.references ~= nil then
+        return 'is for strings only, not for references'
+    end
+    return field.collation ~= 'unicode_ci' and 'must be unicode_ci'
+end
+
+local function problem_with_inverse(field)
+    return field.references == nil and 'is for a field with references only' or field.inverse == nil and entries.NAME_RULE
+end
+
+local function field_of(given, place)
+    local space, field_type = place.space, types[given.type]
+    local is_key, is_first_of_key = space.is_key[place.number] == true, space.key[1] == place.number
+    local is_unique = given.unique == true and not (is_key and #space.key == 1)
+    return {
+        name = given.name,
+        number = place.number,
+        type = (is_key or space.is_existing or given.references ~= nil) and field_type.verbatim or field_type,
+        type_name = given.type,
+        is_key = is_key,
+        is_serial = is_key and space.is_serial,
+        is_nullable = given.is_nullable == true,
+        is_unique = is_unique,
+        is_multiline = given.multiline == true,
+        is_indexed = not is_first_of_key and (given.index == true or is_unique or given.references ~= nil),
+        references = given.references,
+        inverse = entries.is_name(given.inverse) and given.inverse or nil,
+        collation = given.collation,
+    }
+end
+
+local function parse_default(given, field, path, report)
+    if given == nil then
+        return nil
+    end
+    local problem, default = values.check_declared(field, given)
+    report(path, problem)
+    report(path, (field.is_nullable or field.is_unique) and 'is not for a nullable or unique field')
+    return default
+end
+
+-- Returns the field, or nil if it is invalid. `place` is {number, path, space, outline_of(name)}: declaration/declared_space.lua.
+function declared_field.parse(given, place, report)
+    local path, space = place.path, place.space
+    if not entries.is_map(given) then
+        return report(path, 'must be a map with name and type')
+    end
+    local keys = space.is_key[place.number] and (space.is_serial and SERIAL_KEYS or PRIMARY_KEY_KEYS) or FIELD_KEYS
+    given = entries.check_keys(given, keys, path, report)
+    report(path .. '.name', not entries.is_name(given.name) and entries.NAME_RULE)
+    local wrong_type = problem_with_type(given.type, given.references and place.outline_of(given.references).key_type)
+    report(path .. '.type', wrong_type)
+    local is_permission = given.permission == nil or given.permission:match('^[%w_-]+:[%w_-]+$')
+    report(path .. '.permission', not is_permission and 'must have the form salaries:read')
+    -- Checks of limits and values would report the same mistake again.
+    if wrong_type ~= nil then
+        return nil
+    end
+    local field = field_of(given, place)
+    field.min, field.max = parse_limits(given, field, place, report)
+    field.values = given.values and declared_values.parse(given, field.is_key and #space.key == 1, path .. '.values', report)
+    field.has_value = field.values and validation.set(field.values)
+    report(path .. '.multiline', given.multiline and given.type ~= 'string' and 'is for strings only')
+    report(path .. '.collation', field.collation and problem_with_collation(field))
+    report(path .. '.inverse', given.inverse and problem_with_inverse(field))
+    report(path, (field.is_key or field.is_indexed) and declared_field.problem_with_index_on(field))
+    field.default = parse_default(given.default, field, path .. '.default', report)
+    return entries.is_name(given.name) and field or nil
+end
+
+return declared_field

@@ -1,0 +1,193 @@
+-- One space of a declaration (declaration/declaration.lua): {name, singular, plural, existing, is_read_only, is_sync, fields, key,
+-- sorted_by, unique, rows}. `key` is a list of fields. `sorted_by` has such a list for each secondary index, `unique` for
+-- each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
+-- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
+-- one; and `bucket_field` if it is an existing one.
+local declared_field = require('records.declaration.declared_field')
+local declared_sharding = require('records.declaration.declared_sharding')
+local entries = require('records.declaration.entries')
+local names = require('records.declaration.names')
+local validation = require('records.values.validation')
+local values = require('records.values.values')
+
+local declared_space = {}
+
+local SPACE_KEYS = {
+    description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
+    plural = 'string', read_only = 'boolean', rows = 'list', sharding_key = 'list', singular = 'string', unique = 'list',
+}
+-- Used by permissions, JavaScript objects, and an internal space.
+local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})
+-- Of payloads and inputs.
+local RESERVED_FIELDS = validation.set({'bookmark', 'changes', 'idempotency_key'})
+local MAX_FIELDS = 100
+-- Tarantool's limit per space.
+local MAX_INDEXES = 128
+
+-- The numbers of the named fields. Nil unless `list` has different fields of the space.
+local function numbers_of(list, given)
+    local unused, numbers = {}, {}
+    for number, field in ipairs(entries.table_of(given.fields)) do
+        local name = entries.table_of(field).name or ''
+        unused[name] = unused[name] or number
+    end
+    for i, name in ipairs(entries.table_of(list)) do
+        if unused[name] == nil then
+            return nil
+        end
+        numbers[i], unused[name] = unused[name], nil
+    end
+    return numbers[1] and numbers
+end
+
+-- Omits invalid fields.
+local function fields_at(numbers, fields)
+    local found = {}
+    for _, number in ipairs(numbers) do
+        for _, field in ipairs(fields) do
+            found[#found + 1] = field.number == number and field or nil
+        end
+    end
+    return found
+end
+
+-- What fields need to know about their space, and about those that they refer to, before these are checked.
+local function outline_of(given)
+    local key, is_existing = numbers_of(given.key, given) or {1}, given.existing == true
+    local key_type = entries.table_of(entries.table_of(given.fields)[key[1]]).type
+    local is_serial = not is_existing and #key == 1 and key[1] == 1 and key_type == 'unsigned'
+    return {key = key, is_key = validation.set(key), key_type = key_type, is_existing = is_existing, is_serial = is_serial}
+end
+
+-- Returns the rows, with false in place of each invalid one.
+local function parse_rows(fields, given, path, report)
+    local rows = {}
+    for i, row_values in ipairs(given) do
+        local row_path = ('%s[%d]'):format(path, i - 1)
+        rows[i] = false
+        if type(row_values) ~= 'table' or entries.is_map(row_values) or #row_values > #fields then
+            report(row_path, ('must be a list of up to %d values'):format(#fields))
+        else
+            local row, row_problems = values.parse_row(fields, row_values, values.check_declared)
+            for number = 1, #fields do
+                local problem = row_problems[number]
+                if problem == 'must not be null' then
+                    problem = ('%s: add a value for %s, or give that field a default or is_nullable'):format(problem, fields[number].name)
+                end
+                report(('%s[%d]'):format(row_path, number - 1), problem)
+            end
+            rows[i] = next(row_problems) == nil and row
+        end
+    end
+    return rows
+end
+
+local function problem_with_name(name)
+    return not entries.is_name(name) and entries.NAME_RULE or ((RESERVED_SPACES[name] or RESERVED_FIELDS[name]) and 'is a reserved name' or nil)
+end
+
+-- Only with `singular` and `plural` does GraphQL not need the name. It is still a part of paths, permissions and printed statements.
+local function problem_with_space_name(name, given)
+    -- The outcomes of writes are in `requests`, unless another program was there first.
+    if RESERVED_SPACES[name] or (name == 'requests' and given.existing ~= true) then
+        return 'is a reserved name'
+    elseif given.existing ~= true or given.singular == nil or given.plural == nil then
+        return problem_with_name(name)
+    end
+    local is_valid = #name <= 60 and name:match('^[%w_ :\128-\255-]+$') and not name:startswith('_')
+    return not is_valid and 'must have up to 60 bytes of letters, digits, spaces and -:_, and not begin with _' or nil
+end
+
+-- Returns the singular and the plural in snake case, or nil.
+local function parse_names(name, given, report)
+    local word = names.snake(name)
+    local singular = given.singular or (given.existing and not names.has_certain_singular(word) and word or names.singular(word))
+    local plural = given.plural or (names.snake(singular) == word and names.plural(word) or word)
+    local singular_problem = problem_with_name(singular)
+    local plural_problem = names.snake(plural) == names.snake(singular) and 'must differ from the singular' or problem_with_name(plural)
+    report(('spaces.%s.singular'):format(name), singular_problem)
+    report(('spaces.%s.plural'):format(name), plural_problem)
+    if singular_problem == nil and plural_problem == nil then
+        return names.snake(singular), names.snake(plural)
+    end
+end
+
+-- Returns the valid fields.
+local function parse_fields(given, all, path, report)
+    local list, fields = entries.table_of(given.fields), {}
+    if #list < 1 or #list > MAX_FIELDS then
+        report(path, ('must be a list of 1 to %d fields'):format(MAX_FIELDS))
+        return fields
+    end
+    local place = {space = outline_of(given), outline_of = function(name) return outline_of(entries.table_of(all[name])) end}
+    for number, field in ipairs(list) do
+        place.number, place.path = number, ('%s[%d]'):format(path, number - 1)
+        fields[#fields + 1] = declared_field.parse(field, place, report)
+    end
+    return fields
+end
+
+local function add_indexes(space, given, path, report)
+    report(path .. '.key', given.key and not numbers_of(given.key, given) and 'must be a list of different fields of the space')
+    space.key, space.sorted_by, space.unique = fields_at(outline_of(given).key, space.fields), {}, {}
+    for _, field in ipairs(space.fields) do
+        space.sorted_by[#space.sorted_by + 1] = field.is_indexed and {field} or nil
+        space.unique[#space.unique + 1] = field.is_unique and {field} or nil
+    end
+    for _, kind in ipairs({'indexes', 'unique'}) do
+        for i, list in ipairs(given[kind] or {}) do
+            local place, numbers = ('%s.%s[%d]'):format(path, kind, i - 1), numbers_of(list, given) or {}
+            report(place, #numbers < 2 and 'must be a list of 2 or more different fields of the space')
+            local fields = fields_at(numbers, space.fields)
+            for _, field in ipairs(fields) do
+                report(place, declared_field.problem_with_index_on(field))
+            end
+            space.sorted_by[#space.sorted_by + 1] = fields[1] and fields
+            space.unique[#space.unique + 1] = kind == 'unique' and fields[1] and fields or nil
+        end
+    end
+    local count = 1 + #space.sorted_by + #space.unique
+    report(path .. '.fields', count > MAX_INDEXES
+        and ('need %d indexes, but a space can have %d: index: true needs one, unique: true two'):format(count, MAX_INDEXES))
+end
+
+local function add_sharding(space, given, all, report)
+    local numbers = numbers_of(given.sharding_key, given)
+    report(('spaces.%s.sharding_key'):format(space.name), not numbers and 'must be a list of different fields of the space')
+    if numbers ~= nil then
+        local key = fields_at(numbers, space.fields)
+        local owner = key[1].references and outline_of(entries.table_of(all[key[1].references])) or key[1]
+        space.is_sharded_by_id = not space.existing and #key == 1 and owner.is_serial
+        declared_sharding.add(space, key, report)
+    end
+end
+
+-- `all` has the entries of all spaces. Returns nil if the space has no valid names or no valid field.
+function declared_space.parse(name, all, report)
+    local path = 'spaces.' .. name
+    local name_problem = problem_with_space_name(name, entries.table_of(all[name]))
+    report(path, name_problem)
+    if not entries.is_map(all[name]) then
+        return report(path, 'must be a map with fields')
+    end
+    local given = entries.check_keys(all[name], SPACE_KEYS, path, report)
+    local space = {name = name, existing = given.existing, is_read_only = given.read_only == true, is_sync = given.is_sync ~= false}
+    if name_problem == nil then
+        space.singular, space.plural = parse_names(name, given, report)
+    end
+    report(path .. '.is_sync', not space.is_sync and not space.existing and 'can be false only with existing: true')
+    report(path .. '.rows', #(given.rows or {}) > 0 and space.existing and 'is not for an existing space')
+    space.fields = parse_fields(given, all, path .. '.fields', report)
+    if #space.fields == 0 then
+        return nil
+    end
+    add_indexes(space, given, path, report)
+    local is_complete = #space.fields == #given.fields
+    if is_complete and given.sharding_key ~= nil then
+        add_sharding(space, given, all, report)
+    end
+    space.rows = is_complete and parse_rows(space.fields, given.rows or {}, path .. '.rows', report) or {}
+    return space.singular and space
+end
+
+return declared_space

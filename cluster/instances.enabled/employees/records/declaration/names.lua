@@ -1,0 +1,237 @@
+-- The names that declared spaces have in GraphQL, as in src/records/names.ts. Here they are only checked: a node refuses a declaration
+-- that no gateway can serve.
+local types = require('records.values.types')
+local validation = require('records.values.validation')
+
+local names = {}
+
+-- The names that the gateway uses itself, besides the scalars and their filters.
+local BUILT_IN = {
+    'ClusterNode', 'Consistency', 'LeadershipChange', 'LeadershipChangeKind', 'Mutation', 'NodeRole', 'OrderDirection',
+    'PageInfo', 'Query', 'ReadOptions', 'ReplicationLink', 'ReplicationStream', 'Subscription', 'Topology',
+    'Query.topology', 'Query.leadershipHistory',
+}
+-- Older declarations can have spaces with these names.
+local RESERVED_IF_USED = {Base64 = true, JSON = true}
+-- Used by the primary key, by the inputs of mutations, and by every JavaScript object.
+local RESERVED_FIELDS = {
+    'id', 'expected', 'idempotencyKey', 'constructor', 'hasOwnProperty', 'isPrototypeOf', 'propertyIsEnumerable', 'toLocaleString',
+    'toString', 'valueOf',
+}
+
+-- userID, User_Id and USER_ID -> user_id
+function names.snake(name)
+    return name:gsub('(%l%d*)(%u)', '%1_%2'):lower()
+end
+
+-- department_id -> departmentId
+local function camel(name)
+    return (names.snake(name):gsub('_(%w)', string.upper))
+end
+
+-- office_room -> OfficeRoom
+local function pascal(name)
+    return (camel(name):gsub('^%l', string.upper))
+end
+
+-- Pairs of a plural ending and its singular; the first match is used. ^ is the start of a word. src/records/names.ts has the same list.
+local ENDINGS = [[
+    people person  children child  women woman  ^men man  smen sman  ^mice mouse  ^geese goose  ^feet foot  ^teeth tooth
+    criteria criterion  phenomena phenomenon  alumni alumnus
+    indices index  matrices matrix  vertices vertex  appendices appendix
+    sses ss  lyses lysis  theses thesis  gnoses gnosis  crises crisis  oases oasis  emphases emphasis  synopses synopsis
+    abuses abuse  excuses excuse  ^ruses ruse  recluses recluse  hypotenuses hypotenuse
+    buses bus  cuses cus  iuses ius  luses lus  nuses nus  puses pus  ruses rus  suses sus  tuses tus  xuses xus
+    aliases alias  atlases atlas  biases bias  canvases canvas  gases gas  irises iris  lenses lens
+    quizzes quiz  zzes zz  tzes tz
+    ^aches ache  daches dache  taches tache  thaches thache  caches cache  niches niche  avalanches avalanche  cliches cliche
+    quiches quiche  creches creche  brioches brioche
+    volcanoes volcano  heroes hero  zeroes zero  echoes echo  atoes ato  edoes edo  etoes eto  itoes ito  ottoes otto
+    nadoes nado  argoes argo  angoes ango  dominoes domino  buffaloes buffalo
+    shelves shelf  selves self  ^elves elf  wolves wolf  halves half  calves calf  knives knife  wives wife  ^lives life
+    thieves thief  loaves loaf  scarves scarf  hooves hoof
+    ^pies pie  ^ties tie  neckties necktie  ^lies lie  ^genies genie  ^indies indie  ookies ookie  movies movie  calories calorie
+    zombies zombie  brownies brownie  selfies selfie  hoodies hoodie  smoothies smoothie  pixies pixie  prairies prairie
+    birdies birdie  sorties sortie  foodies foodie  goalies goalie  newbies newbie  freebies freebie  budgies budgie
+    veggies veggie  techies techie  groupies groupie  magpies magpie
+    quies quy  aies aie  eies eie  iies iie  oies oie  uies uie  ies y
+    xes x  ches ch  shes sh
+]]
+
+local rules = {}
+for plural, singular in ENDINGS:gmatch('(%S+) +(%S+)') do
+    table.insert(rules, {plural = plural, singular = singular})
+end
+
+-- Returns the name without the ending, or nil. Words are separated by underscores.
+local function without(name, ending)
+    local whole = ending:match('^%^(.+)$')
+    ending = whole or ending
+    local rest = name:sub(1, -#ending - 1)
+    local fits = name:sub(-#ending) == ending and (whole == nil or rest == '' or rest:sub(-1) == '_')
+    return fits and rest or nil
+end
+
+-- employees -> employee; companies -> company. Returns a word without a plural ending, such as `staff`, as it is.
+function names.singular(name)
+    for _, rule in ipairs(rules) do
+        local rest = without(name, rule.plural)
+        if rest ~= nil then
+            return rest .. rule.singular
+        end
+    end
+    return (name:gsub('s$', ''))
+end
+
+-- As version 0.3.0 derived it: movies -> movy.
+function names.old_singular(name)
+    if name:match('[^aeiou]ies$') then
+        return name:sub(1, -4) .. 'y'
+    end
+    if name:match('sses$') or name:match('xes$') or name:match('[cs]hes$') then
+        return name:sub(1, -3)
+    end
+    return (name:gsub('s$', ''))
+end
+
+-- For a space whose name is a singular: user -> users; category -> categories.
+function names.plural(name)
+    if name:match('[^aeiou]y$') then
+        return name:sub(1, -2) .. 'ies'
+    end
+    return name .. ((name:match('[sxz]$') or name:match('[cs]h$')) and 'es' or 's')
+end
+
+-- Endings of singular words that look like plurals.
+local NO_PLURALS = 'sis ss us ^alias ^atlas ^axis ^bias ^canvas ^chaos ^gas ^iris ^lens ^means ^news ^series ^species'
+local PLURALS_IN_US = 'menus skus gurus ^cpus ^gpus ^emus'
+
+local function ends_in_any(name, endings)
+    for ending in endings:gmatch('%S+') do
+        if without(name, ending) ~= nil then
+            return true
+        end
+    end
+    return false
+end
+
+function names.has_certain_singular(name)
+    return not ends_in_any(name, NO_PLURALS) or ends_in_any(name, PLURALS_IN_US)
+end
+
+-- The types and queries of a space.
+local function names_of(space)
+    local one, many = pascal(space.singular), pascal(space.plural)
+    return {
+        one, one .. 'Connection', one .. 'Edge', one .. 'Filter', one .. 'Order', one .. 'OrderField',
+        'New' .. one .. 'Input', 'Expected' .. one .. 'Input', 'Add' .. one .. 'Input', 'Update' .. one .. 'Input',
+        'Remove' .. one .. 'Input', 'Add' .. many .. 'Input', 'Add' .. one .. 'Payload', 'Update' .. one .. 'Payload',
+        'Remove' .. one .. 'Payload', 'Add' .. many .. 'Payload', 'Query.' .. camel(space.singular), 'Query.' .. camel(space.plural),
+    }
+end
+
+local function is_taken(space, spaces)
+    local is_own = validation.set(names_of(space))
+    for _, other in ipairs(spaces) do
+        for _, name in ipairs(other ~= space and names_of(other) or {}) do
+            if is_own[name] then
+                return true
+            end
+        end
+    end
+    return false
+end
+
+-- English singulars are newer than declared spaces, so they give way: beside `movie_orders`, one of `movies` is a `movy`.
+function names.free_singulars(spaces, declared)
+    local former = {}
+    for _, space in ipairs(spaces) do
+        local name, given, singular = space.name, declared[space.name], names.old_singular(space.name)
+        local is_derived = given.singular == nil and given.plural == nil and given.existing == nil
+        if is_derived and name == names.snake(name) and singular ~= name and singular ~= space.singular and is_taken(space, spaces) then
+            former[space] = singular
+        end
+    end
+    for space, singular in pairs(former) do
+        space.singular, space.plural = singular, space.name
+    end
+end
+
+-- {name -> 'the gateway'}. `declared` has the names of all spaces.
+local function reserved_names(spaces, declared)
+    local owners = {}
+    for _, name in ipairs(BUILT_IN) do
+        owners[name] = 'the gateway'
+    end
+    local function reserve(field_type)
+        for _, name in ipairs(field_type.scalars) do
+            owners[name], owners[name .. 'Filter'], owners['Nullable' .. name .. 'Filter'] = 'the gateway', 'the gateway', 'the gateway'
+        end
+    end
+    for _, field_type in pairs(types) do
+        if not RESERVED_IF_USED[field_type.scalars[1]] then
+            reserve(field_type)
+        end
+    end
+    for _, space in ipairs(spaces) do
+        for _, field in ipairs(space.fields) do
+            reserve(field.type)
+        end
+    end
+    for space_name in pairs(declared) do
+        for _, field_name in ipairs(RESERVED_FIELDS) do
+            owners[tostring(space_name) .. '.' .. field_name] = 'the gateway'
+        end
+    end
+    return owners
+end
+
+local function path_of(space, field)
+    return ('spaces.%s.fields[%d]'):format(space.name, field.number - 1)
+end
+
+-- Reports references to unknown spaces, and conflicts of GraphQL names. `declared` has all spaces by name, including invalid ones.
+function names.check(spaces, declared, report)
+    local owners, has_composite_key = reserved_names(spaces, declared), {}
+    local function take(name, path)
+        local owner = owners[name]
+        report(path, owner and ('the name %s in GraphQL is taken by %s; use another name'):format(name, owner))
+        owners[name] = owner or path
+        return owner == nil
+    end
+    for _, space in ipairs(spaces) do
+        has_composite_key[space.name] = #space.key > 1
+        for _, name in ipairs(names_of(space)) do
+            if not take(name, 'spaces.' .. space.name) then
+                break
+            end
+        end
+    end
+    for _, space in ipairs(spaces) do
+        for _, field in ipairs(space.fields) do
+            take(space.name .. '.' .. camel(field.name):gsub('^id$', 'id_'), path_of(space, field))
+        end
+    end
+    for _, space in ipairs(spaces) do
+        -- A second reference to the same space gets a longer name for its reverse.
+        local seen = {}
+        for _, field in ipairs(space.fields) do
+            local target, relation, path = field.references, names.snake(field.name):match('^(.+)_id$'), path_of(space, field)
+            if target ~= nil and declared[target] == nil then
+                report(path .. '.references', 'there is no space ' .. target)
+            elseif has_composite_key[target] then
+                report(path .. '.references', ('the key of %s must be a single field'):format(target))
+            elseif target ~= nil then
+                report(path .. '.name', relation == nil and 'must end in _id: it refers to a space')
+                if relation ~= nil then
+                    take(space.name .. '.' .. camel(relation), path)
+                    local derived = camel(space.plural) .. (seen[target] and 'By' .. pascal(relation) or '')
+                    take(target .. '.' .. (field.inverse and camel(field.inverse) or derived), path .. (field.inverse and '.inverse' or ''))
+                end
+                seen[target] = true
+            end
+        end
+    end
+end
+
+return names

@@ -1,0 +1,69 @@
+-- A problem, {space, path, message}, is a reason why a declaration cannot be applied. It is always reported, never just logged.
+local problems = {
+    -- Row ids that one message lists.
+    MAX_IDS = 10,
+}
+
+-- Bytes. The gateway accepts less than 500 for path and message together.
+local MAX_PATH_BYTES, MAX_MESSAGE_BYTES = 90, 400
+
+-- Cuts at a UTF-8 character boundary.
+local function shorten(text, bytes)
+    return #text > bytes and text:sub(1, bytes):gsub('[\192-\255][\128-\191]*$', '') .. '...' or text
+end
+
+-- `space` is empty if the path names none. The message must not contain values of rows.
+function problems.at(path, message)
+    path = shorten(path, MAX_PATH_BYTES)
+    return {space = path:match('^spaces%.([^.]+)') or '', path = path, message = shorten(message, MAX_MESSAGE_BYTES)}
+end
+
+-- A problem of the field `number`, or of the whole space if that is nil.
+function problems.new(space, number, message)
+    -- The declaration lacks the field of catalog/bucket_field.lua.
+    number = number and space.bucket_rule and number > space.bucket_number and number - 1 or number
+    return problems.at('spaces.' .. space.name .. (number and ('.fields[%d]'):format(number - 1) or ''), message)
+end
+
+-- The space in a Lua statement that a message proposes.
+function problems.in_lua(space)
+    return (space.name:match('^[a-zA-Z][a-zA-Z0-9_]*$') and 'box.space.%s' or "box.space['%s']"):format(space.name)
+end
+
+-- `path: message`
+function problems.text(problem)
+    return ('%s: %s'):format(problem.path, problem.message)
+end
+
+function problems.texts(list)
+    local texts = {}
+    for i, problem in ipairs(list) do
+        texts[i] = problems.text(problem)
+    end
+    return texts
+end
+
+-- Formats the first ids of `count` rows: 'row 7', 'rows 7 and 9', or 'rows 1, 2, ..., 10 and 90 more'.
+function problems.rows(ids, count)
+    local texts = {}
+    for i = 1, math.min(#ids, count, problems.MAX_IDS) do
+        texts[i] = ids[i]
+    end
+    if count > #texts then
+        table.insert(texts, ('%d more'):format(count - #texts))
+    end
+    local last = table.remove(texts)
+    return count == 1 and 'row ' .. last or ('rows %s and %s'):format(table.concat(texts, ', '), last)
+end
+
+-- Merges two lists into a new, sorted list.
+function problems.sorted(first, second)
+    local all = table.copy(first)
+    for _, problem in ipairs(second) do
+        table.insert(all, problem)
+    end
+    table.sort(all, function(a, b) return problems.text(a) < problems.text(b) end)
+    return all
+end
+
+return problems

@@ -1,0 +1,98 @@
+-- What a refusal says: {space, fields, can_index, is_order}. A search without advice is never refused, so following it works.
+local filter = require('records.read.filter')
+
+local advice = {}
+
+-- A related space of this size needs no index: reading all of it takes under a millisecond.
+local SMALL_SPACE = 500
+
+-- True if an index begins with the field, after columns that the filter restricts to single values.
+local function has_index(compiled, field)
+    for _, index in ipairs(compiled.space.indexes) do
+        for position = 1, math.min(index.width, #index.columns) do
+            local ranges = filter.ranges(compiled, index, position)
+            local are_values = ranges ~= nil and ranges.are_values
+            if index.columns[position].field == field and (index.is_tree or are_values) then
+                return true
+            elseif not are_values then
+                break
+            end
+        end
+    end
+    return false
+end
+
+local function first_to_index(gaps)
+    for _, gap in ipairs(gaps) do
+        if gap.can_index then
+            return gap
+        end
+    end
+    return nil
+end
+
+local function append(list, more)
+    for _, item in ipairs(more) do
+        table.insert(list, item)
+    end
+end
+
+local gaps_of
+
+-- If no index can serve one branch, indexes for the other branches save nothing.
+local function gaps_of_clause(clause, is_small)
+    local gaps = {}
+    if clause.kind == 'related' then
+        is_small = clause.handle:len() <= SMALL_SPACE
+    end
+    for _, branch in ipairs(clause.filters) do
+        local of_branch = gaps_of(branch, is_small)
+        for _, gap in ipairs(of_branch) do
+            gap.can_index = gap.can_index and clause.kind ~= 'not'
+        end
+        if #of_branch > 0 and first_to_index(of_branch) == nil then
+            return of_branch
+        end
+        append(gaps, of_branch)
+    end
+    return gaps
+end
+
+-- Returns a {space, name, can_index} for each field that has no index, or only a condition on a part of its text.
+function gaps_of(compiled, is_small)
+    local gaps = {}
+    for _, one in ipairs(is_small and {} or compiled.fields) do
+        local field, has_bounds = one.field, next(one.bounds) ~= nil
+        if not has_index(compiled, field) or (one.operands.contains ~= nil and not has_bounds) then
+            table.insert(gaps, {space = compiled.space.name, name = field.name, can_index = has_bounds and not field.type.is_unordered})
+        end
+    end
+    for _, clause in ipairs(compiled.clauses or {}) do
+        append(gaps, gaps_of_clause(clause, is_small))
+    end
+    return gaps
+end
+
+-- The fields of one space that each need an index, or else those that no index can serve. Nil if there are none.
+function advice.for_filter(compiled)
+    local gaps = gaps_of(compiled, false)
+    local first, names, is_named = first_to_index(gaps) or gaps[1], {}, {}
+    for _, gap in ipairs(gaps) do
+        if gap.space == first.space and gap.can_index == first.can_index and not is_named[gap.name] then
+            names[#names + 1], is_named[gap.name] = gap.name, true
+        end
+    end
+    table.sort(names)
+    return first and {space = first.space, fields = names, can_index = first.can_index}
+end
+
+-- The fields of one index that would serve an order (read/sorting.lua). Nil if the space has it.
+function advice.for_order(search)
+    local names = {}
+    for _, part in ipairs(search.parts) do
+        names[#names + 1] = part.slot <= #search.order.fields and part.field.name or nil
+    end
+    return search.depth < #names and {space = search.space.name, fields = names, can_index = true, is_order = true} or nil
+end
+
+return advice

@@ -1,0 +1,95 @@
+-- Reads the change log of a space, on the leader: {space, changes = {from, wait}}. The reply has `start`, the first position
+-- from the number `from` on, or else the newest; and the `entries` after it. The gateway compares `start` with its cursor.
+-- If `from` is the newest number, the call first waits for a commit, for up to `wait` seconds.
+-- A gateway that follows links adds `buckets = true`; without `from`, it gets the readable buckets.
+-- With `changes = {tests}`, a list of {field, conditions, text}, the reply has only `matches`: true for each text that does.
+local buckets = require('records.catalog.buckets')
+local conditions = require('records.read.conditions')
+local consistency = require('records.read.consistency')
+local coverage = require('records.read.coverage')
+local fiber = require('fiber')
+local garbage = require('records.storage.garbage')
+local leadership = require('replicaset.leadership')
+local log = require('records.changes.log')
+local needs = require('records.catalog.needs')
+local older_leaders = require('records.changes.older_leaders')
+local readiness = require('replicaset.readiness')
+local recorder = require('records.changes.recorder')
+local spaces = require('records.catalog.spaces')
+local validation = require('records.values.validation')
+local wire = require('records.values.wire')
+
+-- As for a page of rows (read/query.lua).
+local LIMITS = {entries = 500, bytes = 2 ^ 20}
+-- Seconds.
+local MAX_WAIT = 5
+
+local REQUEST = validation.set({'space', 'changes', 'buckets'})
+local CHANGES = validation.set({'from', 'wait', 'tests'})
+
+local function parse(request)
+    validation.check_keys(request, REQUEST, 'a read')
+    validation.check_keys(request.changes, CHANGES, 'a read of changes')
+    if spaces.declared[request.space] ~= nil and box.space[request.space] == nil then
+        -- Dropped: its subscribers must get the reset.
+        return {name = request.space, is_sent_as_stored = true}
+    end
+    local space = spaces.find(request.space) or validation.refuse('the space %s', request.space)
+    coverage.parse(space, request.buckets)
+    return space
+end
+
+local function to_wire(space, entries)
+    for i, entry in ipairs(not space.is_sent_as_stored and entries or {}) do
+        entries[i] = box.tuple.is(entry) and entry:totable() or entry
+        for number = 5, 6 do
+            if entry[4] == 'change' and entries[i][number] ~= nil then
+                entries[i][number] = wire.row(space, entries[i][number])
+            end
+        end
+    end
+    return entries
+end
+
+local function read_entries(request)
+    local space, refusal = validation.parse(parse, request)
+    if space == nil then
+        return refusal
+    elseif not recorder.is_recorded(space.name) or readiness.problem() then
+        local need = readiness.problem() or (space.is_existing and needs.for_changes(space))
+        return need and validation.not_available(need) or {status = 'rejected', code = 'NOT_RECORDED'}
+    elseif recorder.position(space.name) == nil or older_leaders.have_written() then
+        return {status = 'not_applied', code = 'TRY_AGAIN', message = 'This leader has not prepared the change log yet'}
+    end
+    local from = request.changes.from
+    local start = from ~= nil and log.find(space.name, from) or log.last(space.name)
+    local entries, bytes = log.read(space.name, start.number, LIMITS)
+    garbage.collect_after(#entries)
+    local readable = request.buckets and from == nil and buckets.readable().text or nil
+    return {status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), bytes = bytes, buckets = readable}
+end
+
+-- The ICU of a gateway can differ from that of the nodes, so only they know what a list would have.
+local function match_texts(request)
+    local space, matches = parse(request), {}
+    for i, test in ipairs(request.changes.tests) do
+        local field = (space.by_name or {})[test[1]] or validation.refuse('%s in a filter', test[1])
+        matches[i] = conditions.matches(conditions.compile(space, field, test[2]), test[3])
+        fiber.yield()
+    end
+    return {status = 'ok', matches = matches}
+end
+
+local function read(request)
+    if request.changes.tests ~= nil then
+        local reply, refusal = validation.parse(match_texts, request)
+        return reply or refusal
+    end
+    local newest, changes = recorder.position(request.space), request.changes
+    if newest ~= nil and newest[1] == changes.from and changes.wait ~= nil and leadership.may_write() then
+        recorder.wait(request.space, math.min(changes.wait, MAX_WAIT))
+    end
+    return consistency.read(function() return read_entries(request) end, {consistency = 'leader'})
+end
+
+return read

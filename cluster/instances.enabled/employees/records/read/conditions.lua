@@ -1,0 +1,269 @@
+-- The conditions of a filter (read/filter.lua) on one field: {operator = operand}. All of them must match.
+local collation = require('records.values.collation')
+local spellings = require('records.read.spellings')
+local texts = require('records.values.texts')
+local validation = require('records.values.validation')
+local values = require('records.values.values')
+
+local conditions = {}
+
+-- The gateway has the same limit. Each value can cost an index lookup.
+local MAX_VALUES = 100
+
+-- A number that the field cannot have, such as -1 for an unsigned one, is kept: it can still be compared.
+local function parse_value(field, value)
+    local parsed = field.type.parse(value)
+    if parsed == nil and (type(value) ~= 'number' or field.type_name == 'string') then
+        validation.refuse('a value of another type in a filter of %s', field.name)
+    end
+    return parsed == nil and value or parsed
+end
+
+-- A set has every form of a text, so that stored texts need not be normalized for a comparison.
+local function key_in_set(value, field_type)
+    return field_type.forms and value or field_type.key(value)
+end
+
+-- The stored values that equal a value of a filter.
+local function forms_of(field, value)
+    if values.lack(field, value) then
+        return {}
+    end
+    local parsed = parse_value(field, value)
+    return field.type.forms and field.type.forms(parsed) or {parsed}
+end
+
+-- Returns {key -> value}; with a collation, a sorted list.
+local function parse_set(field, list)
+    if #list > MAX_VALUES then
+        validation.refuse('a list of %d values in a filter: %d are the most', #list, MAX_VALUES)
+    end
+    local set = {}
+    for _, value in ipairs(list) do
+        for _, form in ipairs(forms_of(field, value)) do
+            if field.collation ~= nil then
+                collation.add_operand(set, form)
+            else
+                set[key_in_set(form, field.type)] = form
+            end
+        end
+    end
+    return set
+end
+
+local function parse_single(field, value)
+    return parse_set(field, {value})
+end
+
+local function is_in_set(value, set, field)
+    if field.collation ~= nil then
+        return collation.is_among(set, value)
+    end
+    return set[key_in_set(value, field.type)] ~= nil
+end
+
+-- The counterpart of values/collation.lua for other texts.
+local EXACT = {
+    starts_with = function(prefix) return function(text) return text:sub(1, #prefix) == prefix end end,
+    contains = function(part) return function(text) return text:find(part, 1, true) ~= nil end end,
+    -- No UTF-8 text has this byte. With '\255', LuaJIT of Tarantool 2.6 crashes when it compiles the concatenation.
+    end_of_prefix = function(prefix) return prefix .. '\254' end,
+    add_operand = table.insert,
+}
+
+local function search_of(field)
+    return field.collation and collation or EXACT
+end
+
+-- Returns {forms, tests}: the different Unicode forms of a part of a text, and the test of this `kind` for each.
+local function parse_part(field, given, kind)
+    local text, search, part = parse_value(field, given), search_of(field), {forms = {}, tests = {}}
+    for _, form in ipairs(field.type.forms and texts.forms(text, true) or {text}) do
+        search.add_operand(part.forms, form)
+    end
+    for i, form in ipairs(part.forms) do
+        part.tests[i] = search[kind](form)
+    end
+    return part
+end
+
+local function has_part(text, part)
+    for _, test in ipairs(part.tests) do
+        if test(text) then
+            return true
+        end
+    end
+    return false
+end
+
+-- The filter operators. A new one is an entry here, and one in src/records/operators.ts for the gateway.
+--
+--   group                          the types with this group have the operator (values/types.lua); without one, all types do
+--   parse(field, operand, name)    converts the operand; the default is one value of the field
+--   matches(value, operand, field) for a value that is not null
+--   matches_null(operand)          the default is false
+--   narrow(bounds, operand)        lets an index serve the condition: sets `values`, `prefixes`, `low` or `high`; optional
+local OPERATORS = {
+    eq = {
+        group = 'equality',
+        parse = parse_single,
+        matches = is_in_set,
+        narrow = function(bounds, set) bounds.values = set end,
+    },
+    ['in'] = {
+        group = 'list',
+        parse = parse_set,
+        matches = is_in_set,
+        narrow = function(bounds, set) bounds.values = set end,
+    },
+    ne = {
+        group = 'equality',
+        parse = parse_single,
+        matches = function(value, set, field) return not is_in_set(value, set, field) end,
+        matches_null = function() return true end,
+    },
+    gt = {
+        group = 'range',
+        matches = function(value, low, field) return field.type.less(low, value) end,
+        narrow = function(bounds, low) bounds.low = {value = low, is_exclusive = true} end,
+    },
+    gte = {
+        group = 'range',
+        matches = function(value, low, field) return not field.type.less(value, low) end,
+        narrow = function(bounds, low) bounds.low = bounds.low or {value = low} end,
+    },
+    lt = {
+        group = 'range',
+        matches = function(value, high, field) return field.type.less(value, high) end,
+        narrow = function(bounds, high) bounds.high = {value = high, is_exclusive = true} end,
+    },
+    lte = {
+        group = 'range',
+        matches = function(value, high, field) return not field.type.less(high, value) end,
+        narrow = function(bounds, high) bounds.high = bounds.high or {value = high} end,
+    },
+    starts_with = {
+        group = 'text',
+        parse = parse_part,
+        matches = has_part,
+        narrow = function(bounds, part) bounds.prefixes = part.forms end,
+    },
+    contains = {
+        group = 'text',
+        parse = parse_part,
+        matches = has_part,
+    },
+    is_null = {
+        parse = function(_, is_null) return is_null end,
+        matches = function(_, is_null) return not is_null end,
+        matches_null = function(is_null) return is_null end,
+        narrow = function(bounds, is_null) bounds.values = is_null and {box.NULL} or bounds.values end,
+    },
+}
+
+-- Replaces a bound that this Tarantool lacks by its nearest value, which the range then includes or excludes.
+local function restate(field, name, operand)
+    if OPERATORS[name].group ~= 'range' or field.type.nearest == nil or not values.lack(field, operand) then
+        return OPERATORS[name], operand
+    end
+    local nearest, is_smaller = field.type.nearest(operand)
+    return OPERATORS[name:startswith('gt') and (is_smaller and 'gt' or 'gte') or (is_smaller and 'lte' or 'lt')], nearest
+end
+
+-- Compiles the conditions of one field. Null operands are ignored. `matches_any` is for NaN and values of another type.
+function conditions.compile(space, field, given)
+    local compiled = {field = field, conditions = {}, bounds = {}, matches_null = true, matches_any = true}
+    compiled.is_untyped = space.is_existing
+    for name, operand in pairs(given) do
+        local operator = OPERATORS[name]
+        if operator == nil or (operator.group ~= nil and not field.type.operators[operator.group]) then
+            validation.refuse('%s in a filter of %s', tostring(name), field.name)
+        elseif operand ~= nil then
+            operator, operand = restate(field, name, operand)
+            local parsed = (operator.parse or parse_value)(field, operand, name)
+            table.insert(compiled.conditions, {matches = operator.matches, operand = parsed})
+            compiled.matches_null = compiled.matches_null and operator.matches_null ~= nil and operator.matches_null(parsed)
+            compiled.matches_any = compiled.matches_any and (name == 'ne' or (name == 'is_null' and not parsed))
+            if operator.narrow ~= nil then
+                operator.narrow(compiled.bounds, parsed)
+            end
+        end
+    end
+    return compiled
+end
+
+-- True if a stored value, which can be null, matches.
+function conditions.matches(compiled, value)
+    local field = compiled.field
+    if value == nil then
+        value = field.default
+    end
+    if value == nil then
+        return compiled.matches_null
+    elseif (type(value) == 'number' and value ~= value) or (compiled.is_untyped and not field.type.has(value)) then
+        return compiled.matches_any
+    end
+    for _, condition in ipairs(compiled.conditions) do
+        if not condition.matches(value, condition.operand, field) then
+            return false
+        end
+    end
+    return true
+end
+
+-- False if the column cannot have this value. An untrimmed text is looked up: it is rare, and a range costs more than the lookup.
+local function can_have(index, column, value)
+    if value == nil then
+        return column.is_nullable
+    elseif column.field.type.forms and column == index.columns[1] and index.is_tree and (value:match('^ .') or value:match('. $')) then
+        return #index.handle:select({value}, {limit = 1}) > 0
+    end
+    return type(value) ~= 'number' or column.field.type.parse(value) ~= nil
+end
+
+-- With a collation, different values can be one range.
+local function sort_distinct(ranges, compare)
+    table.sort(ranges, function(a, b) return compare(a.low.value, b.low.value) < 0 end)
+    for i = #ranges, 2, -1 do
+        if compare(ranges[i - 1].low.value, ranges[i].low.value) == 0 then
+            table.remove(ranges, i)
+        end
+    end
+    return ranges
+end
+
+-- The ascending ranges (read/iterators.lua) of a column of an index that contain all matches: {} if no row can match, nil if
+-- any row can. The list has `are_values` if each range is one value. `prefixes` has the values of the columns before it.
+function conditions.ranges(compiled, index, column, prefixes)
+    local bounds, ranges = compiled.bounds, {}
+    local is_spelled = column.field.collation ~= nil and (bounds.values or bounds.prefixes or {})[1] ~= nil
+    if is_spelled then
+        bounds = spellings.of_bounds(bounds, {index = index, column = column, prefixes = prefixes})
+    end
+    if bounds.values ~= nil then
+        ranges.are_values = true
+        for _, value in pairs(bounds.values) do
+            if (is_spelled or conditions.matches(compiled, value)) and can_have(index, column, value) then
+                table.insert(ranges, {low = {value = value}, high = {value = value}})
+            end
+        end
+    elseif column.collation ~= column.field.collation then
+        -- The filter compares bytes, and the index does not.
+        return nil
+    elseif bounds.prefixes ~= nil then
+        for i, prefix in ipairs(bounds.prefixes) do
+            ranges[i] = {low = {value = prefix}, high = {value = search_of(column.field).end_of_prefix(prefix)}}
+        end
+    else
+        local low, high, lowest = bounds.low, bounds.high, column.field.type.lowest
+        if lowest ~= nil and high ~= nil and high.value < lowest then
+            return {}
+        elseif low == nil or (lowest ~= nil and low.value < lowest) then
+            low = column.is_nullable and not compiled.matches_null and {value = box.NULL, is_exclusive = true} or nil
+        end
+        return (low or high) and {{low = low, high = high}}
+    end
+    return sort_distinct(ranges, column.compare)
+end
+
+return conditions

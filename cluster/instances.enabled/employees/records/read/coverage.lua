@@ -1,0 +1,161 @@
+-- The buckets that a read of a sharded space covers: those that the gateway has named, and that are readable from its
+-- beginning to its end. A read can yield, and a bucket can leave meanwhile. Its rows are then dropped from the result,
+-- and the gateway asks their new shard. So reads never hold up a move, and moves never make a read start again.
+local buckets = require('records.catalog.buckets')
+local needs = require('records.catalog.needs')
+local validation = require('records.values.validation')
+
+local coverage = {}
+
+local Coverage = {}
+Coverage.__index = Coverage
+
+local function each_bucket(ranges, visit)
+    for first, last in ranges:gmatch('(%d+)%-?(%d*)') do
+        for bucket = tonumber(first), math.min(tonumber(last) or tonumber(first), buckets.count()) do
+            visit(bucket)
+        end
+    end
+end
+
+-- Returns {has, text} for the buckets in `ranges` that are readable.
+local function restrict(ranges, readable)
+    if ranges == true or ranges == readable.text then
+        return readable
+    end
+    local has, texts, first = {}, {}, nil
+    each_bucket(ranges, function(bucket)
+        has[bucket] = readable.has[bucket]
+    end)
+    each_bucket(ranges, function(bucket)
+        first = has[bucket] and (first or bucket)
+        if first and not has[bucket + 1] then
+            texts[#texts + 1], first = first == bucket and first or first .. '-' .. bucket, nil
+        end
+    end)
+    return {has = has, text = table.concat(texts, ',')}
+end
+
+-- Refuses the request unless this shard has all rows of the space.
+function coverage.check_whole(space)
+    if space.sharding_key == nil and not buckets.is_home() then
+        error(buckets.wrong_bucket(), 0)
+    elseif space.sharding_key ~= nil and not buckets.has_all() then
+        validation.lack(space.name .. ' is sharded: restart the gateway with the config.yaml of the nodes')
+    end
+end
+
+-- `wanted` is the key `buckets` of a request: true or ranges. Without it, the read is of the whole space and has no coverage.
+function coverage.parse(space, wanted)
+    if wanted == nil then
+        return coverage.check_whole(space)
+    elseif space.sharding_key == nil or (wanted ~= true and type(wanted) ~= 'string') then
+        validation.refuse('buckets in a read of %s', space.name)
+    end
+    return setmetatable({space = space, wanted = wanted}, Coverage)
+end
+
+-- Returns the three results of read(request, ...). The first gets `buckets` if the request has a `coverage`.
+function coverage.read(read, request, ...)
+    local self = request.coverage
+    if self == nil then
+        return read(request, ...)
+    end
+    self.readable = buckets.readable()
+    self.covered = restrict(self.wanted, self.readable)
+    -- True if the node has no other rows. Those that arrive during a yield are dropped at the end.
+    self.is_whole = self.covered == self.readable and #self.readable.strays == 0
+    local result, examined, exceeded = read(request, ...)
+    result.buckets = self.covered.text
+    -- A position in a hash index means nothing on another shard.
+    if request.after ~= nil and request.plan.is_hash_order and result.buckets ~= self.wanted then
+        result = validation.not_available('counting while buckets move ' .. needs.index(self.space, self.space.key))
+    end
+    return result, examined, exceeded
+end
+
+-- Returns true if the state of a bucket has changed during the read.
+local function finish(self)
+    local readable = buckets.readable()
+    if readable ~= self.readable then
+        self.covered = restrict(self.covered.text, readable)
+    end
+    return readable ~= self.readable
+end
+
+-- Rows that are older than the sharding get their bucket in the background.
+local function bucket_of(space, row)
+    local stored = space.bucket_number and row[space.bucket_number]
+    return stored ~= nil and stored or buckets.of_row(space, row)
+end
+
+function Coverage:has(row)
+    return self.is_whole or self.covered.has[bucket_of(self.space, row)] == true
+end
+
+-- Ends the read, and returns those of its rows that are still covered.
+function Coverage:finish_rows(found)
+    if not finish(self) then
+        return found
+    end
+    local kept = {}
+    for _, row in ipairs(found) do
+        kept[#kept + 1] = self.covered.has[bucket_of(self.space, row)] and row or nil
+    end
+    return kept
+end
+
+-- Counts a row in {bucket -> number of rows}.
+function Coverage:add(tally, row)
+    local bucket = bucket_of(self.space, row)
+    tally[bucket] = (tally[bucket] or 0) + 1
+end
+
+-- Ends the read, and returns the number of counted rows that are still covered.
+function Coverage:finish_count(tally)
+    finish(self)
+    local sum = 0
+    for bucket, count in pairs(tally) do
+        sum = sum + (self.covered.has[bucket] and count or 0)
+    end
+    return sum
+end
+
+-- The rows of a read that covers only a part of this shard, if they are at most `limit`; else nil.
+function Coverage:few_rows(limit)
+    local index, found = self.space.bucket_index, {}
+    if index == nil or self.covered == self.readable or self.readable.has_all then
+        return nil
+    end
+    for bucket in pairs(self.covered.has) do
+        for _, row in index:pairs(bucket) do
+            if #found == limit then
+                return nil
+            end
+            found[#found + 1] = row
+        end
+    end
+    return found
+end
+
+-- The number of covered rows in a memtx space. Nil if that needs a scan.
+function Coverage:count_all()
+    local existing, sum = box.space[self.space.name], 0
+    local index = self.space.bucket_index
+    if self.is_whole then
+        return existing:len()
+    elseif index == nil or self.readable.has_all then
+        return nil
+    elseif self.covered ~= self.readable then
+        for bucket in pairs(self.covered.has) do
+            sum = sum + index:count(bucket)
+        end
+        return sum
+    end
+    for _, bucket in ipairs(self.readable.strays) do
+        sum = sum + index:count(bucket)
+    end
+    return existing:len() - sum
+end
+
+return coverage

@@ -1,0 +1,126 @@
+-- Filters, as the gateway sends them. All keys must match:
+--
+--   <field>    {operator = operand}, see read/conditions.lua
+--   $and, $or  a list of filters
+--   $not       a filter
+--   $related   a list of relations (read/relations.lua); the `filter` of each must match a related row
+--
+-- A compiled filter is {space, fields, by_number, clauses, size}. `fields` has the conditions of each field. A clause is
+-- {kind, filters}, of the kind 'or', 'not' or 'related'; the last is also the relation. `clauses` is nil if there are none.
+-- `size` counts the conditions that a row can be tested for. With a `coverage` (read/coverage.lua), only its rows match.
+local conditions = require('records.read.conditions')
+local relations = require('records.read.relations')
+local validation = require('records.values.validation')
+
+local filter = {}
+
+-- Testing this many conditions takes about as long as reading a row.
+local CONDITIONS_PER_ROW = 8
+
+-- conditions.ranges() for the column at a position of an index.
+function filter.ranges(compiled, index, position, prefixes)
+    local column = position <= index.width and index.columns[position]
+    local one = column and compiled.by_number[column.number]
+    if not one then
+        return nil
+    end
+    compiled.ranges[column] = compiled.ranges[column] or conditions.ranges(one, index, column, position == 1 and {{}} or prefixes)
+    return compiled.ranges[column]
+end
+
+local MATCHES = {
+    ['or'] = function(clause, row, meter)
+        for _, branch in ipairs(clause.filters) do
+            if filter.matches(branch, row, meter) then
+                return true
+            end
+        end
+        return false
+    end,
+    ['not'] = function(clause, row, meter) return not filter.matches(clause.filters[1], row, meter) end,
+    related = function(clause, row, meter) return relations.has_match(clause, row, meter, filter.examine) end,
+}
+
+-- True if the row matches. Only relations need the meter (read/meters.lua).
+function filter.matches(compiled, row, meter)
+    for _, one in ipairs(compiled.fields) do
+        if not conditions.matches(one, row[one.field.number]) then
+            return false
+        end
+    end
+    for i = 1, compiled.clauses and #compiled.clauses or 0 do
+        local clause = compiled.clauses[i]
+        if not MATCHES[clause.kind](clause, row, meter) then
+            return false
+        end
+    end
+    return compiled.coverage == nil or compiled.coverage:has(row)
+end
+
+-- Like matches(), and charges the budget for the row.
+function filter.examine(compiled, row, meter)
+    meter:charge('filter', math.max(1, compiled.size / CONDITIONS_PER_ROW))
+    return filter.matches(compiled, row, meter)
+end
+
+local function add_clause(compiled, clause, branches)
+    clause.filters = {}
+    for i, branch in ipairs(branches) do
+        clause.filters[i] = filter.compile(clause.space or compiled.space, branch)
+        compiled.size = compiled.size + (clause.kind == 'related' and 1 or clause.filters[i].size)
+    end
+    compiled.clauses = compiled.clauses or {}
+    table.insert(compiled.clauses, clause)
+end
+
+-- Joins the operators of a field that occurs twice, so that two bounds are one range.
+local function add_field(compiled, field, operands)
+    local earlier = compiled.by_number[field.number]
+    if earlier ~= nil then
+        operands = table.copy(operands)
+        for name, operand in pairs(earlier.operands) do
+            if operands[name] ~= nil then
+                add_clause(compiled, {kind = 'or'}, {{[field.name] = {[name] = operands[name]}}})
+            end
+            operands[name] = operand
+        end
+    end
+    local one = conditions.compile(compiled.space, field, operands)
+    one.operands, one.place = operands, earlier and earlier.place or #compiled.fields + 1
+    compiled.fields[one.place], compiled.by_number[field.number] = one, one
+    compiled.size = compiled.size + 1
+end
+
+-- The branches of $and become part of the filter itself, where the choice of an index sees them.
+local function add(compiled, given)
+    local space = compiled.space
+    for key, value in pairs(given) do
+        if space.by_name[key] ~= nil then
+            add_field(compiled, space.by_name[key], value)
+        elseif key == '$and' or (key == '$or' and #value == 1) then
+            for _, branch in ipairs(value) do
+                add(compiled, branch)
+            end
+        elseif key == '$or' then
+            add_clause(compiled, {kind = 'or'}, value)
+        elseif key == '$not' then
+            add_clause(compiled, {kind = 'not'}, {value})
+        elseif key == '$related' then
+            for _, relation in ipairs(value) do
+                add_clause(compiled, relations.parse(space, relation), {relation.filter or {}})
+            end
+        else
+            validation.refuse('%s in a filter', tostring(key))
+        end
+    end
+end
+
+function filter.compile(space, given)
+    local compiled = {space = space, fields = {}, by_number = {}, ranges = {}, size = 0}
+    if given ~= nil then
+        add(compiled, given)
+    end
+    return compiled
+end
+
+return filter

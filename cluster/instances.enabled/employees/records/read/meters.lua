@@ -1,0 +1,106 @@
+-- A meter limits the work of one search (read/search.lua) in one call. `steps` counts the rows read and the index lookups,
+-- `charged` the part of the budget that is spent. At a limit it raises {too_expensive}, {exceeded}, or a reply.
+local clock = require('clock')
+local fiber = require('fiber')
+local garbage = require('records.storage.garbage')
+local spaces = require('records.catalog.spaces')
+
+local meters = {}
+
+-- Seconds between two yields.
+local SLICE = 1e-3
+local STEPS_PER_CLOCK_CHECK = 16
+-- Ends a search that finds no key to continue from: one row can have any number of related rows, or of equal ones.
+local MAX_STEPS = 1e6
+-- A search that needs more slices is long. Few of these run at once, which limits their memory and the delay for other requests.
+local SHORT_SLICES, MAX_RUNNING, MAX_WAITING = 4, 4, 128
+-- Seconds. The gateway retries until the deadline of its request.
+local TURN_TIMEOUT = 1
+
+local running, waiting = fiber.channel(MAX_RUNNING), 0
+
+local Meter = {}
+Meter.__index = Meter
+
+-- With `limits`, {rows, seconds}, the search never yields, and so sees one snapshot.
+function meters.new(search, limits)
+    return setmetatable({
+        search = search, limits = limits, steps = 0, collected = 0, charged = 0, slices = 0, caches = {},
+        deadline = limits and clock.thread() + limits.seconds,
+        yield_at = clock.monotonic() + SLICE,
+    }, Meter)
+end
+
+-- A table for results about `subject` that are valid during this call.
+function Meter:cache(subject)
+    self.caches[subject] = self.caches[subject] or {}
+    return self.caches[subject]
+end
+
+local function try_again(message)
+    error({status = 'not_applied', code = 'TRY_AGAIN', message = message}, 0)
+end
+
+local function wait_for_turn(meter)
+    meter.is_waiting, waiting = true, waiting + 1
+    if waiting > MAX_WAITING or not running:put(true, TURN_TIMEOUT) then
+        try_again('Other long searches are running')
+    end
+    meter.is_waiting, meter.is_running, waiting = false, true, waiting - 1
+end
+
+-- Must be called at the end of the search, also after an error.
+function Meter:close()
+    waiting = waiting - (self.is_waiting and 1 or 0)
+    if self.is_running then
+        running:get(0)
+    end
+end
+
+-- The iterator of a dropped index ends without an error, and a former leader can have read rows that are not confirmed.
+local function yield(meter)
+    local version, was_read_only = spaces.schema_version(), box.info.ro
+    garbage.collect_after(meter.steps - meter.collected)
+    meter.slices = meter.slices + 1
+    if meter.slices == SHORT_SLICES then
+        wait_for_turn(meter)
+    end
+    fiber.sleep(0)
+    if box.info.ro ~= was_read_only or spaces.schema_version() ~= version then
+        try_again('The leader or the schema has changed during the read')
+    end
+    meter.collected, meter.yield_at = meter.steps, clock.monotonic() + SLICE
+end
+
+-- Lets other requests run if they have waited long enough.
+function Meter:check()
+    if self.limits ~= nil then
+        if self.steps > self.limits.rows or clock.thread() >= self.deadline then
+            error({exceeded = 'rows'}, 0)
+        end
+    elseif self.steps > MAX_STEPS then
+        error({too_expensive = {space = self.search.space.name, fields = {}, can_index = false}}, 0)
+    elseif clock.monotonic() >= self.yield_at then
+        yield(self)
+    end
+end
+
+function Meter:step()
+    self.steps = self.steps + 1
+    if self.steps % STEPS_PER_CLOCK_CHECK == 0 then
+        self:check()
+    end
+end
+
+-- Charges rows to the budget, unless the `cause`, 'filter' or 'order', has all of its indexes.
+function Meter:charge(cause, count)
+    local advice = self.search.advice[cause]
+    if advice ~= nil then
+        self.charged = self.charged + count
+        if self.charged > self.search.budget then
+            error({too_expensive = advice}, 0)
+        end
+    end
+end
+
+return meters

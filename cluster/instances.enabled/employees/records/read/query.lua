@@ -1,0 +1,295 @@
+-- records.get, records.pages and records.count. A call examines a limited number of rows for a limited time, so it never
+-- blocks Tarantool's thread for long. It returns the key where it stopped, and the gateway continues from there. A scan does
+-- not yield, so it sees a consistent snapshot; catalog/indexes.lua and read/search.lua have the exceptions.
+-- A linearizable read must fit in one call. docs/decisions/0017 has the costs.
+local clock = require('clock')
+local consistency = require('records.read.consistency')
+local coverage = require('records.read.coverage')
+local fiber = require('fiber')
+local filter = require('records.read.filter')
+local garbage = require('records.storage.garbage')
+local indexes = require('records.catalog.indexes')
+local merging = require('records.read.merging')
+local plans = require('records.read.plans')
+local recorder = require('records.changes.recorder')
+local rows = require('records.read.iterators')
+local searches = require('records.read.search')
+local sorting = require('records.read.sorting')
+local spaces = require('records.catalog.spaces')
+local time_hints = require('records.catalog.time_hints')
+local validation = require('records.values.validation')
+local wire = require('records.values.wire')
+
+local MAX_IDS = 500
+-- Limits of one call. `rows` take about 0.3 ms of Tarantool's thread. `seconds` covers the slow cases: LuaJIT compiles
+-- new code, or a filter searches long texts. `bytes` limits the rows in the reply, because a large reply delays all
+-- others on the connection; the gateway fetches larger pages in parts.
+local SHORT = {rows = 500, seconds = 2e-3, bytes = 2 ^ 20}
+-- For a linearizable read that exceeds SHORT: about 10 ms. Gateways accept replies of 8 MiB, and the last row can exceed `bytes`.
+local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
+local ROWS_PER_CLOCK_CHECK = 16
+-- A reply reports its size only from here on: the gateway does not count smaller pages.
+local MIN_REPORTED_BYTES = 2 ^ 14
+
+local GET = validation.set({'space', 'ids', 'buckets'})
+-- Older gateways send `is_continued`, which is ignored.
+local PAGE = validation.set({
+    'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget', 'is_continued',
+    'buckets', 'merge',
+})
+local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets'})
+
+local function parse_space(request, known)
+    validation.check_keys(request, known, 'a read')
+    local space = spaces.find(request.space) or validation.refuse('the space %s', request.space)
+    consistency.check_space(space)
+    return space
+end
+
+local function parse_ids(request)
+    local space = parse_space(request, GET)
+    if #request.ids > MAX_IDS then
+        validation.refuse('a read of %d ids: %d are the most', #request.ids, MAX_IDS)
+    end
+    return {space = space, ids = request.ids, coverage = coverage.parse(space, request.buckets)}
+end
+
+-- Returns a scan (read/iterators.lua) that also has {filter, before, limit, coverage}, or a search.
+local function new_scan(space, order, compiled, request)
+    time_hints.check_scan(space, order, compiled)
+    local scan = {
+        space = space,
+        order = order,
+        descending = request.descending == true,
+        after = wire.parse_key(order, request.after),
+        before = wire.parse_key(order, request.before),
+        filter = compiled,
+        limit = request.limit,
+        coverage = coverage.parse(space, request.buckets),
+    }
+    compiled.coverage = scan.coverage
+    if compiled.clauses ~= nil or request.then_by ~= nil or request.budget ~= nil then
+        return searches.new(scan, request)
+    end
+    scan.plan = plans.choose(scan)
+    return scan
+end
+
+local function parse_page(request)
+    local space = parse_space(request, PAGE)
+    local following = request.then_by ~= nil and sorting.parse_names(request) or request['then']
+    local scan = new_scan(space, plans.order_by(space, request.order, following), filter.compile(space, request.filter), request)
+    if scan.coverage ~= nil then
+        merging.prepare(scan, request.merge)
+    end
+    return scan
+end
+
+local function parse_pages(requests)
+    local pages = {}
+    for i, request in ipairs(requests) do
+        pages[i] = parse_page(request)
+    end
+    return pages
+end
+
+local function parse_count(request)
+    local space = parse_space(request, COUNT)
+    local compiled = filter.compile(space, request.filter)
+    return new_scan(space, plans.order_to_count(space, compiled), compiled, request)
+end
+
+-- Calls `visit` for each matching row until it returns true, or `max_rows` or the deadline is reached. Always examines
+-- some rows, so that each call makes progress. Returns the key where it stopped, or nil if no rows remain.
+local function run_scan(scan, max_rows, deadline, visit)
+    scan.examined = 0
+    local order, taken = scan.order, 0
+    for row in plans.candidates(scan) do
+        if scan.before ~= nil and not rows.is_before(scan, rows.key_of(order, row), scan.before) then
+            return nil
+        end
+        taken = taken + 1
+        local is_enough = filter.matches(scan.filter, row) and visit(row)
+        local is_at_limit = scan.examined >= max_rows or (taken % ROWS_PER_CLOCK_CHECK == 0 and clock.thread() >= deadline)
+        if is_enough or is_at_limit then
+            return wire.key(order, row)
+        end
+    end
+    return nil
+end
+
+-- scan_page() and select_page() return the rows of a page, their bytes, and the key where the page stopped.
+local function scan_page(scan, max_bytes, max_rows, deadline)
+    local found, bytes = {}, 0
+    local scanned_to = run_scan(scan, max_rows, deadline, function(row)
+        table.insert(found, row)
+        bytes = bytes + row:bsize()
+        return #found >= scan.limit or bytes >= max_bytes
+    end)
+    return found, bytes, scanned_to
+end
+
+-- For a scan without conditions. Creates no closure, which LuaJIT cannot compile.
+local function select_page(scan, max_bytes)
+    local found, bytes = rows.first(scan), 0
+    for i = 1, #found do
+        if bytes < max_bytes then
+            bytes = bytes + box.tuple.bsize(found[i])
+        else
+            found[i] = nil
+        end
+    end
+    local is_full = #found >= scan.limit or bytes >= max_bytes
+    return found, bytes, is_full and wire.key(scan.order, found[#found]) or nil
+end
+
+-- get(), read_pages() and count() return the reply, the number of examined rows, and the limit that cut the reply short, if any.
+
+-- Never returns a partial result, because an omitted row means "not found". After REPLY_TOO_LARGE, the gateway asks for fewer ids.
+local function get(request)
+    local found, bytes = {}, 0
+    for i, id in ipairs(request.ids) do
+        local key = wire.parse_id(request.space, id)
+        local row = key and indexes.get(request.space.name, key)
+        if row ~= nil and (request.coverage == nil or request.coverage:has(row)) then
+            table.insert(found, row)
+            bytes = bytes + row:bsize()
+        end
+        if bytes > LONG.bytes and #request.ids > 1 then
+            return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = LONG.bytes}, i, nil
+        end
+    end
+    found = request.coverage and request.coverage:finish_rows(found) or found
+    return {rows = wire.rows(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
+end
+
+local function read_page(scan, max_bytes, limits, deadline, is_linearizable)
+    if scan.runs ~= nil then
+        return merging.merge(scan), scan.limit
+    elseif scan.is_search then
+        return searches.page(scan, max_bytes, is_linearizable and limits or nil)
+    end
+    local is_plain = rows.can_select(scan) and scan.limit > 0 and scan.limit <= limits.rows
+        and (scan.coverage == nil or scan.coverage.is_whole)
+    local found, bytes, scanned_to = (is_plain and select_page or scan_page)(scan, max_bytes, limits.rows, deadline)
+    found = scan.coverage and scan.coverage:finish_rows(found) or found
+    return {rows = wire.rows(scan.space, found), scanned_to = scanned_to, examined = scan.examined, bytes = bytes}, scan.examined
+end
+
+-- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.
+local function read_pages(scans, limits, is_linearizable)
+    local deadline = clock.thread() + limits.seconds
+    local pages, positions, examined, bytes, exceeded = {}, {}, 0, 0, nil
+    for i, scan in ipairs(scans) do
+        if i > 1 and (bytes >= limits.bytes or clock.thread() >= deadline) then
+            return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
+        end
+        positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
+        local page, of_page = coverage.read(read_page, scan, limits.bytes - bytes, limits, deadline, is_linearizable)
+        if page.status ~= nil or page.exceeded ~= nil then
+            return page, examined + of_page, page.exceeded
+        end
+        page.is_collated = scan.is_collated
+        local page_bytes = page.bytes or 0
+        page.bytes = page_bytes >= MIN_REPORTED_BYTES and page_bytes or nil
+        pages[i], examined, bytes = page, examined + of_page, bytes + page_bytes
+        if page.scanned_to ~= nil and #page.rows < scan.limit then
+            exceeded = bytes >= limits.bytes and 'bytes' or 'rows'
+        end
+    end
+    return {pages = pages, positions = positions}, examined, exceeded
+end
+
+-- For a bucket that has moved here during a count: a scan of the whole shard for each would outlast the request.
+local function count_among(scan, found)
+    local number = 0
+    for _, row in ipairs(scan.coverage:finish_rows(found)) do
+        if filter.matches(scan.filter, row)
+            and (scan.after == nil or rows.is_before(scan, scan.after, rows.key_of(scan.order, row))) then
+            number = number + 1
+        end
+    end
+    return {count = number, examined = #found}, #found, nil
+end
+
+-- Counts matching rows until a limit is reached. Without a filter, no scan is needed, but vinyl only estimates its length.
+local function count(scan, limits, is_linearizable)
+    local covered, length = scan.coverage, nil
+    if #scan.filter.fields == 0 and scan.filter.clauses == nil and scan.after == nil and not scan.space.is_vinyl then
+        length = covered == nil and box.space[scan.space.name]:len() or covered:count_all()
+    end
+    if length ~= nil then
+        return {count = length, examined = 0}, 0, nil
+    elseif scan.is_search then
+        local reply, examined = searches.count(scan, is_linearizable and limits or nil)
+        return reply, examined, reply.exceeded
+    end
+    local few = covered and not scan.plan.is_hash_order and covered:few_rows(limits.rows)
+    if few then
+        return count_among(scan, few)
+    end
+    local number, tally = 0, {}
+    local scanned_to = run_scan(scan, limits.rows, clock.thread() + limits.seconds, function(row)
+        number = number + 1
+        if covered ~= nil then
+            covered:add(tally, row)
+        end
+        return false
+    end)
+    number = covered and covered:finish_count(tally) or number
+    return {count = number, scanned_to = scanned_to, examined = scan.examined}, scan.examined, scanned_to ~= nil and 'rows' or nil
+end
+
+-- Serializes LONG reads. Each first waits for a majority, which lets the event loop run between them. A hundred without
+-- a break would delay the leader's heartbeats until it is deposed.
+local long_read_lock = fiber.channel(1)
+-- Seconds. The gateway retries until the deadline of its request.
+local LOCK_TIMEOUT = 1
+
+local function read_long(read_within)
+    if not long_read_lock:put(true, LOCK_TIMEOUT) then
+        return {status = 'not_applied', code = 'TRY_AGAIN', message = 'Other linearizable lists are being read'}
+    end
+    local done, reply = pcall(read_within, LONG)
+    long_read_lock:get()
+    return done and reply or error(reply, 0)
+end
+
+-- {exceeded limit -> code}. A linearizable read cannot be continued: a second call would see another snapshot.
+local REFUSALS = {rows = 'TOO_MANY_EXAMINED', bytes = 'REPLY_TOO_LARGE'}
+
+-- Builds a stored function. `parse` validates the request.
+local function stored_function(parse, read)
+    local function parse_call(request, options)
+        consistency.check(options)
+        return parse(request)
+    end
+    return function(request, options)
+        local parsed, refusal = validation.parse(parse_call, request, options)
+        if refusal ~= nil then
+            return refusal
+        end
+        local is_linearizable = options ~= nil and options.consistency == 'linearizable'
+        local exceeded
+        local function read_within(limits)
+            return consistency.read(function()
+                local reply, examined
+                reply, examined, exceeded = coverage.read(read, parsed, limits, is_linearizable)
+                garbage.collect_after(examined)
+                if exceeded ~= nil and is_linearizable then
+                    return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded]}
+                end
+                reply.status = reply.status or 'ok'
+                return reply
+            end, options)
+        end
+        local reply = read_within(SHORT)
+        return exceeded ~= nil and is_linearizable and read_long(read_within) or reply
+    end
+end
+
+return {
+    get = stored_function(parse_ids, get),
+    pages = stored_function(parse_pages, read_pages),
+    count = stored_function(parse_count, count),
+}

@@ -1,0 +1,166 @@
+-- A search is a scan (read/iterators.lua) with clauses, `then_by` or a budget. There are two ways to its rows: reading an index
+-- in the order of the list, which is fast if many rows match, and sorting the candidates of other indexes
+-- (read/candidates.lua), which is fast if few do. A search tries both in turn, with more rows in each round.
+--
+-- Sorting cannot be continued in another call, so a search yields instead (read/meters.lua).
+local advice = require('records.read.advice')
+local candidates = require('records.read.candidates')
+local filter = require('records.read.filter')
+local meters = require('records.read.meters')
+local rows = require('records.read.iterators')
+local sorting = require('records.read.sorting')
+local wire = require('records.values.wire')
+
+local searches = {}
+
+-- The most candidates of each round. Between two rounds, the search reads a quarter as many rows in order.
+local ROUNDS = {125, 500, 2000, 8000, 32000}
+-- After this many steps, a call returns the key from which the gateway continues.
+local STEPS_PER_CALL = 25000
+
+-- Makes a search of a scan that has no plan yet.
+function searches.new(scan, request)
+    scan.is_search, scan.budget = true, tonumber(request.budget)
+    sorting.prepare(scan, request.then_by ~= nil and request.then_by or {})
+    scan.advice = scan.budget and {filter = advice.for_filter(scan.filter), order = advice.for_order(scan)} or {}
+    return scan
+end
+
+-- A result is {count, tally, rows, keys, stopped_at}. Only a page, which has a limit, keeps rows; `keys` are those of sorted rows.
+local function new_result()
+    return {count = 0, tally = {}, rows = {}, keys = {}}
+end
+
+local function count_row(search, result, row)
+    result.count = result.count + 1
+    if search.coverage ~= nil then
+        search.coverage:add(result.tally, row)
+    end
+end
+
+local function insert_sorted(search, result, row, key)
+    local low, high = 1, #result.keys + 1
+    while low < high do
+        local middle = math.floor((low + high) / 2)
+        local is_earlier = sorting.is_before(search, key, result.keys[middle])
+        low, high = is_earlier and low or middle + 1, is_earlier and middle or high
+    end
+    table.insert(result.keys, low, key)
+    table.insert(result.rows, low, row)
+    result.keys[search.limit + 1], result.rows[search.limit + 1] = nil, nil
+end
+
+-- The key from which on rows cannot be in the result, or nil.
+local function end_of(search, result)
+    return result.keys[search.limit] or search.before
+end
+
+-- Adds a row that arrives in any order, if it belongs to the result. Returns true if the filter has rejected it.
+local function offer(search, result, row, meter, key)
+    local last = end_of(search, result)
+    if (last and not sorting.is_before(search, key, last)) or (search.after and not sorting.is_before(search, search.after, key)) then
+        return false
+    elseif not filter.examine(search.filter, row, meter) then
+        return true
+    elseif search.limit ~= nil then
+        insert_sorted(search, result, row, key)
+    end
+    count_row(search, result, row)
+    return false
+end
+
+-- take_sorted() and take_grouped() take the next row of sorting.open(), and return true if the call needs no more.
+local function take_sorted(search, result, row, meter)
+    if search.before ~= nil and not sorting.is_before(search, rows.key_of(search.order, row), search.before) then
+        return true
+    elseif filter.examine(search.filter, row, meter) then
+        count_row(search, result, row)
+        result.rows[#result.rows + 1] = search.limit and row
+    end
+    result.stopped_at = meter.steps >= STEPS_PER_CALL and row or nil
+    return result.count == search.limit or result.stopped_at ~= nil
+end
+
+local function take_grouped(search, result, row, meter)
+    local key, last = rows.key_of(search.order, row), end_of(search, result)
+    if last ~= nil and sorting.is_before(search, last, key, search.depth) then
+        return true
+    elseif not offer(search, result, row, meter, key) then
+        meter:charge('order', 1)
+    end
+    return false
+end
+
+-- Nil if there are more than `max` candidates. The order of a hash index is unknown, so only a whole count can do without it.
+local function from_candidates(search, max, meter)
+    local can_sort = not search.plan.is_hash_order or (search.limit == nil and search.after == nil)
+    local found = can_sort and candidates.find(search.filter, max, meter)
+    if not found then
+        return nil
+    end
+    local result, needs_key = new_result(), search.limit ~= nil or search.after ~= nil
+    candidates.each(search.space, found, meter, function(row)
+        offer(search, result, row, meter, needs_key and rows.key_of(search.order, row))
+    end)
+    return result
+end
+
+local function find(search, meter)
+    local result, next_row = new_result(), nil
+    local take = search.depth == #search.parts and take_sorted or take_grouped
+    for round, max in ipairs(ROUNDS) do
+        local sorted = from_candidates(search, max, meter)
+        if sorted ~= nil then
+            return sorted
+        end
+        next_row = next_row or sorting.open(search)
+        local last_step = round < #ROUNDS and meter.steps + max / 4 or math.huge
+        while meter.steps < last_step do
+            meter:step()
+            local row = next_row()
+            if row == nil or take(search, result, row, meter) then
+                return result
+            end
+        end
+    end
+end
+
+-- Returns reply_of(result), or what the meter has raised; and the number of rows whose garbage is left.
+local function run(search, limits, reply_of)
+    local meter = meters.new(search, limits)
+    local done, result = pcall(find, search, meter)
+    meter:close()
+    if not done and type(result) ~= 'table' then
+        error(result, 0)
+    end
+    local reply = done and reply_of(result) or result
+    if done then
+        reply.scanned_to = result.stopped_at and wire.key(search.order, result.stopped_at)
+        reply.examined = search.budget and math.ceil(meter.charged) or meter.steps
+    end
+    return reply, meter.steps - meter.collected
+end
+
+-- `limits` are those of a linearizable read, or nil.
+function searches.page(search, max_bytes, limits)
+    return run(search, limits, function(result)
+        local found, bytes = {}, 0
+        for i, row in ipairs(result.rows) do
+            found[i], bytes = row, bytes + row:bsize()
+            if i >= search.limit or bytes >= max_bytes then
+                result.stopped_at = row
+                break
+            end
+        end
+        found = search.coverage and search.coverage:finish_rows(found) or found
+        return {rows = wire.rows(search.space, found), bytes = bytes}
+    end)
+end
+
+function searches.count(search, limits)
+    return run(search, limits, function(result)
+        return {count = search.coverage and search.coverage:finish_count(result.tally) or result.count}
+    end)
+end
+
+return searches

@@ -1,0 +1,139 @@
+-- Finds rows that violate a constraint that was declared later: dangling references, duplicates, and values that an enum lacks.
+-- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
+local binary = require('records.values.binary')
+local buckets = require('records.catalog.buckets')
+local fiber = require('fiber')
+local garbage = require('records.storage.garbage')
+local indexes = require('records.catalog.indexes')
+local problems = require('records.declaration.problems')
+local spaces = require('records.catalog.spaces')
+local values = require('records.values.values')
+
+local contradictions = {}
+
+-- Rows examined between two yields: about 0.3 ms of Tarantool's thread.
+local CHUNK = 300
+local MAX_GROUPS = 5
+
+local function collect_and_yield()
+    garbage.collect_after(CHUNK)
+    fiber.yield()
+end
+
+local function name_rows(space, rows, count)
+    local ids = {}
+    for i, row in ipairs(rows) do
+        ids[i] = values.key_of(space.key, row)
+    end
+    return problems.rows(ids, count)
+end
+
+-- Returns the first rows for which is_wrong(value, key) holds, and the number of all. `index` begins with the field.
+local function find_by_index(index, field, is_wrong)
+    local wrong, count, examined = {}, 0, 0
+    local row = index:min()
+    while row ~= nil do
+        local value = row[field.number]
+        local key = binary.pack({value == nil and box.NULL or values.for_index(field, value)})
+        if value ~= nil and is_wrong(value, key) then
+            for _, found in ipairs(index:select(key, {limit = problems.MAX_IDS - #wrong})) do
+                table.insert(wrong, found)
+            end
+            count = count + index:count(key)
+        end
+        examined = examined + 1
+        if examined % CHUNK == 0 then
+            collect_and_yield()
+        end
+        -- Skips all other rows with the same value.
+        row = index:select(key, {iterator = 'GT', limit = 1})[1]
+    end
+    return wrong, count
+end
+
+-- The same without an index.
+local function find_by_scan(primary, field, is_wrong)
+    local wrong, count, examined = {}, 0, 0
+    for _, row in primary:pairs() do
+        local value = row[field.number]
+        if value ~= nil and is_wrong(value) then
+            count = count + 1
+            wrong[math.min(count, problems.MAX_IDS + 1)] = row
+        end
+        examined = examined + 1
+        if examined % CHUNK == 0 then
+            collect_and_yield()
+        end
+    end
+    return wrong, count
+end
+
+-- True if the row with this id would be on this shard.
+local function belongs_here(name, id)
+    local target = buckets.is_on() and spaces.declared[name]
+    if not target or target.sharding_key == nil then
+        return buckets.is_home()
+    elseif #target.sharding_key > 1 or not target.sharding_key[1].is_key then
+        return buckets.has_all()
+    end
+    return buckets.readable().has[buckets.of_row(target, {[target.key[1].number] = id})]
+end
+
+-- Returns a message if rows refer to a row that is missing on this shard, or nil.
+function contradictions.in_reference(space, field)
+    local index, target = indexes.beginning_with(box.space[space.name], {field}), box.space[field.references]
+    if target == nil then
+        return buckets.is_home() and ('%s refers to %s, which does not exist yet'):format(field.name, field.references) or nil
+    end
+    local dangling, count = find_by_index(index, field, function(id, key)
+        return indexes.get(target.name, key) == nil and belongs_here(target.name, id)
+    end)
+    return count > 0
+        and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
+end
+
+-- Returns a message if rows have a value for which is_wrong(value) holds, or nil. Never scans vinyl, which is on disk.
+function contradictions.in_values(space, field, is_wrong)
+    local existing = box.space[space.name]
+    local index = indexes.beginning_with(existing, {field})
+    local wrong, count = {}, 0
+    if index ~= nil and index.type == 'TREE' and index.parts[1].collation == nil then
+        wrong, count = find_by_index(index, field, is_wrong)
+    elseif existing.engine ~= 'vinyl' then
+        wrong, count = find_by_scan(existing.index[0], field, is_wrong)
+    end
+    return count > 0
+        and ('%s of %s is not among its values; list the value, or change the rows'):format(field.name, name_rows(space, wrong, count)) or nil
+end
+
+-- Returns a message that names the first groups of rows with equal values, or nil. `index` has the fields and the key.
+function contradictions.in_unique(space, fields, index)
+    local definition, named, groups = indexes.definition_of(index), {}, 0
+    local of_fields, key, previous, group, count = indexes.definition_of(index, #fields), nil, nil, {}, 0
+    local function end_group()
+        if count > 1 then
+            groups = groups + 1
+            named[groups] = groups <= MAX_GROUPS and name_rows(space, group, count) or nil
+        end
+        count = 0
+    end
+    local rows = index:select({}, {limit = CHUNK})
+    while #rows > 0 do
+        for _, row in ipairs(rows) do
+            local own = values.key_of(fields, row)
+            -- With a collation, values with different keys can be equal.
+            if not own or not key or (own ~= key and of_fields:compare(row, previous) ~= 0) then
+                end_group()
+            end
+            key, previous, count = own, row, count + 1
+            group[math.min(count, problems.MAX_IDS + 1)] = row
+        end
+        collect_and_yield()
+        rows = index:select(definition:extract_key(rows[#rows]), {iterator = 'GT', limit = CHUNK})
+    end
+    end_group()
+    named[1] = named[1] and ('%s is unique, but %s have equal values'):format(indexes.names_of(fields, ' with '), named[1])
+    return named[1] and table.concat(named, '; so do ') .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
+end
+
+return contradictions

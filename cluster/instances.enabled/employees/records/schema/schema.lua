@@ -1,0 +1,221 @@
+-- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
+-- start at once, a leader can fail between two steps, and a later version can add an index.
+local buckets = require('records.catalog.buckets')
+local earlier_outcomes = require('records.sharding.earlier_outcomes')
+local enums = require('records.schema.enums')
+local fiber = require('fiber')
+local globals = require('records.schema.globals')
+local leadership = require('replicaset.leadership')
+local log = require('log')
+local members = require('replicaset.members')
+local migrations = require('records.schema.migrations')
+local outcomes = require('records.storage.outcomes')
+local ownership = require('records.catalog.ownership')
+local problems = require('records.declaration.problems')
+local public_role = require('records.schema.public_role')
+local readiness = require('replicaset.readiness')
+local recorder = require('records.changes.recorder')
+local shard = require('records.sharding.shard')
+local space_schema = require('records.schema.space_schema')
+local spaces = require('records.catalog.spaces')
+local validation = require('records.values.validation')
+local vinyl_writes = require('records.write.vinyl_writes')
+local write_pause = require('records.storage.write_pause')
+local write_spaces = require('records.storage.internal_spaces')
+
+local schema = {}
+
+-- The schema version after ensure().
+schema.version = migrations.last_version
+
+-- Seconds. If the leader is deposed while it waits, the next leader continues.
+local COMMIT_TIMEOUT = 5
+local FIRST_JOINS_TIMEOUT = 10
+
+-- The problems that ensure() found last; {text -> true} of those in the log; the cached result of problems().
+local failures, logged, cached = {}, {}, {}
+-- The declaration that ensure() last went through.
+local ensured
+-- {declared, ends_at} of pause_until_reload().
+local pause = {}
+
+-- The space for the outcomes of writes (storage/outcomes.lua).
+local function ensure_requests()
+    local requests = space_schema.create(ownership.requests_name(), {format = {
+        {name = 'id', type = 'string'},
+        {name = 'fingerprint', type = 'string'},
+        {name = 'reply', type = 'any'},
+        {name = 'applied_at', type = 'unsigned'},
+        {name = 'deadline', type = 'unsigned'},
+    }})
+    requests:create_index('id', {parts = {'id'}, if_not_exists = true})
+    requests:create_index('applied_at', {parts = {'applied_at', 'id'}, if_not_exists = true})
+    if buckets.is_on() then
+        write_spaces.ensure()
+        outcomes.watch_moves()
+    end
+end
+
+local function create_function(name)
+    box.schema.func.create(name, {setuid = true, if_not_exists = true})
+end
+
+local function grant(user, name)
+    if box.space._func.index.name:get(name) ~= nil then
+        box.schema.user.grant(user, 'execute', 'function', name, {if_not_exists = true})
+    end
+end
+
+-- Creates the functions with setuid, so that callers need no privilege on a space, and grants them as config.yaml says.
+-- Tarantool 3 grants a new function by itself, but not if the leader fails at that moment. A grant of a former name in
+-- `renamed` covers the current name too.
+local function ensure_functions(names, renamed)
+    local is_own = validation.set(names)
+    for _, name in ipairs(names) do
+        create_function(name)
+    end
+    for user, settings in pairs(members.users()) do
+        for _, privilege in ipairs(settings.privileges or {}) do
+            for _, name in ipairs(privilege.functions or {}) do
+                if is_own[renamed[name]] and globals.is_own(name) then
+                    create_function(name)
+                    grant(user, renamed[name])
+                end
+                grant(user, name)
+            end
+        end
+    end
+end
+
+-- Returns all problems that this node knows, sorted. Every node knows where spaces differ from their declaration; the
+-- leader also knows which schema changes failed. Cached, because every status poll calls it.
+function schema.problems()
+    local differences, own, need = spaces.problems(), leadership.may_write() and failures, readiness.problem()
+    if cached.differences ~= differences or cached.own ~= own or cached.need ~= need then
+        local list = problems.sorted(differences, need and {problems.at('spaces', need)} or own or {})
+        cached = {differences = differences, own = own, need = need, list = list}
+    end
+    return cached.list
+end
+
+-- Stores the problems that ensure() found, and logs the new ones.
+local function report(found)
+    failures = found
+    local texts = {}
+    for _, problem in ipairs(schema.problems()) do
+        local text = problems.text(problem)
+        texts[text] = true
+        if not logged[text] then
+            log.error('roles_cfg["roles.records"].%s', text)
+        end
+    end
+    logged = texts
+end
+
+-- The schema version in the database; nil until the first leader has stored it.
+function schema.stored_version()
+    local row = box.space._schema:get('employees_version')
+    return row and row[2]
+end
+
+-- Never lowers the version: during a rolling upgrade, an older node can lead.
+local function store_version(version)
+    if (schema.stored_version() or 0) < version then
+        box.begin()
+        box.space._schema:replace({'employees_version', version})
+        leadership.commit(COMMIT_TIMEOUT)
+    end
+end
+
+-- Runs pending migrations. A version is stored only when a majority has all of its changes.
+local function migrate()
+    store_version(migrations.first_version)
+    for _, migration in ipairs(migrations.all) do
+        if schema.stored_version() < migration.version then
+            log.info('Migration %s begins', migration.name)
+            write_pause.run_if_needed(migration.run)
+            store_version(migration.version)
+            log.info('Migration %s is done', migration.name)
+        end
+    end
+end
+
+local function all_members_follow()
+    local following = 0
+    for id, replica in pairs(box.info.replication) do
+        if id ~= box.info.id and replica.downstream ~= nil and replica.downstream.status == 'follow' then
+            following = following + 1
+        end
+    end
+    return following >= #members.peers()
+end
+
+-- A node exits if it joins while synchronous rows wait for their quorum (measured on 3.3.0: 4 of 10 first starts). The
+-- first schema therefore waits until all nodes have joined, or for FIRST_JOINS_TIMEOUT.
+local function wait_for_first_joins()
+    local deadline = fiber.clock() + FIRST_JOINS_TIMEOUT
+    while ownership.requests() == nil and not all_members_follow() and fiber.clock() < deadline do
+        fiber.sleep(0.01)
+    end
+end
+
+-- Runs `step` for each space of this project that does not conflict with its declaration. `step` adds its problems to `found`.
+local function for_each_space(declared, step, found)
+    for name, space in pairs(declared) do
+        if spaces.differences()[name] == nil and not ownership.is_existing(space) then
+            step(space, found)
+        end
+    end
+end
+
+-- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
+-- problem; the other spaces are still served. Returns nil while a new shard waits for the others, with its grants pending.
+function schema.ensure(function_names, renamed)
+    if pause.declared == spaces.declared and fiber.clock() < pause.ends_at then
+        return false
+    elseif readiness.problem() then
+        -- Enough for reads.
+        ensure_functions(function_names, renamed)
+        report({})
+        return false
+    end
+    wait_for_first_joins()
+    if not shard.join() and not buckets.is_undivided() then
+        -- The status says what this shard waits for.
+        ensure_functions({'replicaset.status'}, {})
+        return nil
+    end
+    public_role.revoke_public_privileges(spaces.declared)
+    recorder.ensure()
+    ensure_requests()
+    spaces.invalidate()
+    -- A reload can replace the declaration meanwhile.
+    local declared, found = spaces.declared, {}
+    -- Before the steps: an owner can create a space between them.
+    local has_differences = next(spaces.differences()) ~= nil
+    vinyl_writes.ensure(declared)
+    for_each_space(declared, space_schema.ensure, found)
+    -- After the initial rows: otherwise a waiting client could write first, and take their ids.
+    ensure_functions(function_names, renamed)
+    for_each_space(declared, space_schema.check_rows, found)
+    enums.check_rows(declared, found)
+    report(found)
+    migrate()
+    if not earlier_outcomes.copy_for_existing(declared) then
+        return false
+    end
+    ensured = declared
+    return #found == 0 and not has_differences and next(spaces.differences()) == nil and shard.is_prepared()
+end
+
+-- ensure() repeats while a space has a problem, and would restore what records/reload.lua drops for the next declaration.
+function schema.pause_until_reload(timeout)
+    pause = {declared = spaces.declared, ends_at = fiber.clock() + timeout}
+end
+
+-- True if ensure() has gone through the current declaration, with or without problems.
+function schema.is_ensured()
+    return ensured == spaces.declared
+end
+
+return schema

@@ -1,0 +1,299 @@
+-- Applies the declaration of a space, on the leader: creates the space, or adds what it lacks. Each step is idempotent,
+-- because a leader can fail between two steps. A failed step is reported, and the other steps still run.
+local attempts = require('records.schema.attempts')
+local backfill = require('records.sharding.backfill')
+local binary = require('records.values.binary')
+local bucket_field = require('records.catalog.bucket_field')
+local buckets = require('records.catalog.buckets')
+local collated_fields = require('records.catalog.collated_fields')
+local contradictions = require('records.schema.contradictions')
+local earlier_outcomes = require('records.sharding.earlier_outcomes')
+local fiber = require('fiber')
+local ids = require('records.write.ids')
+local indexes = require('records.catalog.indexes')
+local layout = require('records.catalog.layout')
+local leadership = require('replicaset.leadership')
+local ownership = require('records.catalog.ownership')
+local problems = require('records.declaration.problems')
+local spaces = require('records.catalog.spaces')
+local wire = require('records.values.wire')
+local write_pause = require('records.storage.write_pause')
+
+local space_schema = {}
+
+-- Seconds. If the leader is deposed while it waits, the next leader continues.
+local COMMIT_TIMEOUT = 5
+-- Rows per transaction in fill().
+local BATCH = 100
+
+-- Creates a synchronous space, or makes an existing one synchronous: an acknowledged write must be on a majority.
+-- `options` can have `engine` and `format`.
+function space_schema.create(name, options)
+    options = options or {}
+    local is_sync = leadership.has_synchronous_spaces() or nil
+    local space = box.schema.space.create(name, {if_not_exists = true, is_sync = is_sync, engine = options.engine, format = options.format})
+    if is_sync and not space.is_sync then
+        space:alter({is_sync = true})
+    end
+    return space
+end
+
+-- Adds fields and references to the format. Removes nothing: a node with a newer declaration may have added it.
+function space_schema.extend_format(space, wanted)
+    local format, is_changed = space:format(), false
+    for number, field in ipairs(wanted) do
+        local is_new_reference = field.references ~= nil and (format[number] or {}).references == nil
+        if format[number] == nil or is_new_reference then
+            format[number], is_changed = format[number] or field, true
+            format[number].references = field.references
+            -- Set until check_rows() finds no dangling reference. Stored in the format, so that the next leader sees it.
+            format[number].has_unchecked_rows = is_new_reference or nil
+        end
+    end
+    if is_changed then
+        write_pause.alter(space.name, function() space:format(format) end)
+    end
+end
+
+-- `wanted` is an index of catalog/layout.lua.
+local function ensure_index(space, wanted)
+    local existing, format = box.space[space.name], layout.format_of(space)
+    if layout.find_index(existing, wanted) ~= nil then
+        return
+    end
+    local parts = {}
+    for i, number in ipairs(wanted.numbers) do
+        parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable, collation = format[number].compared_by}
+    end
+    local options = {parts = parts}
+    if parts[1][2] == 'datetime' then
+        -- See catalog/time_hints.lua.
+        options.hint = false
+    end
+    write_pause.alter(space.name, function() existing:create_index(wanted.name, options) end)
+end
+
+-- Writes the default of a field into older rows, so that indexes sort them correctly. `select_after(row)` returns a batch.
+local function fill(space, field, select_after)
+    local rows = {}
+    while field.default ~= nil do
+        box.begin()
+        rows = select_after(rows[BATCH])
+        for _, row in ipairs(rows) do
+            if row[field.number] == nil then
+                box.space[space.name]:replace(spaces.change(row, {[field.number] = field.default}))
+            end
+        end
+        leadership.commit(COMMIT_TIMEOUT)
+        if #rows < BATCH then
+            return
+        end
+        fiber.yield()
+    end
+end
+
+local function fill_default(space, field)
+    -- A missing index is reported by the step that creates it.
+    local index = field.is_indexed and layout.find_index(box.space[space.name], layout.sort_index(space, {field}))
+    if index then
+        fill(space, field, function() return index:select({box.NULL}, {limit = BATCH}) end)
+    end
+end
+
+-- Follows the format, with which every new row has its defaults.
+local function ensure_composite_index(space, fields)
+    local existing, wanted = box.space[space.name], layout.sort_index(space, fields)
+    if #fields == 1 or layout.find_index(existing, wanted) ~= nil or #existing:format() < #space.fields then
+        return
+    end
+    local key = indexes.definition_of(existing.index[0])
+    for _, field in ipairs(fields) do
+        fill(space, field, function(row) return existing:select(row and key:extract_key(row), {iterator = 'GT', limit = BATCH}) end)
+    end
+    ensure_index(space, wanted)
+end
+
+local function is_sharded(space)
+    return buckets.is_on() and space.sharding_key ~= nil
+end
+
+-- Inserts the initial rows that belong to this shard, only once and only into an empty space.
+local function ensure_first_rows(space)
+    local mark = space.name .. '_sample'
+    if #space.rows == 0 or box.space._schema:get(mark) ~= nil then
+        return
+    end
+    box.begin()
+    box.space._schema:insert({mark})
+    if box.space[space.name]:len() == 0 then
+        for _, row in ipairs(space.rows) do
+            row = table.copy(wire.parse_row(space, row))
+            row[1] = row[1] == nil and space.fields[1].is_serial and ids.next(space) or row[1]
+            if not buckets.is_on() or buckets.readable().has[is_sharded(space) and buckets.of_row(space, row) or buckets.HOME] then
+                box.space[space.name]:insert(binary.pack(buckets.complete(space, row)))
+            end
+        end
+    end
+    leadership.commit(COMMIT_TIMEOUT)
+end
+
+-- Runs a step that can fail because of the data, and adds its problem to `found`. Returns true if there is none.
+local function try(found, space, number, name, step)
+    local message = attempts.run(('%s %s %s'):format(name, space.name, number or ''), step)
+    if message ~= nil then
+        table.insert(found, problems.new(space, number, message))
+    end
+    return message == nil
+end
+
+-- Extends the format last, because nodes serve a field as soon as it is in the format. Stops at a new field that is not ready.
+local function add_fields(space, found)
+    local format = {}
+    for number, field in ipairs(layout.format_of(space)) do
+        local is_ready = try(found, space, number, 'field', function()
+            local declared = space.fields[number]
+            if declared.is_indexed then
+                ensure_index(space, layout.sort_index(space, {declared}))
+            end
+            fill_default(space, declared)
+        end)
+        if not is_ready and box.space[space.name]:format()[number] == nil then
+            break
+        end
+        format[number] = field
+        if not is_ready then
+            -- A reference can only be checked with its index.
+            field.references = nil
+        end
+    end
+    return try(found, space, nil, 'format', function()
+        space_schema.extend_format(box.space[space.name], format)
+        for number in ipairs(format) do
+            -- Again, for rows that were added since the first pass.
+            fill_default(space, space.fields[number])
+        end
+    end)
+end
+
+local function check_references(space, field)
+    local existing = box.space[space.name]
+    local format = existing:format()
+    if field.references == nil or not (format[field.number] or {}).has_unchecked_rows then
+        return nil
+    end
+    local message = contradictions.in_reference(space, field)
+    if message == nil then
+        format[field.number].has_unchecked_rows = nil
+        write_pause.alter(space.name, function() existing:format(format) end)
+    end
+    return message
+end
+
+local function ensure_unique(space, fields)
+    local existing, wanted = box.space[space.name], layout.unique_index(fields)
+    local sorted = layout.find_index(existing, layout.sort_index(space, fields))
+    if sorted == nil or layout.find_index(existing, wanted) ~= nil then
+        return nil
+    end
+    local message = contradictions.in_unique(space, fields, sorted)
+    if message == nil then
+        ensure_index(space, wanted)
+    end
+    return message
+end
+
+-- A unique index would go on rejecting texts that differ only in case. Other indexes stay: older versions and running reads use them.
+local function drop_outdated_constraints(existing, format)
+    for _, handle in ipairs(indexes.handles(existing)) do
+        for _, field in ipairs(layout.unique_fields_of(handle, format) or {}) do
+            if field.collation ~= nil and format[field.number].compared_by == nil then
+                write_pause.alter(existing.name, function() handle:drop() end)
+                break
+            end
+        end
+    end
+end
+
+-- Makes all nodes compare by the collations of `space` (catalog/collated_fields.lua), if it has all of its indexes.
+local function switch_collations(space)
+    local existing = box.space[space.name]
+    for _, fields in ipairs(space.sorted_by) do
+        if layout.find_index(existing, layout.sort_index(space, fields)) == nil then
+            return
+        end
+    end
+    local format, is_changed = existing:format(), false
+    for number, stored in ipairs(format) do
+        local field = space.fields[number]
+        if field ~= nil and stored.compared_by ~= field.collation then
+            stored.compared_by, is_changed = field.collation, true
+        end
+    end
+    if is_changed then
+        drop_outdated_constraints(existing, format)
+        write_pause.alter(space.name, function() existing:format(format) end)
+    end
+end
+
+local function report_other_collations(declared, space, found)
+    for number, field in ipairs(declared.fields) do
+        if field.collation ~= space.fields[number].collation then
+            table.insert(found, problems.new(space, number, 'another leader has changed its collation; restart this node with the current config.yaml'))
+        end
+    end
+end
+
+-- Returns false while the home shard has not completed the space.
+local function copy_format_of_home(space)
+    local format = earlier_outcomes.copy(space.name) and backfill.format_elsewhere(space.name) or nil
+    if format ~= nil then
+        ownership.claim(space.name)
+        local existing = space_schema.create(space.name)
+        write_pause.alter(space.name, function() existing:format(format) end)
+    end
+    return format ~= nil and spaces.differences()[space.name] == nil
+end
+
+-- Creates the space with its fields, indexes and initial rows. Adds problems to `found`.
+function space_schema.ensure(declared, found)
+    local is_new = box.space[declared.name] == nil
+    if is_sharded(declared) and not buckets.is_home() and not bucket_field.find(declared.name) and not copy_format_of_home(declared) then
+        return
+    end
+    local space = collated_fields.as_wanted(bucket_field.placed(declared))
+    report_other_collations(bucket_field.placed(declared), space, found)
+    local is_created = try(found, space, nil, 'space', function()
+        ownership.claim(space.name)
+        space_schema.create(space.name)
+        ensure_index(space, layout.sort_index(space, space.key))
+        if space.key[1].is_serial then
+            ids.ensure(space, is_new)
+        end
+    end)
+    if is_created and add_fields(space, found) then
+        for i, fields in ipairs(space.sorted_by) do
+            try(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
+        end
+        try(found, space, nil, 'collation', function() switch_collations(space) end)
+        if not is_sharded(space) or try(found, space, nil, 'buckets', function() backfill.ensure(declared) end) then
+            try(found, space, nil, 'rows', function() ensure_first_rows(bucket_field.placed(declared)) end)
+        end
+    end
+end
+
+-- Checks existing rows against references and unique fields, and creates the unique indexes. Adds problems to `found`.
+function space_schema.check_rows(declared, found)
+    -- A new shard waits for the format of the home shard.
+    if box.space[declared.name] == nil then
+        return
+    end
+    local space = collated_fields.as_stored(bucket_field.placed(declared))
+    for number, field in ipairs(space.fields) do
+        try(found, space, number, 'references', function() return check_references(space, field) end)
+    end
+    for i, fields in ipairs(space.unique) do
+        try(found, space, fields[1].number, 'unique ' .. i, function() return ensure_unique(space, fields) end)
+    end
+end
+
+return space_schema

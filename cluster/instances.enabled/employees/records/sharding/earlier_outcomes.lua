@@ -1,0 +1,66 @@
+-- The outcome of a write from before its space was sharded has no bucket, and stays in `requests` of the home shard. A retry
+-- can reach any shard, so each copies these outcomes before it creates that space. The copies expire like all outcomes.
+local buckets = require('records.catalog.buckets')
+local leadership = require('replicaset.leadership')
+local outcomes = require('records.storage.outcomes')
+local ownership = require('records.catalog.ownership')
+local survey = require('records.sharding.survey')
+local vshard = require('records.catalog.vshard')
+
+local earlier_outcomes = {}
+
+-- Rows per call and transaction.
+local BATCH = 100
+-- Seconds. After COPY_TIMEOUT, the next call continues.
+local COMMIT_TIMEOUT, COPY_TIMEOUT = 5, 5
+
+-- {applied_at, id} of the last copied outcome, as the home shard has it.
+local last
+
+local function insert(rows)
+    local requests = ownership.requests()
+    box.begin()
+    for _, row in ipairs(rows) do
+        if requests:get(row[1]) == nil then
+            requests:insert(outcomes.restamp(row))
+        end
+    end
+    leadership.commit(COMMIT_TIMEOUT)
+end
+
+local function copy_from(requests)
+    repeat
+        local rows = requests.index.applied_at:select(last, {iterator = 'GT', limit = BATCH})
+        if #rows > 0 then
+            insert(rows)
+            last = {rows[#rows][4], rows[#rows][1]}
+        end
+    until #rows < BATCH
+end
+
+-- Returns true when this shard has all outcomes from before the space `name` was sharded.
+function earlier_outcomes.copy(name)
+    local has_source, is_done = false, false
+    survey.ask(function(connection)
+        local remote = connection.space
+        -- Even a follower has them if it has the index, which is younger.
+        if remote[name].index[vshard.index_name()] ~= nil and remote._bucket:get(buckets.HOME) ~= nil and not has_source then
+            has_source = true
+            copy_from(remote['records.requests'] or remote.requests)
+            is_done = true
+        end
+    end, COPY_TIMEOUT)
+    return is_done
+end
+
+-- The same for the spaces that other programs create, while this shard has no bucket.
+function earlier_outcomes.copy_for_existing(declared)
+    for name, space in pairs(buckets.is_on() and next(buckets.readable().has) == nil and declared or {}) do
+        if space.bucket_field ~= nil and not space.is_read_only and not earlier_outcomes.copy(name) then
+            return false
+        end
+    end
+    return true
+end
+
+return earlier_outcomes

@@ -1,0 +1,148 @@
+-- Creates the buckets of a cluster, once, on one shard. vshard's rebalancer spreads them from there.
+--
+-- Each leader stores a vote, and then reads the votes of all other shards. The founder is the only shard that has rows;
+-- without one, the shard that all votes name. A vote names the first shard of its config.yaml, so leaders with different
+-- files cannot both found. Votes and buckets are synchronous, and are read from a majority.
+local bucket_states = require('records.catalog.bucket_states')
+local buckets = require('records.catalog.buckets')
+local entries = require('records.declaration.entries')
+local leadership = require('replicaset.leadership')
+local log = require('log')
+local ownership = require('records.catalog.ownership')
+local spaces = require('records.catalog.spaces')
+local survey = require('records.sharding.survey')
+local vshard = require('records.catalog.vshard')
+local write_pause = require('records.storage.write_pause')
+
+local founding = {}
+
+-- In `_schema`: {VOTE, name of a shard, has_rows}.
+local VOTE = 'records_founder'
+-- Seconds.
+local COMMIT_TIMEOUT = 5
+-- Buckets per transaction.
+local BATCH = 100
+
+local function commit(change)
+    box.begin({is_sync = true})
+    change()
+    leadership.commit(COMMIT_TIMEOUT)
+end
+
+-- With an asynchronous `_bucket`, a new leader could serve a bucket that the last one has given away.
+local function ensure_bucket_space()
+    if not vshard.has_current_schema() then
+        vshard.update_schema()
+    end
+    if leadership.has_synchronous_spaces() and not box.space._bucket.is_sync then
+        write_pause.alter('_bucket', function() box.space._bucket:alter({is_sync = true}) end)
+    end
+end
+
+-- `has_rows` never changes: another shard may have acted on it.
+local function store_vote()
+    local first, stored = entries.sorted_keys(vshard.shards())[1], box.space._schema:get(VOTE)
+    local vote = {VOTE, first, stored and stored[3] or (stored == nil and (buckets.is_undivided() or ownership.has_rows()))}
+    if stored == nil or stored[2] ~= first then
+        commit(function() box.space._schema:replace(vote) end)
+    end
+    return vote
+end
+
+local function read_node(connection)
+    local vote, space = connection.space._schema:get(VOTE), connection.space._bucket
+    return {vote = vote, has_buckets = space ~= nil and #space:select({}, {limit = 1}) > 0}
+end
+
+-- Returns the name of a shard that has buckets; or nil, and why this shard must not create them, if so.
+local function ask_others(own)
+    local name, has_rows = vshard.shard_name(), own[3]
+    local obstacle = not has_rows and own[2] ~= name and 'waiting for another shard to create the buckets' or nil
+    for other, shard in pairs(survey.ask(read_node)) do
+        local has_voted = false
+        for _, node in ipairs(shard.results) do
+            if node.has_buckets then
+                return other
+            elseif node.vote ~= nil and node.vote[3] and has_rows then
+                obstacle = ('%s has rows too, so the buckets must be created with vshard.router.bootstrap()'):format(other)
+            elseif node.vote ~= nil and not has_rows and (node.vote[3] or node.vote[2] ~= name) then
+                obstacle = ('waiting for %s to create the buckets'):format(node.vote[3] and other or node.vote[2])
+            end
+            has_voted = has_voted or node.vote ~= nil
+        end
+        if not (has_voted and shard.has_majority) then
+            obstacle = shard.error ~= nil and #shard.results == 0
+                and ('cannot log in to %s as the user of iproto.advertise.sharding: %s'):format(other, shard.error)
+                or ('waiting for %s to start with sharding'):format(other)
+        end
+    end
+    return nil, obstacle
+end
+
+-- Continues after the last leader. vshard lets a new bucket begin only as `receiving`.
+local function create_buckets()
+    -- By itself: a follower with vshard before 0.1.39 exits if a transaction changes `_bucket` and another space.
+    commit(function() box.space._schema:replace({buckets.FOUNDER}) end)
+    for first = box.space._bucket:count() + 1, buckets.count(), BATCH do
+        commit(function()
+            for bucket = first, math.min(first + BATCH - 1, buckets.count()) do
+                box.space._bucket:insert({bucket, 'receiving'})
+                box.space._bucket:replace({bucket, 'active'})
+            end
+        end)
+    end
+    log.info('This shard has created the %d buckets of the cluster', buckets.count())
+end
+
+local function has_application()
+    for _, space in pairs(spaces.declared) do
+        if space.existing then
+            return true
+        end
+    end
+    return ownership.has_spaces()
+end
+
+local function found_or_join()
+    if box.space._schema:get(buckets.FOUNDER) ~= nil then
+        return vshard.version_problem() or create_buckets()
+    elseif not bucket_states.is_empty() then
+        return nil
+    end
+    local holder, obstacle = ask_others(store_vote())
+    if holder ~= nil then
+        return buckets.is_undivided() and ('%s has the buckets, but this replica set has rows of its own'):format(holder) or nil
+    elseif vshard.has_routers() and has_application() and not buckets.is_undivided() then
+        -- An application that does so at the same time would create each bucket twice.
+        return 'waiting for a router to call vshard.router.bootstrap()'
+    end
+    return vshard.version_problem() or obstacle or create_buckets()
+end
+
+-- The bucket count with which this shard has joined the cluster; nil until then.
+function founding.stored_count()
+    local mark = box.space._schema:get(buckets.FOUNDED)
+    return mark and mark[2]
+end
+
+-- On the leader. Returns what it waits for; nil when the cluster has its buckets.
+function founding.ensure()
+    ensure_bucket_space()
+    if founding.stored_count() == nil then
+        local obstacle = found_or_join()
+        if obstacle then
+            return obstacle
+        end
+        commit(function() box.space._schema:replace({buckets.FOUNDED, buckets.count()}) end)
+    end
+    return nil
+end
+
+-- On the leader. A bootstrap by an application can bring the bucket at any time.
+function founding.pin_home()
+    if bucket_states.get()[buckets.HOME] == 'active' then
+        commit(function() box.space._bucket:update(buckets.HOME, {{'=', 2, 'pinned'}}) end)
+    end
+end
+
+return founding

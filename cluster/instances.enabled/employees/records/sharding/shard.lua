@@ -1,0 +1,232 @@
+-- This replica set as a shard: decides when buckets may move, and reports them in the status.
+local backfill = require('records.sharding.backfill')
+local bucket_field = require('records.catalog.bucket_field')
+local bucket_states = require('records.catalog.bucket_states')
+local buckets = require('records.catalog.buckets')
+local entries = require('records.declaration.entries')
+local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
+local followers = require('records.sharding.followers')
+local founding = require('records.sharding.founding')
+local leadership = require('replicaset.leadership')
+local log = require('log')
+local readiness = require('replicaset.readiness')
+local samples = require('records.catalog.samples')
+local shard_index = require('records.sharding.shard_index')
+local spaces = require('records.catalog.spaces')
+local vshard = require('records.catalog.vshard')
+
+local shard = {}
+
+-- Seconds.
+local INTERVAL = 0.1
+
+-- The last result of founding.ensure().
+local awaited
+-- {is_ensured, ensure_again} of the schema, and the function that ends tend(), while the role runs.
+local schema, stop_tending
+local cached = {}
+-- The set of the buckets that have arrived since the last tend().
+local arrived = {}
+
+local function find_unprepared_space()
+    for _, name in ipairs(entries.sorted_keys(spaces.declared)) do
+        if spaces.declared[name].sharding_key ~= nil and not (box.space[name] and vshard.index_of(box.space[name])) then
+            return ('%s has no index of its buckets yet'):format(name)
+        end
+    end
+    for _, row in box.space._space:pairs() do
+        if bucket_field.find_in(row.format) and (spaces.declared[row.name] or {}).sharding_key == nil then
+            return ('%s is sharded: declare it with its sharding_key, or drop it'):format(row.name)
+        end
+    end
+    return nil
+end
+
+-- A list of {space, text}, with the same texts as in src/records/sharded/sharding-conflict.ts. What is stored counts first.
+local function describe_keys()
+    local list = {}
+    for _, name in ipairs(entries.sorted_keys(spaces.declared)) do
+        local space = spaces.declared[name]
+        if space.sharding_key ~= nil then
+            local rule = select(2, bucket_field.find(name)) or bucket_field.entry_for(space).sharding
+            local text = ('sharding_key [%s]%s'):format(rule.key, rule.is_by_id and ' (a generated id)' or '')
+            table.insert(list, {space = name, text = text})
+        end
+    end
+    return list
+end
+
+-- Returns {conflicts, first_conflict, unprepared, keys}.
+local function inspect_spaces()
+    -- That list is replaced whenever a space or its declaration changes.
+    if cached.problems ~= spaces.problems() then
+        local conflicts = shard_index.conflicts()
+        cached = {
+            problems = spaces.problems(), unprepared = find_unprepared_space(), keys = describe_keys(),
+            conflicts = conflicts, first_conflict = conflicts[entries.sorted_keys(conflicts)[1]],
+        }
+    end
+    return cached
+end
+
+-- Why no bucket may leave or arrive, or nil.
+local function preparing()
+    local count = founding.stored_count()
+    if readiness.problem() then
+        -- The role only reads, and leaves the buckets to the application.
+        return nil
+    elseif count == nil then
+        return awaited or 'waiting for the buckets to be created'
+    elseif count ~= buckets.count() then
+        return ('sharding.bucket_count must stay %d'):format(count)
+    end
+    local is_updating = leadership.may_write() and not (schema.is_ensured() and vshard.has_current_schema())
+    return inspect_spaces().first_conflict or vshard.version_problem() or followers.version_problem()
+        or inspect_spaces().unprepared or (is_updating and 'updating the schema' or nil)
+end
+
+-- Pausing the rebalancer stops neither a plan that is in progress, nor a move by hand.
+local function guard(old, new)
+    if stop_tending == nil or new == nil then
+        return
+    end
+    local is_leaving = old ~= nil and old[2] == 'active' and (new[2] == 'readonly' or new[2] == 'sending')
+    local is_arriving = old == nil and new[3] ~= nil
+    local obstacle = (is_leaving or is_arriving) and preparing()
+        or is_leaving and followers.departure_obstacle() or is_arriving and followers.arrival_obstacle()
+    if obstacle then
+        error(('Bucket %d cannot move now: %s'):format(new[1], obstacle), 0)
+    elseif old ~= nil and old[2] == 'receiving' and old[3] ~= nil and new[2] == 'active' then
+        arrived[new[1]] = true
+    end
+end
+
+-- The index can be younger than the move: vshard removes the rows of a bucket some time after it has left.
+local function guard_rows(kind, space_name)
+    local conflict = stop_tending ~= nil and inspect_spaces().conflicts[space_name]
+    if conflict then
+        error(conflict, 0)
+    end
+    buckets.mark_transaction(kind)
+end
+
+-- A move that is cut off ends only when both leaders can ask each other.
+local function locate_partners()
+    local names = {}
+    for _, state in ipairs({'sending', 'receiving'}) do
+        for _, row in box.space._bucket.index.status:pairs(state) do
+            names[row[3] or ''] = true
+        end
+    end
+    for name in pairs(names) do
+        vshard.locate_leader(name)
+    end
+end
+
+local function tend()
+    if samples.take(spaces.declared) then
+        spaces.invalidate()
+    end
+    -- On every node, so that the trigger on `_bucket` is set before a move.
+    local is_empty = bucket_states.is_empty()
+    if not leadership.info().writable or box.space._bucket == nil then
+        return followers.forget_versions()
+    elseif box.space._bucket.is_sync then
+        vshard.skip_wait_for_members()
+        founding.pin_home()
+        locate_partners()
+    end
+    for bucket in pairs(table.copy(arrived)) do
+        backfill.fill_defaults(bucket)
+        arrived[bucket] = nil
+    end
+    followers.ask_versions()
+    if preparing() == nil then
+        return vshard.resume_rebalancer()
+    end
+    vshard.pause_rebalancer()
+    if is_empty and not buckets.is_undivided() then
+        -- A new shard waits for others, and has no rows that would make this slow.
+        schema.ensure_again()
+    end
+end
+
+-- Called with each configuration, before the spaces are compared with it.
+function shard.configure(given)
+    schema = given
+    vshard.attach(guard_rows)
+    if buckets.is_on() and stop_tending == nil and not readiness.problem() then
+        vshard.shorten_waits()
+        bucket_states.guard_with(guard)
+        stop_tending = fibers.loop('shard', function()
+            tend()
+            fiber.sleep(INTERVAL)
+        end)
+    end
+end
+
+function shard.stop()
+    if stop_tending ~= nil then
+        stop_tending()
+        stop_tending = nil
+        vshard.resume_rebalancer()
+    end
+end
+
+-- On the leader. Returns true without `sharding`, and when the cluster has its buckets.
+function shard.join()
+    if not buckets.is_on() then
+        return true
+    end
+    local obstacle = founding.ensure()
+    if obstacle ~= nil and obstacle ~= awaited then
+        log.warn('This shard has no buckets: %s', obstacle)
+    end
+    awaited = obstacle
+    founding.pin_home()
+    return obstacle == nil
+end
+
+function shard.is_prepared()
+    return not buckets.is_on() or preparing() == nil
+end
+
+-- Why vshard would lose rows, or nil.
+function shard.conflict()
+    return stop_tending and inspect_spaces().first_conflict
+end
+
+-- The share of this shard by weight. vshard stops within `rebalancer_disbalance_threshold` of it.
+local function target(pinned)
+    local all, total = vshard.shards(), 0
+    for _, other in pairs(all) do
+        total = total + (other.weight or 1)
+    end
+    local share = total > 0 and (all[buckets.shard_name()].weight or 1) / total or 0
+    return math.max(pinned, math.floor(buckets.count() * share + 0.5))
+end
+
+-- Nil without `sharding`.
+function shard.status()
+    if not buckets.is_on() then
+        return nil
+    end
+    local readable = buckets.readable()
+    local function count(state)
+        return readable.counts[state] or 0
+    end
+    return {
+        readable = readable.text,
+        count = buckets.count(),
+        active = count('active') + count('pinned'),
+        sending = count('readonly') + count('sending'),
+        receiving = count('receiving'),
+        garbage = count('sent') + count('garbage'),
+        target = target(count('pinned')),
+        preparing = preparing() or box.NULL,
+        keys = inspect_spaces().keys,
+    }
+end
+
+return shard

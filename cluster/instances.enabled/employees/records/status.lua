@@ -1,0 +1,92 @@
+-- replicaset.status(): the state of this node and of its replication. The gateway polls it on every node.
+local clock = require('clock')
+local shard = require('records.sharding.shard')
+local uuid = require('uuid')
+local fibers = require('replicaset.fibers')
+local grants = require('replicaset.grants')
+local leadership = require('replicaset.leadership')
+local members = require('replicaset.members')
+local schema = require('records.schema.schema')
+
+-- Changes with every start of the process, which tells a restart from a late reply.
+local boot_id = uuid.str()
+local MAX_PROBLEMS = 20
+
+-- Tarantool 3 repeats the system's message in its own, Tarantool 2.6 does not.
+local function message_of(source)
+    local message, cause = source.message, source.system_message
+    if message ~= nil and cause ~= nil and not message:find(cause, 1, true) then
+        return ('%s: %s'):format(message, cause)
+    end
+    return message or cause
+end
+
+local function stream(source)
+    if source == nil then
+        return nil
+    end
+    return {
+        status = source.status,
+        lag = source.lag,
+        idle = source.idle,
+        message = message_of(source),
+    }
+end
+
+local function links()
+    local by_name = {}
+    for _, replica in pairs(box.info.replication) do
+        local name = members.name_of(replica)
+        if name ~= nil then
+            by_name[name] = replica
+        end
+    end
+    local result = {}
+    for _, peer in ipairs(members.peers()) do
+        local replica = by_name[peer.name] or {}
+        table.insert(result, {
+            peer = peer.name,
+            upstream = stream(replica.upstream) or members.missing_upstream(peer.name),
+            downstream = stream(replica.downstream),
+        })
+    end
+    return result
+end
+
+-- At most 20, which are enough to begin with; nil if there are none. `records.diagnosis` has all.
+local function declaration_problems()
+    local first = {unpack(schema.problems(), 1, MAX_PROBLEMS)}
+    return #first > 0 and setmetatable(first, {__serialize = 'seq'}) or nil
+end
+
+local function status()
+    local leader = leadership.info()
+    local memory = box.slab.info()
+    return {
+        status = 'ok',
+        name = members.self(),
+        instance_uuid = box.info.uuid,
+        boot_id = boot_id,
+        version = box.info.version,
+        uptime = box.info.uptime,
+        pid = box.info.pid,
+        role = leader.role,
+        term = leader.term,
+        leader = leader.leader,
+        writable = leader.writable,
+        read_only_reason = leader.read_only_reason,
+        lsn = box.info.lsn,
+        schema_version = schema.stored_version(),
+        awaits_grants = grants.are_pending(leader.term),
+        declaration_problems = declaration_problems(),
+        buckets = shard.status(),
+        fiber_failures = fibers.failures(),
+        -- Seconds. Deadlines are measured by the monotonic clock; the gateway compares the wall clock with its own.
+        monotonic_time = clock.monotonic(),
+        wall_time = clock.time(),
+        memory = {used = memory.arena_used, limit = memory.quota_size},
+        replication = setmetatable(links(), {__serialize = 'seq'}),
+    }
+end
+
+return status

@@ -1,0 +1,283 @@
+-- Stores the outcome of each write in the space `requests`, for as long as the write can be retried. The outcome of a write
+-- with a bucket is in a second space, whose rows move with their buckets (storage/internal_spaces.lua).
+--
+-- Expiry does not depend on the wall clock. `applied_at` resembles a timestamp, but only orders writes: it increases with
+-- each write, across leaders. Every node samples the newest `applied_at` with its monotonic clock, and the leader derives
+-- the age of an outcome from its own samples. A restarted node has no samples, so it keeps outcomes longer, never shorter.
+local buckets = require('records.catalog.buckets')
+local clock = require('clock')
+local fiber = require('fiber')
+local leadership = require('replicaset.leadership')
+local msgpack = require('msgpack')
+local ownership = require('records.catalog.ownership')
+local triggers = require('records.catalog.triggers')
+local write_spaces = require('records.storage.internal_spaces')
+
+local outcomes = {
+    -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers
+    -- acknowledge nothing else while they receive them: with 4 MB of rows, a busy machine elected another leader.
+    MAX_BYTES = 2 * 2 ^ 20,
+    NO_ROOM = 'There is no room for the outcome of another write',
+    -- The code of an outcome that only names the bucket of the real one: write/placement.lua.
+    FORWARDED = 'FORWARDED',
+}
+
+-- Makes the id of a part longer than any request id (write/write.lua), so that they cannot collide.
+local PART_SEPARATOR = ('\0'):rep(128)
+
+-- Seconds. Ten minutes: the maximum of a gateway's REQUEST_TIMEOUT_MS, and sixty times its default.
+local DEFAULT_TTL = 600
+local LONGEST_DEADLINE = 600
+-- About 150 MB. Above this limit, the oldest outcomes are removed before `idempotency_ttl`.
+local DEFAULT_MAX_RECORDS = 500000
+-- Seconds after a request's deadline during which no size limit removes its outcome: the client can still retry.
+local GRACE = 60
+-- Limits of the size of all outcomes, as fractions of memtx.memory; indexes and allocation add 25 to 50 %. Above the
+-- soft limit, the oldest are removed early. If they are too recent for that, new writes are refused at the hard limit.
+local SOFT_LIMIT, HARD_LIMIT = 1 / 4, 1 / 2
+
+-- Deleting this many rows takes about 0.2 ms of Tarantool's thread, several times more on the first run. With
+-- BUSY_PAUSE, that is 20,000 rows per second.
+local SWEEP_ROWS = 100
+local BUSY_PAUSE = 0.005
+local IDLE_PAUSE = 1
+local COMMIT_TIMEOUT = 1
+
+-- {ttl, max_records}; `ttl` is in seconds.
+local settings
+
+-- Validates the settings of this module. Returns a list of messages, each starting with the name of a setting.
+function outcomes.validate(given)
+    local problems = {}
+    for _, name in ipairs({'idempotency_ttl', 'idempotency_max_records'}) do
+        local value = given[name]
+        if value ~= nil and (type(value) ~= 'number' or value < 1 or value ~= math.floor(value)) then
+            table.insert(problems, ('%s: must be an integer from 1 on, not %s'):format(name, tostring(value)))
+        end
+    end
+    return problems
+end
+
+function outcomes.configure(given)
+    settings = {
+        ttl = given.idempotency_ttl or DEFAULT_TTL,
+        max_records = given.idempotency_max_records or DEFAULT_MAX_RECORDS,
+    }
+end
+
+local last_applied_at = 0
+-- The highest `applied_at` of a removed outcome: the newest one can leave with its bucket.
+local last_removed = 0
+
+-- Nil in a cluster without sharding.
+local function of_buckets()
+    return write_spaces.find(write_spaces.OUTCOMES)
+end
+
+local function space_for(bucket)
+    return bucket and of_buckets() or ownership.requests()
+end
+
+local function key_of(id, bucket)
+    return bucket and {id, bucket} or id
+end
+
+local function newest_in(requests)
+    local row = requests and requests.index.applied_at:max()
+    return row and tonumber(row.applied_at) or 0
+end
+
+local function newest_applied_at()
+    return math.max(newest_in(ownership.requests()), newest_in(of_buckets()), last_removed)
+end
+
+-- Returns `applied_at` for the next write: the wall clock in milliseconds, but above all earlier values. The caller
+-- must not yield before the commit, so that the WAL has the writes in this order.
+function outcomes.next_applied_at()
+    local now = math.floor(clock.time() * 1000)
+    -- `last_applied_at` covers unconfirmed outcomes, which can be invisible.
+    last_applied_at = math.max(now, last_applied_at + 1, newest_applied_at() + 1)
+    return last_applied_at
+end
+
+-- Returns the row of an outcome from another shard as the newest of this one. The reply keeps its values, for the bookmark.
+function outcomes.restamp(row)
+    local applied_at = outcomes.next_applied_at()
+    return row:update({{'=', 4, applied_at}, {'=', 5, applied_at + row[5] - row[4]}})
+end
+
+local function before_replace(old, row)
+    if row == nil then
+        last_removed = math.max(last_removed, old and tonumber(old.applied_at) or 0)
+        return nil
+    end
+    return buckets.moving() == 'receive' and outcomes.restamp(row) or row
+end
+
+-- Must be called before a bucket arrives: with the `applied_at` of another shard, its outcomes could expire at once.
+function outcomes.watch_moves()
+    if of_buckets() ~= nil and #of_buckets():before_replace() == 0 then
+        of_buckets():before_replace(before_replace)
+    end
+end
+
+-- Returns the row of an outcome, or nil. A node without `sharding` has no bucket for a write, but can lead after one with it.
+function outcomes.find(id, bucket)
+    local found, sharded = ownership.requests():get(id), of_buckets()
+    if sharded == nil then
+        return found
+    end
+    for _, row in ipairs(sharded:select({id})) do
+        if row.bucket_id == bucket then
+            return row
+        elseif row.reply.code ~= outcomes.FORWARDED and (not buckets.is_on() or buckets.readable().has[row.bucket_id]) then
+            found = found or row
+        end
+    end
+    return found
+end
+
+-- True if this node has applied the write. Outcomes are added and removed in the order of `applied_at`, so a write that
+-- is older than all remaining outcomes was applied too. Those of buckets also leave out of order, so the newest one decides.
+function outcomes.has(id, applied_at)
+    local requests = ownership.requests()
+    if requests == nil then
+        return false
+    elseif of_buckets() ~= nil then
+        return applied_at <= newest_applied_at()
+    end
+    local oldest = requests.index.applied_at:min()
+    return requests:get(id) ~= nil or (oldest ~= nil and applied_at < oldest.applied_at)
+end
+
+local function exceeds(fraction)
+    local sharded = of_buckets()
+    return tonumber(ownership.requests():bsize()) + (sharded and tonumber(sharded:bsize()) or 0) > fraction * box.cfg.memtx_memory
+end
+
+-- True if there is no room for another outcome.
+function outcomes.is_full()
+    return exceeds(HARD_LIMIT)
+end
+
+-- Sorts after the request id, so that an outcome is removed before its parts.
+local function part_id(request_id, number)
+    return request_id .. PART_SEPARATOR .. number
+end
+
+-- Inserts the row of a write, {id, fingerprint, bucket}, without a reply. `time_left` is in seconds.
+function outcomes.reserve(write, applied_at, time_left)
+    space_for(write.bucket):insert({write.id, write.fingerprint, {}, applied_at, applied_at + math.floor(1000 * time_left), write.bucket})
+end
+
+-- Stores a reply in the row that the open transaction has reserved. A large reply is split into parts, because tuples
+-- have a maximum size. Returns false if its rows exceed MAX_BYTES. Raises an error for a large reply above the soft
+-- limit: large outcomes must not use up the memory that all writes need.
+function outcomes.store(write, reply)
+    local requests, key = space_for(write.bucket), key_of(write.id, write.bucket)
+    if write.bucket ~= nil then
+        reply.shard = buckets.shard_name()
+    end
+    local rows = reply.rows ~= nil and msgpack.encode(reply.rows) or ''
+    local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
+    if #rows <= size then
+        requests:update(key, {{'=', 'reply', reply}})
+        return true
+    elseif #rows > outcomes.MAX_BYTES then
+        return false
+    elseif exceeds(SOFT_LIMIT) then
+        error(outcomes.NO_ROOM, 0)
+    end
+    local head = {status = reply.status, applied_at = reply.applied_at, shard = reply.shard, parts = math.ceil(#rows / size)}
+    local row = requests:update(key, {{'=', 'reply', head}})
+    for i = 1, head.parts do
+        local part = rows:sub((i - 1) * size + 1, i * size)
+        requests:insert({part_id(write.id, i), '', part, row.applied_at, row.deadline, write.bucket})
+    end
+    return true
+end
+
+-- Returns a stored reply, reassembled from its parts.
+function outcomes.reply_of(row)
+    local reply = row.reply
+    if reply.parts == nil then
+        return reply
+    end
+    local parts = {}
+    for i = 1, reply.parts do
+        parts[i] = space_for(row.bucket_id):get(key_of(part_id(row.id, i), row.bucket_id)).reply
+    end
+    return {status = reply.status, applied_at = reply.applied_at, shard = reply.shard, rows = (msgpack.decode(table.concat(parts)))}
+end
+
+-- {seen_at, applied_at}, oldest first: the newest `applied_at` at the monotonic time `seen_at`.
+local samples = {}
+
+local function take_sample()
+    local now = clock.monotonic()
+    local last = samples[#samples] or {seen_at = -math.huge, applied_at = -1}
+    local applied_at = newest_applied_at()
+    -- The interval keeps the list at a few hundred samples with any TTL.
+    if applied_at > last.applied_at and now - last.seen_at >= math.max(1, settings.ttl / 100) then
+        table.insert(samples, {seen_at = now, applied_at = applied_at})
+    end
+    -- Of the samples that are older than the longest retention, only the newest is needed.
+    local longest = math.max(settings.ttl, LONGEST_DEADLINE + GRACE)
+    while samples[2] ~= nil and now - samples[2].seen_at > longest do
+        table.remove(samples, 1)
+    end
+end
+
+-- Returns the keys of up to SWEEP_ROWS expired outcomes, oldest first. The newest outcome stays: next_applied_at() needs it.
+local function expired(requests)
+    local now, newest = clock.monotonic(), newest_in(requests)
+    local is_over_limit = requests:len() > settings.max_records or exceeds(SOFT_LIMIT)
+    local keys, i = {}, 1
+    for _, row in requests.index.applied_at:pairs() do
+        while samples[i] ~= nil and samples[i].applied_at < row.applied_at do
+            i = i + 1
+        end
+        if samples[i] == nil or row.applied_at >= newest or #keys >= SWEEP_ROWS then
+            break
+        end
+        local age = now - samples[i].seen_at
+        -- Seconds from the write to its deadline. Clamped, because older versions took the two times from different clocks.
+        local time_left = (tonumber(row.deadline) - tonumber(row.applied_at)) / 1000
+        time_left = math.max(0, math.min(time_left, LONGEST_DEADLINE))
+        if age < math.max(settings.ttl, time_left) and not (is_over_limit and age >= time_left + GRACE) then
+            break
+        end
+        table.insert(keys, key_of(row.id, row.bucket_id))
+    end
+    return keys
+end
+
+-- Takes a sample on every node, because any node can lead next. On the leader, also removes expired outcomes. Returns
+-- true if more may have expired.
+local function sweep(requests)
+    if requests == nil then
+        return false
+    end
+    take_sample()
+    local keys = leadership.may_write() and expired(requests) or {}
+    if #keys == 0 then
+        return false
+    end
+    box.begin()
+    triggers.skip_transaction()
+    for _, key in ipairs(keys) do
+        requests:delete(key)
+    end
+    leadership.commit(COMMIT_TIMEOUT)
+    return #keys == SWEEP_ROWS
+end
+
+-- Removes one batch, and returns when the next is due.
+function outcomes.sweep()
+    -- On every node: a new leader can receive the rest of a bucket.
+    outcomes.watch_moves()
+    local has_more = sweep(ownership.requests())
+    fiber.sleep((sweep(of_buckets()) or has_more) and BUSY_PAUSE or IDLE_PAUSE)
+end
+
+return outcomes

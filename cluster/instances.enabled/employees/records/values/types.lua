@@ -1,0 +1,338 @@
+-- The field types, by their names in Tarantool. A new one is an entry here, and one in src/records/field-types.ts for the gateway.
+--
+--   scalars             its names in GraphQL, which no space can have
+--   operators           the set of its groups of filter operators (read/conditions.lua)
+--   parse(value)        converts a value from the gateway or config.yaml; nil if it has another type
+--   has(value)          true if a stored value has the type
+--   less(a, b)          the order of an index; neither value is null
+--   key(value)          a table key that is the same for equal values
+--
+-- Optional:
+--
+--   text(value)         converts a value for the gateway
+--   shown_as_text(value)  names a part of a stored value that clients cannot tell from a string, or nil
+--   check(field, value) returns why a parsed value cannot be stored, or nil and the stored form; replaces the check of min and max
+--   forms(value)        all stored values that count as equal to it
+--   lacks(value)        why parse() has no result for a value that a newer Tarantool has, or nil
+--   nearest(value)      for such a value of an ordered type: the nearest one of this Tarantool, and true if that is smaller
+--   is_declarable(value)  false if config.yaml cannot have this value
+--   limits              if fields can declare min and max: {min, max: the defaults; check(limit): a problem or nil; convert(min, max)}
+--   verbatim            its variant for keys and existing spaces, which stores and compares values as they are given
+--   is_unordered        Tarantool has no index for it
+--   lowest              an index rejects keys below it
+--   alias, example      for messages: its name in other programs, and a value
+--   unavailable         why this Tarantool lacks the type
+--
+-- The gateway sends integers beyond 2^53 as text. Lua has integers beyond 10^14 as cdata, which is exact.
+local binary = require('records.values.binary')
+local decimal = require('decimal')
+local ffi = require('ffi')
+local json_types = require('records.values.json_types')
+local texts = require('records.values.texts')
+local utf8 = require('utf8')
+local uuid = require('uuid')
+local has_datetime, datetime = pcall(require, 'datetime')
+
+local types = {}
+
+local MAX_INT, MAX_SAFE = 2 ^ 31 - 1, 2 ^ 53 - 1
+-- Of a decimal before Tarantool 3.5. Longer ones are read and compared, but not written: an older node could not replicate them.
+local MAX_DIGITS = 38
+local UNORDERED = {equality = true, list = true}
+local ORDERED = {equality = true, list = true, range = true}
+
+local function less(a, b)
+    return a < b
+end
+
+local function is_text(value)
+    return type(value) == 'string' and utf8.len(value) ~= nil
+end
+
+local function is_wide_integer(value)
+    return ffi.istype('uint64_t', value) or ffi.istype('int64_t', value)
+end
+
+local function is_integer(value)
+    return type(value) == 'number' and value % 1 == 0 or is_wide_integer(value)
+end
+
+-- True if YAML has not rounded this number. The same as isExactNumber() in src/records/exact-number.ts.
+local function is_exact(value)
+    local number = type(value) ~= 'string' and tonumber(value) or math.huge
+    return math.abs(number) <= MAX_SAFE and (number == math.floor(number) or tonumber(('%.15g'):format(number)) == number)
+end
+
+local function check_whole(limit)
+    return limit ~= math.floor(limit) and 'must be whole numbers' or nil
+end
+
+local function check_natural(limit)
+    return (limit < 0 or check_whole(limit)) and 'must be whole numbers from 0 on' or nil
+end
+
+local function length_rule(min, max)
+    return ('must be %d%s characters long'):format(min, max == nil and ' or more' or max == min and '' or (' to %d'):format(max))
+end
+
+types.string = {
+    scalars = {'String'},
+    operators = {equality = true, list = true, range = true, text = true},
+    parse = function(value) return is_text(value) and value or nil end,
+    has = is_text,
+    less = less,
+    key = texts.normal,
+    check = function(field, given)
+        local text = texts.normal(given)
+        local length = utf8.len(text)
+        if text == '' and given ~= '' and field.min > 0 then
+            return 'must not be blank', nil
+        elseif length < field.min or length > field.max then
+            return length_rule(field.min, field.max), nil
+        end
+        local problem = texts.problem(text, field.is_multiline)
+        return problem, problem == nil and text or nil
+    end,
+    forms = function(value)
+        local forms, normal = texts.forms(value)
+        -- Version 0.3 did not trim texts.
+        table.insert(forms, normal .. ' ')
+        table.insert(forms, ' ' .. normal)
+        return forms
+    end,
+    limits = {min = 1, max = 200, check = check_natural},
+    alias = 'text',
+    example = 'a text in quotes',
+}
+
+types.string.verbatim = setmetatable({
+    key = tostring,
+    forms = false,
+    check = function(field, text)
+        local length, min, max = utf8.len(text), field.min or 0, field.max
+        if length < min or length > (max or length) then
+            return length_rule(min, max), nil
+        end
+        return nil, text
+    end,
+}, {__index = types.string})
+
+-- Accepts a double if it is whole and cannot have been rounded.
+local function parse_integer(value)
+    if type(value) == 'string' and value:match('^-?%d+$') then
+        value = tonumber64(value)
+    end
+    if type(value) == 'number' then
+        return value == math.floor(value) and math.abs(value) <= 2 ^ 53 and value or nil
+    end
+    return type(value) == 'cdata' and tonumber(value) ~= nil and value or nil
+end
+
+local function integer_key(value)
+    return type(value) == 'cdata' and tostring(value):match('^-?%d+') or ('%.17g'):format(value)
+end
+
+-- The gateway rounds integers beyond 2^53 in YAML, so such a limit stands for the whole range of the type.
+local function integer_limits(min, max)
+    return min and min >= -MAX_SAFE and min or nil, max and max <= MAX_SAFE and max or nil
+end
+
+types.unsigned = {
+    scalars = {'Int', 'BigInt', 'ID'},
+    operators = ORDERED,
+    parse = function(value)
+        value = parse_integer(value)
+        return value ~= nil and not (value < 0) and value or nil
+    end,
+    has = function(value) return is_integer(value) and value >= 0 end,
+    less = less,
+    key = integer_key,
+    is_declarable = is_exact,
+    limits = {min = 0, max = MAX_INT, check = check_natural, convert = integer_limits},
+    lowest = 0,
+}
+
+types.integer = {
+    scalars = {'Int', 'BigInt'},
+    operators = ORDERED,
+    parse = parse_integer,
+    has = is_integer,
+    -- LuaJIT converts a negative number to unsigned when it compares it with an unsigned one.
+    less = function(a, b)
+        if (a < 0) ~= (b < 0) then
+            return a < 0
+        end
+        return a < b
+    end,
+    key = integer_key,
+    is_declarable = is_exact,
+    limits = {min = -MAX_INT - 1, max = MAX_INT, check = check_whole, convert = integer_limits},
+    alias = 'int',
+}
+
+-- LuaJIT compares as integers if one value is cdata. A field of the type `number` can also hold decimals.
+local function to_double(value)
+    return tonumber(value) or tonumber(tostring(value))
+end
+
+types.number = {
+    scalars = {'Float'},
+    operators = ORDERED,
+    -- Returns cdata: Tarantool 2.6 encodes whole Lua numbers as integers, which a double field rejects, and 1e20 overflows.
+    parse = function(value)
+        value = type(value) ~= 'string' and tonumber(value) or nil
+        return value ~= nil and math.abs(value) < math.huge and ffi.cast('double', value) or nil
+    end,
+    has = function(value) return type(value) == 'number' or ffi.istype('double', value) or is_wide_integer(value) end,
+    -- NaN comes first.
+    less = function(a, b)
+        a, b = to_double(a), to_double(b)
+        return a < b or (a ~= a and b == b)
+    end,
+    key = tonumber,
+    limits = {},
+}
+
+-- Whole numbers stay integers, as other programs expect them.
+types.number.verbatim = setmetatable({
+    parse = function(value) return parse_integer(value) or types.number.parse(value) end,
+    key = function(value) return integer_key(is_wide_integer(value) and value or tonumber(value)) end,
+}, {__index = types.number})
+
+types.double = setmetatable({alias = 'float', verbatim = false}, {__index = types.number})
+
+types.boolean = {
+    scalars = {'Boolean'},
+    operators = UNORDERED,
+    parse = function(value) if type(value) == 'boolean' then return value end end,
+    has = function(value) return type(value) == 'boolean' end,
+    less = function(a, b) return not a and b end,
+    key = tostring,
+    alias = 'bool',
+}
+
+types.uuid = {
+    scalars = {'UUID'},
+    operators = UNORDERED,
+    parse = function(value) return type(value) == 'string' and uuid.fromstr(value) or nil end,
+    lacks = function(value)
+        return tostring(value):match('^%x+%-%x+%-%x+%-[EFef]%x+%-%x+$') and uuid.fromstr(value) == nil
+            and 'this Tarantool has no UUIDs whose fourth group begins with e or f' or nil
+    end,
+    has = function(value) return ffi.istype('struct tt_uuid', value) end,
+    less = function(a, b) return tostring(a) < tostring(b) end,
+    key = tostring,
+    text = tostring,
+    example = '6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234',
+}
+
+local function significant_digits(number)
+    return (number:gsub('[eE].*', ''):gsub('%D', ''):gsub('^0+', ''):gsub('0+$', ''))
+end
+
+-- Rounds a fraction to the 15 digits that a double guarantees: custom mutations send computed numbers.
+local function number_text(value)
+    if type(value) == 'cdata' then
+        return tostring(value):match('^-?%d+')
+    end
+    return type(value) == 'number' and (parse_integer(value) and '%.0f' or '%.15g'):format(value) or nil
+end
+
+local function decimal_text(value)
+    local text = type(value) == 'string' and texts.normal(value) or number_text(value)
+    local mantissa = text and text:gsub('[eE][+-]?%d+$', '') or ''
+    return (mantissa:match('^[+-]?%d+%.?%d*$') or mantissa:match('^[+-]?%.%d+$')) and text
+end
+
+-- Rejects a text that decimal.new() rounds. Only a text can have more than MAX_DIGITS.
+local function parse_decimal(value)
+    local text = decimal_text(value)
+    if text == nil then
+        return nil
+    end
+    local done, number = pcall(decimal.new, text)
+    local is_same = done and significant_digits(tostring(number)) == significant_digits(text)
+    return is_same and (type(value) == 'string' or decimal.precision(number) <= MAX_DIGITS) and number or nil
+end
+
+local function nearest_decimal(value)
+    local text = decimal_text(value)
+    local sign, done, number = text:match('^%-?'), pcall(decimal.new, text)
+    local nearest = done and tostring(number) or sign .. ('9'):rep(MAX_DIGITS)
+    local is_toward_zero = not done or significant_digits(text):startswith(significant_digits(nearest))
+    return nearest, is_toward_zero == (sign == '')
+end
+
+types.decimal = {
+    scalars = {'Decimal'},
+    operators = ORDERED,
+    parse = parse_decimal,
+    lacks = function(value)
+        return type(value) == 'string' and decimal_text(value) and parse_decimal(value) == nil
+            and ('this Tarantool has decimals of up to %d digits'):format(MAX_DIGITS) or nil
+    end,
+    nearest = nearest_decimal,
+    has = decimal.is_decimal,
+    less = less,
+    -- Adding zero turns -0 into 0, and 1E+2 into 100.
+    key = function(value) return tostring(decimal.trim(value + 0)) end,
+    text = tostring,
+    is_declarable = function(value)
+        local parsed = parse_decimal(value)
+        return parsed ~= nil and decimal.precision(parsed) <= MAX_DIGITS and (type(value) == 'string' or is_exact(value))
+    end,
+    limits = {
+        check = function(limit) return not is_exact(limit) and 'must have up to 15 digits' or nil end,
+        convert = function(min, max) return parse_decimal(min), parse_decimal(max) end,
+    },
+    example = '12.50',
+}
+
+-- The format of src/records/date-time.ts. Years beyond 9999 have a sign and six digits there, which datetime.parse() rejects.
+local TIME = '^([+-]?)0*(%d%d%d%d+)(%-%d%d%-%d%dT%d%d:%d%d:%d%d%.?%d*)([Z+-][%d:]*)$'
+
+types.datetime = {
+    scalars = {'DateTime'},
+    operators = ORDERED,
+    parse = function(value)
+        local sign, year, rest, zone = tostring(value):upper():match(TIME)
+        local is_zone = zone == 'Z' or (zone ~= nil and zone:match('^[+-]%d%d:%d%d$'))
+        if not is_zone or rest:match('%.%d%d%d%d%d%d%d%d%d%d') then
+            return nil
+        end
+        local done, time = pcall(datetime.parse, (sign == '-' and sign or '') .. year .. rest .. zone)
+        -- Without a zone, as datetime.new() makes it: other programs find a row in vinyl only by the same bytes.
+        return done and datetime.new({timestamp = time.epoch, nsec = time.nsec}) or nil
+    end,
+    has = has_datetime and datetime.is_datetime,
+    less = less,
+    key = function(value) return ('%.0f.%09d'):format(value.epoch, value.nsec) end,
+    -- Always in UTC.
+    text = function(value)
+        local text = datetime.new({timestamp = value.epoch, nsec = value.nsec}):format()
+        if text:match('^%d%d%d%d%-') then
+            return text
+        end
+        local sign, year, rest = text:match('^(%-?)(%d+)(.*)$')
+        return ('%s%06d%s'):format(sign == '' and '+' or sign, year, rest)
+    end,
+    example = '2026-01-31T12:00:00+01:00',
+    unavailable = not has_datetime and 'datetime needs Tarantool 2.10 or later' or nil,
+}
+
+types.varbinary = {
+    scalars = {'Base64'},
+    operators = UNORDERED,
+    parse = binary.from_base64,
+    has = binary.is,
+    less = types.uuid.less,
+    key = binary.to_base64,
+    text = binary.to_base64,
+    example = 'aGk=',
+}
+
+for name, field_type in pairs(json_types) do
+    types[name] = field_type
+end
+
+return types

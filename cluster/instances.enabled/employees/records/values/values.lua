@@ -1,0 +1,81 @@
+-- Checks values from the gateway or config.yaml against their declared fields.
+local values = {}
+
+local function type_problem(field)
+    return ('must be of type %s%s'):format(field.type_name, field.type.example and (', such as "%s"'):format(field.type.example) or '')
+end
+
+-- Returns why a field cannot have this value, or nil; and the value as it is stored.
+function values.check(field, value)
+    if value == nil then
+        -- A missing key is generated, or the write is rejected (write/new_rows.lua).
+        return not (field.is_nullable or field.is_key) and 'must not be null' or nil, nil
+    end
+    local parsed = field.type.parse(value)
+    if parsed == nil then
+        return type_problem(field), nil
+    elseif field.values ~= nil and not field.has_value[value] then
+        return 'must be one of ' .. table.concat(field.values, ', '), nil
+    elseif field.type.check ~= nil then
+        return field.type.check(field, parsed)
+    end
+    local min, max = field.min, field.max
+    if (min ~= nil and field.type.less(parsed, min)) or (max ~= nil and field.type.less(max, parsed)) then
+        return 'is outside its limits', nil
+    end
+    return nil, parsed
+end
+
+-- Why only this Tarantool cannot have a value from the gateway, or nil.
+function values.lack(field, value)
+    return field.type.lacks and field.type.lacks(value)
+end
+
+-- Like check(), for a value in config.yaml.
+function values.check_declared(field, value)
+    if value == nil and field.is_key and not field.is_serial then
+        return 'must not be null', nil
+    elseif value ~= nil and field.type.is_declarable ~= nil and not field.type.is_declarable(value) then
+        return type_problem(field), nil
+    end
+    return values.check(field, value)
+end
+
+-- Returns the row to store, and the problems of its values by field number.
+function values.parse_row(fields, given, check)
+    check = check or values.check
+    local row, problems = {}, {}
+    for number, field in ipairs(fields) do
+        local stored = field.default
+        if given[number] ~= nil or stored == nil then
+            problems[number], stored = check(field, given[number])
+        end
+        row[number] = stored == nil and box.NULL or stored
+    end
+    return row, problems
+end
+
+-- A value of a tuple as a part of a key. Tarantool 2.6 decodes these two types to values that their indexes refuse.
+function values.for_index(field, value)
+    if field.type_name == 'varbinary' then
+        return field.type.parse(field.type.text(value))
+    end
+    return field.type_name == 'double' and field.type.parse(value) or value
+end
+
+-- A text that is the same for rows with equal values in these fields; nil if a value is null or has another type.
+function values.key_of(fields, row)
+    local text
+    for _, field in ipairs(fields) do
+        local value = row[field.number]
+        if value == nil or not field.type.has(value) then
+            return nil
+        end
+        local key = field.type.key(value)
+        key = type(key) == 'number' and ('%.17g'):format(key) or key
+        text = #fields == 1 and key or (text and text .. ':' or '') .. key:gsub('[%%:]', {['%'] = '%25', [':'] = '%3A'})
+    end
+    return text
+end
+
+return values

@@ -1,0 +1,105 @@
+-- Converts rows, ids and keys for the gateway, and back. Values of types that its MessagePack decoder lacks are text.
+-- An id is the value of the key field, or the list of the values of a composite key.
+local binary = require('records.values.binary')
+local types = require('records.values.types')
+local validation = require('records.values.validation')
+
+local wire = {}
+
+-- Stands for a value of another type, if that cannot be sent or would be misread.
+local MISFIT = setmetatable({}, {__serialize = 'map'})
+
+local function convert(field_type, value)
+    if value == nil then
+        return box.NULL
+    elseif field_type.text ~= nil then
+        return field_type.has(value) and field_type.text(value) or MISFIT
+    elseif types.string.has(value) or types.number.has(value) or type(value) == 'boolean' then
+        return value
+    end
+    return MISFIT
+end
+
+-- The values of these fields in a row.
+function wire.key(fields, row)
+    local converted = {}
+    for i, field in ipairs(fields) do
+        converted[i] = convert(field.type, row[field.number])
+    end
+    return converted
+end
+
+-- Converts a list of values, which it can change. Sends only the declared fields of an existing space.
+function wire.row(space, values)
+    if space.is_existing then
+        return wire.key(space.fields, values)
+    end
+    for number, field_type in pairs(space.text_types) do
+        values[number] = values[number] ~= nil and convert(field_type, values[number]) or values[number]
+    end
+    if space.bucket_number ~= nil and #values >= space.bucket_number then
+        table.remove(values, space.bucket_number)
+    end
+    return values
+end
+
+-- Returns the values of a new row by field number: the gateway does not know the hidden field of catalog/bucket_field.lua.
+function wire.parse_row(space, given)
+    if space.bucket_number == nil or space.is_existing or type(given) ~= 'table' or #given < space.bucket_number then
+        return given
+    end
+    local values = table.copy(given)
+    table.insert(values, space.bucket_number, box.NULL)
+    return values
+end
+
+function wire.rows(space, tuples)
+    if space.is_sent_as_stored then
+        return tuples
+    end
+    -- Cutting a field out of a tuple takes a fifth of the time of decoding it.
+    local only_hides_bucket, converted = not space.is_existing and next(space.text_types) == nil, {}
+    for i, tuple in ipairs(tuples) do
+        converted[i] = only_hides_bucket and tuple:transform(space.bucket_number, 1) or wire.row(space, tuple:totable())
+    end
+    return converted
+end
+
+function wire.id(fields, row)
+    local key = wire.key(fields, row)
+    return #key > 1 and key or key[1]
+end
+
+-- Returns the key for the primary index, or nil if no row can have this id; then also the field and the value that do not fit.
+function wire.parse_id(space, id)
+    local given, key = #space.key > 1 and id or {id}, {}
+    if type(given) ~= 'table' or #given ~= #space.key then
+        return nil
+    end
+    for i, field in ipairs(space.key) do
+        key[i] = field.type.parse(given[i])
+        if key[i] == nil then
+            return nil, field, given[i]
+        end
+    end
+    return binary.pack(key)
+end
+
+-- The inverse of wire.key(). A value of another type stays as it is: the index can have it.
+function wire.parse_key(fields, given)
+    if given == nil then
+        return nil
+    elseif #given ~= #fields then
+        validation.refuse('a key of %d values in this order', #given)
+    end
+    local key = {}
+    for i, field in ipairs(fields) do
+        if type(given[i]) == 'table' or field.type.lacks and field.type.lacks(given[i]) then
+            validation.lack(('a list cannot continue after a row whose %s is no %s'):format(field.name, field.type_name))
+        end
+        key[i] = given[i] ~= nil and field.type.parse(given[i]) or given[i]
+    end
+    return key
+end
+
+return wire

@@ -1,0 +1,134 @@
+-- Checks unique keys and references before a row is written: a failed insert would take an id from the sequence of the
+-- space. Values that an update keeps are not checked: a row that is older than a constraint must stay editable.
+--
+-- A transaction cannot read both memtx and vinyl, so references between them are checked before it.
+local binary = require('records.values.binary')
+local buckets = require('records.catalog.buckets')
+local indexes = require('records.catalog.indexes')
+local needs = require('records.catalog.needs')
+local rejections = require('records.write.rejections')
+local spaces = require('records.catalog.spaces')
+local time_hints = require('records.catalog.time_hints')
+local validation = require('records.values.validation')
+local values = require('records.values.values')
+local wire = require('records.values.wire')
+
+local constraints = {}
+
+local function is_new(fields, row, previous)
+    local key = values.key_of(fields, row)
+    return key ~= nil and (previous == nil or values.key_of(fields, previous) ~= key)
+end
+
+-- The keys under which an index can have the values of a row. Texts are looked up in each of their forms, all in the same one.
+local function keys_of(fields, row)
+    local forms, count, keys = {}, 1, {}
+    for i, field in ipairs(fields) do
+        local value = values.for_index(field, row[field.number])
+        forms[i] = field.type.forms and field.type.forms(value) or {value}
+        count = math.max(count, #forms[i])
+    end
+    for form = 1, count do
+        local key = {}
+        for i = 1, #fields do
+            key[i] = forms[i][form] or forms[i][1]
+        end
+        keys[form] = binary.pack(key)
+    end
+    return keys
+end
+
+-- Empty if the key has a null, which equals nothing, or is invalid, which the write reports.
+local function extracted_keys(definition, row)
+    local is_valid, key = pcall(definition.extract_key, definition, binary.pack(row))
+    for i = 1, is_valid and #key or 0 do
+        is_valid = is_valid and key[i] ~= nil
+    end
+    return is_valid and {key} or {}
+end
+
+local function find_duplicate(space, unique, row, previous)
+    local keys = unique.definition and extracted_keys(unique.definition, row)
+        or is_new(unique.fields, row, previous) and keys_of(unique.fields, row) or {}
+    for _, key in ipairs(keys) do
+        for _, other in ipairs(unique.handle:select(key, {iterator = indexes.equal_of(unique.handle), limit = 2})) do
+            if previous == nil or space.key_definition:compare(other, previous) ~= 0 then
+                return other
+            end
+        end
+    end
+    return nil
+end
+
+local function has_target(field, row)
+    return indexes.get(field.references, binary.pack({values.for_index(field, row[field.number])})) ~= nil
+end
+
+-- Before the transaction: returns {field -> whether its target exists} for the references to the other engine, or nil.
+function constraints.look_ahead(space, row)
+    local known
+    for _, field in ipairs(space.fields) do
+        -- Other shards can lack a space of the home shard.
+        local is_given = field.references ~= nil and row[field.number] ~= nil and (buckets.is_home() or box.space[field.references] ~= nil)
+        if is_given and spaces.find(field.references).is_vinyl ~= space.is_vinyl then
+            known = known or {}
+            known[field] = has_target(field, row)
+        end
+    end
+    return known
+end
+
+local function is_dangling(space, field, row, known)
+    if known ~= nil and known[field] ~= nil then
+        return not known[field]
+    end
+    -- A row may refer to itself.
+    return not has_target(field, row) and (field.references ~= space.name or values.key_of({field}, row) ~= values.key_of(space.key, row))
+end
+
+-- Returns one rejection for all duplicates and dangling references, or nil. `previous` is nil for a new row.
+function constraints.check(space, row, previous, known)
+    local obstacle = time_hints.obstacle(space, row)
+    local rejection = obstacle and rejections.invalid(obstacle)
+    for _, unique in ipairs(space.unique_keys) do
+        local other = find_duplicate(space, unique, row, previous)
+        if other ~= nil then
+            rejection = rejections.join(rejection, rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other), field = unique.name}))
+        end
+    end
+    for _, field in ipairs(space.fields) do
+        if field.references ~= nil and is_new({field}, row, previous) and is_dangling(space, field, row, known) then
+            local missing = rejections.of_row(spaces.declared[field.references], '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
+            rejection = rejections.join(rejection, missing)
+        end
+    end
+    return rejection
+end
+
+-- Up to two rows that refer to a key. Skips the rows of buckets that arrive or have left: another shard answers for them.
+local function referring_rows(referrer, key)
+    local space = buckets.is_on() and #buckets.readable().strays > 0 and spaces.find(referrer.space.name)
+    local options = {iterator = indexes.equal_of(referrer.handle), limit = 2}
+    if not space or space.sharding_key == nil then
+        return referrer.handle:select(key, options)
+    end
+    local has = buckets.readable().has
+    return referrer.handle:pairs(key, options.iterator):filter(function(row) return has[buckets.of_row(space, row)] end):take(2):totable()
+end
+
+-- True if another row in vinyl, or else in memtx, refers to this key. Refuses the request if an index for that is missing.
+function constraints.is_referenced(space, key, in_vinyl)
+    for _, referrer in ipairs(space.referrers) do
+        if referrer.handle == nil then
+            validation.lack(('removing a row of %s %s'):format(space.name, needs.index(referrer.space, {referrer.field})))
+        end
+        for _, row in ipairs((referrer.space.engine == 'vinyl') == in_vinyl and referring_rows(referrer, key) or {}) do
+            if referrer.space.name ~= space.name or space.key_definition:compare_with_key(row, key) ~= 0 then
+                return true
+            end
+        end
+    end
+    return false
+end
+
+return constraints

@@ -1,0 +1,154 @@
+-- Generates ids. An id is never reused, even after its row is removed, `singular` is changed, or the leader changes.
+--
+-- `_schema` has an entry for each space. It holds the name of the sequence, because `singular` can change, and the ids
+-- of removed rows that the sequence has not reached yet (clients can choose ids). Version 0.3.0 names the sequence
+-- after `singular`, and its nodes can lead during an upgrade, so an existing sequence keeps that name.
+local leadership = require('replicaset.leadership')
+local ownership = require('records.catalog.ownership')
+local spaces = require('records.catalog.spaces')
+
+local ids = {}
+
+local MAX_ID = 2 ^ 53 - 1
+-- No sequence counts this far. Higher ids, chosen by clients, never advance a sequence: too few ids would remain.
+local UNREACHABLE = 2 ^ 52
+-- After this many ids that are in use, the sequence skips past the highest id.
+local MAX_TRIES = 100
+-- Removed ids that an entry can hold. With more, the sequence skips past them.
+local MAX_REMOVED = 100
+-- Seconds.
+local COMMIT_TIMEOUT = 5
+
+local function entry_of(space)
+    return box.space._schema:get(space.name .. '_sequence')
+end
+
+-- Converts to Lua numbers: Tarantool decodes integers above 10^14 as cdata.
+local function removed_ids(space)
+    local removed = {}
+    for i, id in ipairs((entry_of(space) or {})[3] or {}) do
+        removed[i] = tonumber(id)
+    end
+    return removed
+end
+
+local function store_entry(space, name, removed)
+    box.space._schema:replace({space.name .. '_sequence', name, removed})
+end
+
+-- Nil if the space has no sequence yet.
+local function sequence_name(space)
+    local found = entry_of(space)
+    return found ~= nil and found[2] or ownership.sequence_of(space)
+end
+
+-- Raises a retryable error if there is no sequence yet: a new leader creates it within milliseconds.
+local function sequence_of(space)
+    local name = sequence_name(space)
+    return name and box.sequence[name] or box.error(box.error.TRANSACTION_CONFLICT)
+end
+
+-- Compares with the stored value. The value in memory also counts rolled back transactions, and is lost with this node.
+local function has_reached(sequence, id)
+    local stored = box.space._sequence_data:get(sequence.id)
+    return stored ~= nil and stored.value >= id
+end
+
+-- Advances the sequence to `id` or further. Must run in a transaction.
+local function advance_to(sequence, id)
+    if not has_reached(sequence, id) then
+        local has_started, current = pcall(sequence.current, sequence)
+        sequence:set(has_started and current > id and current or id)
+    end
+end
+
+local function last_id(space)
+    local row = box.space[space.name].index[0]:select({UNREACHABLE}, {iterator = 'LT', limit = 1})[1]
+    return row and tonumber(row[1]) or 0
+end
+
+-- The highest value of the sequences that belong to no space. Version 0.3.0 leaves one behind when `singular` is
+-- changed.
+local function last_abandoned_id()
+    local used, last = {}, 0
+    for _, space in pairs(spaces.declared) do
+        used[sequence_name(space) or ''] = true
+    end
+    for _, row in box.space._schema:pairs() do
+        if row[1]:match('_sequence$') then
+            used[row[2]] = true
+        end
+    end
+    for _, sequence in box.space._sequence:pairs() do
+        local stored = box.space._sequence_data:get(sequence.id)
+        if stored ~= nil and ownership.is_own_sequence(sequence) and not used[sequence.name] then
+            last = math.max(last, tonumber(stored.value))
+        end
+    end
+    return last
+end
+
+-- Creates the sequence of a space, on the leader. If the space existed before, the sequence starts after its highest id.
+function ids.ensure(space, is_new)
+    if entry_of(space) ~= nil then
+        return
+    end
+    local name = sequence_name(space)
+    local last = is_new and 0 or math.max(last_id(space), name and 0 or last_abandoned_id())
+    name = name or (box.sequence[space.singular .. '_ids'] and 'records.' or '') .. space.singular .. '_ids'
+    -- `start` is needed because clients can write before the transaction below.
+    local sequence = box.schema.sequence.create(name, {start = last + 1, max = MAX_ID, if_not_exists = true})
+    box.begin()
+    if last > 0 then
+        advance_to(sequence, last)
+    end
+    store_entry(space, name, {})
+    leadership.commit(COMMIT_TIMEOUT)
+end
+
+-- Returns an id for a new row, or nil if there is none. Skips those that clients have chosen.
+function ids.next(space)
+    local sequence, rows = sequence_of(space), box.space[space.name]
+    local removed, id = removed_ids(space), nil
+    local function is_free()
+        for _, other in ipairs(removed) do
+            if other == id then
+                return false
+            end
+        end
+        return rows:get(id) == nil
+    end
+    for _ = 1, MAX_TRIES do
+        id = sequence:next()
+        if is_free() then
+            return id
+        end
+    end
+    id = math.max(tonumber(id), last_id(space), unpack(removed)) + 1
+    if id > MAX_ID then
+        return nil
+    end
+    sequence:set(id)
+    return id
+end
+
+-- Keeps the id of a removed row from being generated. Must run in the transaction that removes the row.
+function ids.retire(space, id)
+    local sequence = sequence_of(space)
+    if id >= UNREACHABLE or has_reached(sequence, id) then
+        return
+    end
+    local removed = {tonumber(id)}
+    for _, other in ipairs(removed_ids(space)) do
+        if not has_reached(sequence, other) then
+            table.insert(removed, other)
+        end
+    end
+    if #removed > MAX_REMOVED then
+        advance_to(sequence, math.max(unpack(removed)))
+        removed = {}
+    end
+    store_entry(space, sequence_name(space), removed)
+end
+
+return ids

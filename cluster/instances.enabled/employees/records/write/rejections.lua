@@ -1,0 +1,76 @@
+-- The replies to writes that a rule refuses: a declared one, or a format, index, constraint or trigger of the space.
+local utf8 = require('utf8')
+
+local rejections = {}
+
+-- Characters.
+local MAX_MESSAGE_LENGTH = 400
+-- In one reply: `maxInputErrors` of the gateway.
+local MAX_REJECTIONS = 100
+-- The codes of errors that say nothing about the row, or for which write/write.lua has a reply.
+local IS_PASSED_ON = {}
+for name in ([[
+    READONLY WAL_IO TIMEOUT MEMORY_ISSUE TRANSACTION_CONFLICT TRANSACTION_TIMEOUT CASCADE_ROLLBACK TXN_ROLLBACK VY_QUOTA_TIMEOUT
+    UNCOMMITTED_FOREIGN_SYNC_TXNS SYNC_QUEUE_UNCLAIMED SYNC_QUEUE_FOREIGN MEMTX_MAX_TUPLE_SIZE VINYL_MAX_TUPLE_SIZE
+]]):gmatch('%S+') do
+    IS_PASSED_ON[box.error[name] or name] = true
+end
+-- A trigger raises one of the last two.
+local REFUSING_TYPES = {ClientError = true, CustomError = true, LuajitError = true}
+
+-- Returns a rejection with a code such as EMPLOYEE_EXISTS, for the space `employees`.
+function rejections.of_row(space, suffix, details)
+    details.status, details.code = 'rejected', space.singular:upper() .. suffix
+    return details
+end
+
+function rejections.invalid(message)
+    message = utf8.len(message) and utf8.sub(message, 1, MAX_MESSAGE_LENGTH) or 'the space has refused the write'
+    return {status = 'rejected', code = 'INVALID_WRITE', message = message}
+end
+
+-- Returns the first rejection, with the second and its `others` added to its own `others`. Each can be nil. `place` is
+-- that of the second one's row in the request, from 0.
+function rejections.join(first, second, place)
+    if second == nil then
+        return first
+    end
+    local added = {second, unpack(second.others or {})}
+    second.others = nil
+    for _, each in ipairs(added) do
+        each.place = place
+        if first == nil then
+            first = each
+        elseif #(first.others or {}) < MAX_REJECTIONS - 1 then
+            first.others = first.others or {}
+            table.insert(first.others, {code = each.code, field = each.field, message = each.message, place = place})
+        end
+    end
+    return first
+end
+
+local function of_error(space, err, id)
+    if type(err) ~= 'cdata' or not REFUSING_TYPES[err.base_type] or IS_PASSED_ON[err.code] then
+        error(err, 0)
+    elseif err.code == box.error.TUPLE_FOUND then
+        -- Without Tarantool's message, which has both rows.
+        return rejections.of_row(space, '_EXISTS', {})
+    elseif err.code ~= nil and err.code == box.error.FOREIGN_KEY_INTEGRITY then
+        return rejections.of_row(space, '_IN_USE', {id = id})
+    end
+    -- Without the file and the line of a trigger.
+    return rejections.invalid((err.message:gsub('^.-%.lua:%d+: ', ''):gsub('^%[string .-%]:%d+: ', ''):gsub('^eval:%d+: ', '')))
+end
+
+-- Calls change(space, write), which returns a row, or nil and a rejection. Makes a rejection of a refusal by the space.
+function rejections.catch(change, space, write)
+    local done, row, rejection = pcall(change, space, write)
+    if not done then
+        return nil, of_error(space, row, write.id)
+    elseif row == nil then
+        return nil, rejection or rejections.invalid(('a trigger of %s has skipped the write'):format(space.name))
+    end
+    return row, nil
+end
+
+return rejections

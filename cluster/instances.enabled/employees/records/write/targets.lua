@@ -1,0 +1,102 @@
+-- The rows of a write, as write/steps.lua lists them: {space, row, known} of a new row, {space, key, changes, known}
+-- of an update, {space, key} of a removal. A gateway sends one finding for each, about the rows of all shards:
+-- {bucket, missing, is_referenced}, as src/records/sharded/findings.ts describes it.
+local buckets = require('records.catalog.buckets')
+local indexes = require('records.catalog.indexes')
+local spaces = require('records.catalog.spaces')
+local uuid = require('uuid')
+local validation = require('records.values.validation')
+
+local targets = {}
+
+-- Nil if a value of the sharding key is missing.
+local function bucket_of(space, row)
+    if space.sharding_key == nil then
+        return buckets.HOME
+    end
+    for _, field in ipairs(space.sharding_key) do
+        if row[field.number] == nil then
+            return nil
+        end
+    end
+    return buckets.of_row(space, row)
+end
+
+local function bucket_of_key(space, key)
+    local row = {}
+    for i, field in ipairs(space.key) do
+        row[field.number] = key[i]
+    end
+    return bucket_of(space, row)
+end
+
+-- The bucket that follows from the request. Nil if the id is generated, or lacks the sharding key.
+function targets.given_bucket(target)
+    if target.row ~= nil then
+        return bucket_of(target.space, target.row)
+    end
+    return bucket_of_key(target.space, target.key)
+end
+
+-- Nil if any bucket will do: the id is generated, or no row has it.
+function targets.locate(target, finding)
+    local space, bucket = target.space, targets.given_bucket(target)
+    if bucket ~= nil or target.row ~= nil then
+        return bucket
+    end
+    local row = finding.bucket == nil and indexes.get(space.name, target.key)
+    return row and buckets.of_row(space, row) or finding.bucket
+end
+
+-- True if the write depends on rows that other shards can have.
+function targets.involves_shards(target)
+    local space, values = target.space, target.row or target.changes
+    for _, field in ipairs(values and space.fields or {}) do
+        if field.references ~= nil and values[field.number] ~= nil and spaces.declared[field.references].sharding_key ~= nil then
+            return true
+        end
+    end
+    for _, referrer in ipairs(values == nil and space.referrers or {}) do
+        if (spaces.declared[referrer.space.name] or {}).sharding_key ~= nil then
+            return true
+        end
+    end
+    return space.sharding_key ~= nil
+end
+
+-- The transaction checks a reference to a row of this shard, as without sharding. For the others, the finding decides.
+local function settle_references(target, finding, hold)
+    local values, is_missing = target.row or target.changes, validation.set(finding.missing)
+    for _, field in ipairs(target.space.fields) do
+        if field.references ~= nil and values[field.number] ~= nil then
+            local bucket = bucket_of_key(spaces.declared[field.references], {values[field.number]})
+            -- A missing row whose bucket is not known can be one that the same write adds.
+            local is_local = bucket == nil and is_missing[field.name] or bucket ~= nil and hold(bucket)
+            if not is_local then
+                target.known[field] = not is_missing[field.name]
+            end
+        end
+    end
+end
+
+-- Ends, because the write holds a bucket already.
+local function draw_uuid(space, row, hold)
+    repeat
+        row[space.key[1].number] = uuid.new()
+    until hold(buckets.of_row(space, row))
+end
+
+-- Completes a target for the transaction. `hold(bucket)` is true if the bucket stays here until the write has ended.
+function targets.prepare(target, finding, hold)
+    local space, row = target.space, target.row
+    if row ~= nil and not space.has_serial_ids and bucket_of(space, row) == nil then
+        draw_uuid(space, row, hold)
+    end
+    if finding.missing ~= nil and (row or target.changes) then
+        settle_references(target, finding, hold)
+    end
+    target.is_taken = row ~= nil and finding.bucket ~= nil and not hold(finding.bucket)
+    target.is_referenced = target.is_referenced or finding.is_referenced
+end
+
+return targets

@@ -1,0 +1,147 @@
+-- Exactly-once writes to vinyl spaces. No transaction spans two engines, so the first one stores the outcome with the rows, in a
+-- journal in vinyl, and a second one copies it to the other outcomes (storage/outcomes.lua). If the leader fails in between,
+-- a retry or the sweeper of the next one finds the entry. An entry is {request id, fingerprint, reply, seconds to the deadline}.
+-- Writes with a bucket have a journal of their own, whose entries end in the bucket and move with it.
+local buckets = require('records.catalog.buckets')
+local clock = require('clock')
+local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
+local leadership = require('replicaset.leadership')
+local msgpack = require('msgpack')
+local outcomes = require('records.storage.outcomes')
+local space_schema = require('records.schema.space_schema')
+local write_spaces = require('records.storage.internal_spaces')
+
+local vinyl_writes = {}
+
+local JOURNAL = 'records.vinyl_requests'
+local SWEEP_ROWS = 100
+-- Seconds.
+local IDLE_PAUSE, COMMIT_TIMEOUT = 1, 1
+
+-- The ids of the requests in progress. Vinyl yields, so a second attempt could pass the checks of the first.
+local is_running = {}
+
+-- Creates the journal if a declared space needs it. Idempotent.
+function vinyl_writes.ensure(declared)
+    for name, space in pairs(declared) do
+        if box.space[name] ~= nil and box.space[name].engine == 'vinyl' and not space.is_read_only then
+            space_schema.create(JOURNAL, {engine = 'vinyl'}):create_index('id', {parts = {{1, 'string'}}, if_not_exists = true})
+            if buckets.is_on() then
+                write_spaces.create(write_spaces.JOURNAL)
+            end
+            return
+        end
+    end
+end
+
+local function find_journal(name)
+    local journal = box.space[name]
+    return journal and journal.index[0] and journal
+end
+
+local function key_of(id, bucket)
+    return bucket and {bucket, id} or id
+end
+
+-- Returns when a majority has the outcome of an entry.
+local function copy(entry, timeout)
+    local write, reply, time_left = {id = entry[1], fingerprint = entry[2], bucket = entry[5]}, entry[3], entry[4]
+    if outcomes.find(write.id, write.bucket) == nil then
+        reply.applied_at = outcomes.next_applied_at()
+        box.begin()
+        outcomes.reserve(write, reply.applied_at, time_left)
+        outcomes.store(write, reply)
+        leadership.commit(timeout)
+    end
+end
+
+-- Returns the entry. That of a rejection needs no journal, because no row has changed.
+local function commit_rows(journal, write)
+    box.begin()
+    local reply = write.apply()
+    if reply.status == 'ok' and #msgpack.encode(reply.rows) > outcomes.MAX_BYTES then
+        reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES}
+    end
+    local entry = {write.id, write.fingerprint, reply, write.time_left, write.bucket}
+    if reply.status ~= 'ok' then
+        box.rollback()
+        return entry
+    end
+    journal:insert(entry)
+    write.stage = 'commit'
+    leadership.commit(write.time_left)
+    return entry
+end
+
+local function run(write)
+    -- Retryable: the leader is about to create it.
+    local journal = find_journal(write.bucket and write_spaces.JOURNAL or JOURNAL) or box.error(box.error.TRANSACTION_CONFLICT)
+    -- In this order, because the sweeper moves entries from the journal to the outcomes.
+    local entry = journal:get(key_of(write.id, write.bucket)) or write.bucket and box.space[JOURNAL]:get(write.id)
+    if outcomes.find(write.id, write.bucket) ~= nil then
+        return
+    elseif entry == nil and outcomes.is_full() then
+        error(outcomes.NO_ROOM, 0)
+    end
+    entry = entry or commit_rows(journal, write)
+    write.stage = 'outcome'
+    copy(entry, write.time_left)
+end
+
+-- Applies a write unless an earlier attempt has. Returns nil when its outcome is stored; else the stage that has failed
+-- ('request', 'row', 'commit' or 'outcome') and the error.
+function vinyl_writes.apply(write)
+    local id = write.id
+    if is_running[id] then
+        return 'request', 'An earlier attempt at this request is not confirmed yet'
+    end
+    write.time_left, write.stage = math.max(0, write.expires_at - clock.monotonic()), 'row'
+    is_running[id] = true
+    local done, err = pcall(run, write)
+    is_running[id] = nil
+    if not done then
+        box.rollback()
+        return write.stage, err
+    end
+    return nil
+end
+
+-- Returns true if the journal may have more entries. Adds the buckets that it holds to the list `held`: a bucket that moved
+-- meanwhile could arrive with neither the entry nor the outcome.
+local function sweep(name, held)
+    local journal, keys = find_journal(name), {}
+    for _, entry in ipairs(journal and leadership.may_write() and journal:select({}, {limit = SWEEP_ROWS}) or {}) do
+        local id, bucket = entry[1], entry[5]
+        if not is_running[id] and (bucket == nil or buckets.hold(bucket)) then
+            held[#held + 1] = bucket
+            copy(entry, COMMIT_TIMEOUT)
+            table.insert(keys, key_of(id, bucket))
+        end
+    end
+    if #keys > 0 then
+        box.begin()
+        for _, key in ipairs(keys) do
+            journal:delete(key)
+        end
+        leadership.commit(COMMIT_TIMEOUT)
+    end
+    return #keys > SWEEP_ROWS / 2
+end
+
+local function sweep_all(held)
+    local has_more = sweep(JOURNAL, held)
+    return buckets.is_on() and sweep(write_spaces.JOURNAL, held) or has_more
+end
+
+-- Removes one batch, and returns when the next is due.
+function vinyl_writes.sweep()
+    local held = {}
+    local done, has_more = fibers.attempt(sweep_all, held)
+    for _, bucket in ipairs(held) do
+        buckets.release(bucket)
+    end
+    fiber.sleep(done and has_more and 0 or IDLE_PAUSE)
+end
+
+return vinyl_writes

@@ -1,0 +1,255 @@
+-- records.write: one call is one synchronous transaction, which stores the change, the request id and the reply. A
+-- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
+-- finished request therefore changes nothing.
+local buckets = require('records.catalog.buckets')
+local clock = require('clock')
+local digest = require('digest')
+local fiber = require('fiber')
+local json = require('json')
+local leadership = require('replicaset.leadership')
+local operations = require('records.write.steps')
+local outcomes = require('records.storage.outcomes')
+local ownership = require('records.catalog.ownership')
+local placement = require('records.write.placement')
+local readiness = require('replicaset.readiness')
+local recorder = require('records.changes.recorder')
+local spaces = require('records.catalog.spaces')
+local validation = require('records.values.validation')
+local vinyl_writes = require('records.write.vinyl_writes')
+
+-- errcode.h
+local TUPLE_FOUND, MAX_TUPLE_SIZE, VINYL_MAX_TUPLE_SIZE = 3, 110, 139
+local OPTIONS = validation.set({'expires_at'})
+-- Every key except `request_id`, `deadline` and those of sharding must be part of the fingerprint.
+local REQUEST = validation.set({
+    'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings',
+})
+-- Bytes.
+local MAX_KEY_BYTES = 128
+-- Seconds.
+local PENDING_PAUSE = 0.001
+-- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
+local MANY_ROWS = 20
+
+local function parse(request, options, targets)
+    validation.check_keys(request, REQUEST, 'a write')
+    validation.check_keys(options, OPTIONS, 'the options of a write')
+    if readiness.problem() then
+        validation.lack(readiness.problem())
+    elseif request.bucket ~= nil and targets == nil then
+        validation.explain('The config.yaml of this node has no sharding')
+    end
+    return operations.parse(request, targets)
+end
+
+local function not_applied(code, message)
+    return {status = 'not_applied', code = code, message = message}
+end
+
+local function unconfirmed(message)
+    return {status = 'unknown', code = 'QUORUM_UNCONFIRMED', message = message}
+end
+
+-- A hash that is equal for retries of one request. Encodes only lists, because map keys have no fixed order. Required fields
+-- are positional, optional ones are named if given: adding a field changes no fingerprint, and version 0.2 computes the same.
+local function fingerprint_of(request)
+    local args = request.arguments
+    local parts = {request.operation, args.rows or box.NULL, args.id or box.NULL}
+    local optional = {}
+    local space = spaces.find(request.space)
+    for _, values in ipairs(space and {args.changes or {}, args.expected or {}} or {}) do
+        for _, field in ipairs(space.fields) do
+            local value = values[field.name]
+            if not field.is_key and not field.is_nullable and field.default == nil then
+                table.insert(parts, value == nil and box.NULL or value)
+            elseif type(value) ~= 'nil' then
+                table.insert(optional, {field.name, value, values == args.expected})
+            end
+        end
+    end
+    if #optional > 0 then
+        table.insert(parts, optional)
+    end
+    -- If the gateway computed the arguments, they can differ in a retry. `identity` stands for the client's own input.
+    if request.identity ~= nil then
+        parts = {request.operation, request.identity}
+    elseif args.writes ~= nil then
+        local writes = {}
+        for i, write in ipairs(args.writes) do
+            writes[i] = {write.space, fingerprint_of(write)}
+        end
+        table.insert(parts, writes)
+    elseif args.items ~= nil then
+        for _, item in ipairs(args.items) do
+            table.insert(parts, fingerprint_of({space = request.space, operation = request.operation, arguments = item}))
+        end
+    end
+    -- Version 0.2 had one space, and did not name it.
+    if request.space ~= nil and request.space ~= spaces.FIRST then
+        table.insert(parts, {'space', request.space})
+    end
+    -- Only this user can retry the write. Others get IDEMPOTENCY_KEY_REUSED, so they cannot guess what it contained.
+    if request.repeatable_by ~= nil then
+        table.insert(parts, request.repeatable_by)
+    end
+    return digest.base64_encode(digest.sha1(json.encode(parts)), {nowrap = true})
+end
+
+-- Errors after which nothing was applied, by their numbers in errcode.h. The write can be retried, also on another node.
+local NOT_APPLIED = {
+    [7] = 'READ_ONLY',    -- READONLY
+    [40] = 'TRY_AGAIN',   -- WAL_IO
+    [97] = 'TRY_AGAIN',   -- TRANSACTION_CONFLICT
+    [134] = 'TRY_AGAIN',  -- CASCADE_ROLLBACK
+    [214] = 'READ_ONLY',  -- UNCOMMITTED_FOREIGN_SYNC_TXNS
+    [225] = 'TRY_AGAIN',  -- TXN_ROLLBACK
+    [227] = 'READ_ONLY',  -- SYNC_QUEUE_UNCLAIMED
+    [228] = 'READ_ONLY',  -- SYNC_QUEUE_FOREIGN
+}
+
+-- Returns the reply for a failed transaction, and true to retry it on this node. `stage` is 'request', 'row' or 'commit'.
+local function reply_to_error(err, stage)
+    local code, kind
+    if type(err) == 'cdata' then
+        code, kind = err.code, err.type
+    end
+    -- A duplicate key that get() did not find belongs to an unconfirmed transaction, which MVCC hides on Tarantool 3.
+    if code == TUPLE_FOUND and stage == 'request' then
+        return unconfirmed('An earlier attempt at this request is not confirmed yet'), true
+    elseif code == TUPLE_FOUND and stage == 'row' then
+        return not_applied('TRY_AGAIN', 'Another request for the same row is not confirmed yet'), true
+    elseif code == MAX_TUPLE_SIZE then
+        return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.memtx_max_tuple_size}, false
+    elseif code == VINYL_MAX_TUPLE_SIZE then
+        return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.vinyl_max_tuple_size}, false
+    elseif kind == 'OutOfMemory' or err == outcomes.NO_ROOM then
+        -- Matched by type: OutOfMemory is not a ClientError, so its code is 0 or missing.
+        return not_applied('OUT_OF_MEMORY', tostring(err)), false
+    elseif NOT_APPLIED[code] == nil and stage == 'commit' then
+        -- Mostly 216 (SYNC_QUORUM_TIMEOUT) and 217 (SYNC_ROLLBACK): the write is in the WAL, and a later leader can confirm it.
+        return unconfirmed(tostring(err)), false
+    end
+    return not_applied(NOT_APPLIED[code] or 'NODE_FAILURE', tostring(err)), false
+end
+
+-- Returns the reply that an earlier attempt stored, but only after a quorum has confirmed it. Nil if there is none.
+local function stored_reply(write)
+    local stored = outcomes.find(write.id, write.bucket)
+    if stored == nil then
+        return nil
+    elseif not leadership.confirm_reads() then
+        return unconfirmed('The stored outcome is not confirmed yet')
+    end
+    if stored.fingerprint ~= write.fingerprint then
+        return {status = 'rejected', code = 'IDEMPOTENCY_KEY_REUSED'}
+    end
+    return outcomes.reply_of(stored)
+end
+
+-- Applies the write and stores its outcome, in the open transaction. A rejection changes no rows, but is stored too.
+local function apply(write, applied_at)
+    local before = box.savepoint()
+    local reply = write.apply()
+    if reply.status ~= 'ok' then
+        box.rollback_to_savepoint(before)
+    end
+    reply.applied_at = applied_at
+    if not outcomes.store(write, reply) then
+        box.rollback_to_savepoint(before)
+        reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES, applied_at = applied_at}
+        outcomes.store(write, reply)
+    end
+    return reply
+end
+
+-- Returns the reply, and true if an unconfirmed transaction is in the way, so that a retry can succeed soon.
+local function attempt(write)
+    local stored = stored_reply(write)
+    if stored ~= nil then
+        return stored, false
+    end
+    if outcomes.is_full() then
+        return not_applied('OUT_OF_MEMORY', outcomes.NO_ROOM), false
+    end
+    local applied_at = outcomes.next_applied_at()
+    local time_left = math.max(0, write.expires_at - clock.monotonic())
+    local stage = 'request'
+    local transaction = recorder.begin()
+    local done, reply = pcall(function()
+        -- Inserted first, so that a concurrent attempt at the same request fails here.
+        outcomes.reserve(write, applied_at, time_left)
+        stage = 'row'
+        local outcome = apply(write, applied_at)
+        stage = 'commit'
+        if outcome.status == 'ok' then
+            recorder.commit(transaction, time_left)
+        else
+            leadership.commit(time_left)
+        end
+        return outcome
+    end)
+    if done then
+        return reply, false
+    end
+    box.rollback()
+    return reply_to_error(reply, stage)
+end
+
+-- Like attempt(), in the two transactions of write/vinyl_writes.lua.
+local function attempt_in_vinyl(write)
+    local stage, err = vinyl_writes.apply(write)
+    if stage == nil then
+        return stored_reply(write), false
+    elseif stage == 'request' or stage == 'outcome' then
+        return unconfirmed(tostring(err)), stage == 'request'
+    end
+    local reply = reply_to_error(err, stage)
+    return reply, reply.code == 'TRY_AGAIN'
+end
+
+-- `write` is {id, fingerprint, apply, expires_at, is_vinyl}, and with sharding {targets, bucket}.
+local function run(write)
+    local attempt_once = write.is_vinyl and attempt_in_vinyl or attempt
+    local reply, is_pending
+    repeat
+        reply, is_pending = attempt_once(write)
+        if is_pending then
+            fiber.sleep(PENDING_PAUSE)
+        end
+    until not is_pending or clock.monotonic() > write.expires_at or not leadership.may_write()
+    return reply
+end
+
+-- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
+-- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
+-- Older gateways send only `request.deadline`: wall clock, in milliseconds.
+local function serve(request, options)
+    local expires_at = options ~= nil and options.expires_at
+        or clock.monotonic() + request.deadline / 1000 - clock.time()
+    local targets = buckets.is_on() and {} or nil
+    local apply_operation, refusal = validation.parse(parse, request, options, targets)
+    if refusal ~= nil then
+        return refusal
+    end
+    local key = request.request_id
+    if type(key) ~= 'string' or #key < 1 or #key > MAX_KEY_BYTES then
+        return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(MAX_KEY_BYTES))
+    end
+    local fingerprint = fingerprint_of(request)
+    if #(request.arguments.rows or request.arguments.items or {}) > MANY_ROWS then
+        fiber.yield()
+    end
+    if clock.monotonic() > expires_at then
+        return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
+    end
+    if not leadership.may_write() or ownership.requests() == nil then
+        return not_applied('READ_ONLY', 'This node may not write now')
+    end
+    local write = {
+        id = key, fingerprint = fingerprint, apply = apply_operation, expires_at = expires_at, is_vinyl = operations.is_vinyl(request),
+        targets = targets,
+    }
+    return targets and placement.run(request, write, run, stored_reply) or run(write)
+end
+
+return {write = serve}
