@@ -4,27 +4,19 @@
 local clock = require('clock')
 local fiber = require('fiber')
 local log = require('log')
+local transient_errors = require('replicaset.transient_errors')
 
 local fibers = {}
 
 -- Seconds. A step that always fails must neither take the CPU nor fill the log.
 local RETRY_PAUSE, LOG_INTERVAL = 0.1, 10
 
--- The codes of errors that any write can get from a change of the leader, a concurrent write or a full disk. They are no
--- failures of the fiber, and other metrics show their causes.
-local IS_TRANSIENT = {}
-for name in ([[
-    READONLY WAL_IO WAL_QUEUE_FULL VY_QUOTA_TIMEOUT TRANSACTION_CONFLICT CASCADE_ROLLBACK TXN_ROLLBACK SYNC_ROLLBACK
-    SYNC_QUORUM_TIMEOUT SYNC_QUEUE_FULL SYNC_QUEUE_FOREIGN SYNC_QUEUE_UNCLAIMED UNCOMMITTED_FOREIGN_SYNC_TXNS
-]]):gmatch('%S+') do
-    IS_TRANSIENT[box.error[name] or name] = true
-end
-
 -- {name of a fiber -> {count, message, failed_at, logged_at}}
 local failures = {}
 
+-- No failure of the fiber: other metrics show the causes.
 local function is_transient(err)
-    return type(err) == 'cdata' and (IS_TRANSIENT[err.code] or err.type == 'OutOfMemory')
+    return type(err) == 'cdata' and (transient_errors[err.code] or err.type == 'OutOfMemory')
 end
 
 -- Runs at the place of the error, whose stack is still there.

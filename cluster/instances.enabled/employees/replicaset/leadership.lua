@@ -12,6 +12,9 @@ local leadership = {
     NOT_LEADER = 'Not the leader, or read-only',
 }
 
+-- Seconds, for commits that no request waits for. If the leader is deposed while it waits, the next leader continues.
+local COMMIT_TIMEOUT = 5
+
 local native = {has_synchronous_spaces = true}
 
 -- Until 3.3.5 a leader can be writable before it owns the queue (gh-12333): rows that the last leader confirmed may be
@@ -170,9 +173,9 @@ function leadership.election_timeout()
 end
 
 -- Commits the open transaction and returns when a majority holds it. Raises an error of Tarantool's:
--- SYNC_QUORUM_TIMEOUT on 2.6, if the outcome is not known after `timeout` seconds.
+-- SYNC_QUORUM_TIMEOUT on 2.6, if the outcome is not known after `timeout` seconds, or else COMMIT_TIMEOUT.
 function leadership.commit(timeout)
-    return engine.commit(timeout)
+    return engine.commit(timeout or COMMIT_TIMEOUT)
 end
 
 -- For the open transaction of any client: the reads below return its rows only when a majority holds them. Calls back when

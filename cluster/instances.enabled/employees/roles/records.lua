@@ -4,7 +4,6 @@ local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
 local entries = require('records.declaration.entries')
-local fibers = require('replicaset.fibers')
 local globals = require('records.schema.globals')
 local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
@@ -22,6 +21,7 @@ local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
 local spaces = require('records.catalog.spaces')
 local status = require('records.status')
+local sweeper = require('records.storage.sweeper')
 local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
 local validation = require('records.values.validation')
@@ -114,32 +114,34 @@ local function configure(config)
     grants.configure(published, version_0_2.renamed)
 end
 
+local function ensure_schema()
+    local term = leadership.info().term
+    local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed)
+    if done and result ~= nil then
+        grants.mark_granted(term)
+    elseif not done then
+        box.rollback()
+        log.warn('The schema could not be updated; trying again: %s', result)
+    end
+    return done and result
+end
+
 -- `name` is the name of the role in config.yaml.
 function role.apply_as(name, config)
     if running.name ~= nil and running.name ~= name then
         error('roles.employees is the former name of roles.records: remove it from `roles`', 0)
     end
     configure(config or {})
-    if running.stop ~= nil then
+    if running.stops ~= nil then
         running.ensure_again()
         return
     end
-    running.name = name
-    running.stop, running.ensure_again = leadership.on_writable(function()
-        local term = leadership.info().term
-        local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed)
-        if done and result ~= nil then
-            grants.mark_granted(term)
-        elseif not done then
-            box.rollback()
-            log.warn('The schema could not be updated; trying again: %s', result)
-        end
-        return done and result
-    end)
-    for sweeper, module in pairs(SWEEPERS) do
-        running[sweeper] = fibers.loop(sweeper, module.sweep)
+    local stop_ensuring, ensure_again = leadership.on_writable(ensure_schema)
+    running.name, running.ensure_again, running.stops = name, ensure_again, {stop_ensuring, shard.stop}
+    for fiber_name, job in pairs(SWEEPERS) do
+        table.insert(running.stops, sweeper.start(fiber_name, job))
     end
-    running.stop_watching = leadership.start()
+    table.insert(running.stops, leadership.start())
 end
 
 -- Called again when the configuration is reloaded.
@@ -152,11 +154,8 @@ function role.stop()
     if process.is_stopping() then
         return
     end
-    running.stop()
-    running.stop_watching()
-    shard.stop()
-    for sweeper in pairs(SWEEPERS) do
-        running[sweeper]()
+    for _, stop in ipairs(running.stops) do
+        stop()
     end
     recorder.configure({})
     running = {}

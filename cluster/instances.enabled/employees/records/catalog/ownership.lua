@@ -10,8 +10,6 @@ local FIRST_USER_SPACE = 512
 local SEQUENCE_MAX = 2 ^ 53 - 1
 -- Of a key in _schema.
 local CLAIM_PREFIX = 'records_owns_'
--- Seconds.
-local COMMIT_TIMEOUT = 5
 
 function ownership.is_own_sequence(sequence)
     return sequence.name:match('_ids$') ~= nil and sequence.max == SEQUENCE_MAX
@@ -37,7 +35,7 @@ function ownership.claim(name)
     if not ownership.is_claimed(name) then
         box.begin({is_sync = true})
         box.space._schema:replace({CLAIM_PREFIX .. name})
-        leadership.commit(COMMIT_TIMEOUT)
+        leadership.commit()
     end
 end
 

@@ -11,9 +11,9 @@
 --
 -- While a space is recorded, _schema has the number of its last reset. Removing that row needs no memory.
 local fiber = require('fiber')
+local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
-local space_schema = require('records.schema.space_schema')
 
 local log = {
     -- No declared space can have this name.
@@ -44,8 +44,8 @@ function log.invalidate(name)
 end
 
 function log.create()
-    local space = space_schema.create(log.NAME)
-    space_schema.extend_format(space, {
+    local space = internal_spaces.create(log.NAME)
+    internal_spaces.extend_format(space, {
         {name = 'space', type = 'string'},
         {name = 'number', type = 'unsigned'},
         {name = 'at', type = 'unsigned'},

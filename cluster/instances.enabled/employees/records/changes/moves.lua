@@ -3,8 +3,8 @@
 --   sending    the sender stores a handover in the bucket: where the changes of the bucket end in its log
 --   sent       the sender links to the receiver, so that no subscriber overlooks that shard
 --   received   the receiver links to the numbers of the handover, so that the changes of a row stay in order
+local internal_spaces = require('records.storage.internal_spaces')
 local log = require('records.changes.log')
-local space_schema = require('records.schema.space_schema')
 local vshard = require('records.catalog.vshard')
 
 local moves = {}
@@ -18,8 +18,8 @@ local HAS_LEFT = {sent = true, garbage = true}
 
 function moves.ensure()
     if vshard.is_on() then
-        local space = space_schema.create(HANDOVERS)
-        space_schema.extend_format(space, {{name = 'bucket_id', type = 'unsigned'}})
+        local space = internal_spaces.create(HANDOVERS)
+        internal_spaces.extend_format(space, {{name = 'bucket_id', type = 'unsigned'}})
         space:create_index(vshard.index_name(), {parts = {'bucket_id'}, if_not_exists = true})
     end
 end

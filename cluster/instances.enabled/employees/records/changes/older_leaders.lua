@@ -33,11 +33,11 @@ local function store(nodes)
 end
 
 -- Must be called before the log is created. Every older version has created `requests`.
-function older_leaders.remember(timeout)
+function older_leaders.remember()
     if ownership.requests() ~= nil then
         box.begin()
         store(box.space._cluster:select())
-        leadership.commit(timeout)
+        leadership.commit()
     end
 end
 

@@ -13,9 +13,6 @@ local triggers = require('records.catalog.triggers')
 
 local recorder = {}
 
--- Seconds.
-local COMMIT_TIMEOUT = 5
-
 -- The spaces to record: {name -> {declared, changed: a condition, latest: {transaction, first, last} of its newest entries}}.
 local wanted = {}
 
@@ -183,7 +180,7 @@ function recorder.mark_spaces()
         log.invalidate(name)
         record_or_invalidate(name, log.append_reset)
     end
-    leadership.commit(COMMIT_TIMEOUT)
+    leadership.commit()
 end
 
 local space_trigger
@@ -216,7 +213,7 @@ end
 function recorder.ensure()
     triggers.resume()
     if log.index() == nil then
-        older_leaders.remember(COMMIT_TIMEOUT)
+        older_leaders.remember()
         log.create()
     end
     moves.ensure()

@@ -4,9 +4,10 @@ local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local recorder = require('records.changes.recorder')
-local triggers = require('records.catalog.triggers')
+local sweeper = require('records.storage.sweeper')
 
-local retention = {}
+-- A job of storage/sweeper.lua.
+local retention = {condition = log.has_grown}
 
 local SETTINGS = {max_bytes = true, max_rows = true, ttl = true}
 -- Seconds. A laptop that slept overnight can continue, and a leader whose clock is hours ahead removes nothing recent.
@@ -17,9 +18,7 @@ local DEFAULT_MAX_ROWS = 200000
 local DEFAULT_SHARE = 1 / 16
 
 -- Entries per transaction. More than MIN_BATCH are removed at once only to keep up with a bulk load.
-local MIN_BATCH, MAX_BATCH = 100, 10000
--- Seconds.
-local IDLE_PAUSE, COMMIT_TIMEOUT = 1, 1
+local MIN_BATCH, MAX_BATCH = sweeper.BATCH, 10000
 
 local settings = {}
 
@@ -59,7 +58,7 @@ local function read_more(queue)
         -- Several times faster than entry[1] where LuaJIT does not compile the code.
         local name, number, at = box.tuple.slice(entry, 0, 3)
         if name == queue.name then
-            queue[#queue + 1] = {name = name, number = number, at = tonumber(at), bytes = box.tuple.bsize(entry)}
+            queue[#queue + 1] = {number = number, at = tonumber(at), bytes = box.tuple.bsize(entry)}
         end
     end
 end
@@ -74,7 +73,7 @@ local function advance(queue)
     return queue
 end
 
--- The oldest entries of all spaces that are beyond a limit.
+-- The keys of the oldest entries of all spaces that are beyond a limit.
 local function expired()
     local space, queues, found = box.space[log.NAME], {}, {}
     for name in log.names() do
@@ -91,35 +90,22 @@ local function expired()
         if oldest.at == math.huge or (rows <= 0 and bytes <= 0 and (oldest.at > expired_at or #found >= MIN_BATCH)) then
             break
         end
-        table.insert(found, oldest[oldest.first])
+        table.insert(found, {oldest.name, oldest[oldest.first].number})
         rows, bytes = rows - 1, bytes - oldest[oldest.first].bytes
         advance(oldest)
     end
     return found
 end
 
--- Returns true if more entries may have expired.
-local function sweep()
+function retention.sweep()
     if not leadership.may_write() or log.index() == nil then
         return false
     end
-    local entries = expired()
-    if #entries > 0 then
-        box.begin()
-        triggers.skip_transaction()
-        for _, entry in ipairs(entries) do
-            log.index():delete({entry.name, entry.number})
-        end
-        leadership.commit(COMMIT_TIMEOUT)
-    end
+    local keys = expired()
+    sweeper.remove(box.space[log.NAME], keys)
     -- Resumes the recording after a lack of memory.
     recorder.mark_spaces()
-    return #entries >= MIN_BATCH
-end
-
--- Removes one batch, and returns when the next is due.
-function retention.sweep()
-    log.has_grown:wait(sweep() and 0 or IDLE_PAUSE)
+    return #keys >= MIN_BATCH
 end
 
 return retention

@@ -7,15 +7,13 @@ local attempts = {}
 -- A retry waits INTERVAL seconds, or BACKOFF_FACTOR times the last duration: a large space must not keep the node busy.
 local INTERVAL = 1
 local BACKOFF_FACTOR = 20
--- errcode.h
-local TUPLE_FOUND = 3
 
 -- {name -> {message, due_at}} of steps that have failed.
 local failed = {}
 
 -- Tarantool's message for a duplicate key contains both rows, which can have private fields.
 local function message_of(err)
-    local is_duplicate = type(err) == 'cdata' and err.code == TUPLE_FOUND
+    local is_duplicate = type(err) == 'cdata' and err.code == box.error.TUPLE_FOUND
     return is_duplicate and 'two rows have the same value in a unique index' or tostring(err)
 end
 

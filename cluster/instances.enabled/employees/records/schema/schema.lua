@@ -21,15 +21,13 @@ local spaces = require('records.catalog.spaces')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 local write_pause = require('records.storage.write_pause')
-local write_spaces = require('records.storage.internal_spaces')
 
 local schema = {}
 
 -- The schema version after ensure().
 schema.version = migrations.last_version
 
--- Seconds. If the leader is deposed while it waits, the next leader continues.
-local COMMIT_TIMEOUT = 5
+-- Seconds.
 local FIRST_JOINS_TIMEOUT = 10
 
 -- The problems that ensure() found last; {text -> true} of those in the log; the cached result of problems().
@@ -38,23 +36,6 @@ local failures, logged, cached = {}, {}, {}
 local ensured
 -- {declared, ends_at} of pause_until_reload().
 local pause = {}
-
--- The space for the outcomes of writes (storage/outcomes.lua).
-local function ensure_requests()
-    local requests = space_schema.create(ownership.requests_name(), {format = {
-        {name = 'id', type = 'string'},
-        {name = 'fingerprint', type = 'string'},
-        {name = 'reply', type = 'any'},
-        {name = 'applied_at', type = 'unsigned'},
-        {name = 'deadline', type = 'unsigned'},
-    }})
-    requests:create_index('id', {parts = {'id'}, if_not_exists = true})
-    requests:create_index('applied_at', {parts = {'applied_at', 'id'}, if_not_exists = true})
-    if buckets.is_on() then
-        write_spaces.ensure()
-        outcomes.watch_moves()
-    end
-end
 
 local function create_function(name)
     box.schema.func.create(name, {setuid = true, if_not_exists = true})
@@ -123,7 +104,7 @@ local function store_version(version)
     if (schema.stored_version() or 0) < version then
         box.begin()
         box.space._schema:replace({'employees_version', version})
-        leadership.commit(COMMIT_TIMEOUT)
+        leadership.commit()
     end
 end
 
@@ -187,7 +168,7 @@ function schema.ensure(function_names, renamed)
     end
     public_role.revoke_public_privileges(spaces.declared)
     recorder.ensure()
-    ensure_requests()
+    outcomes.ensure()
     spaces.invalidate()
     -- A reload can replace the declaration meanwhile.
     local declared, found = spaces.declared, {}

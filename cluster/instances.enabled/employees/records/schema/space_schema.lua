@@ -1,59 +1,27 @@
 -- Applies the declaration of a space, on the leader: creates the space, or adds what it lacks. Each step is idempotent,
 -- because a leader can fail between two steps. A failed step is reported, and the other steps still run.
 local attempts = require('records.schema.attempts')
-local backfill = require('records.sharding.backfill')
+local backfill = require('records.storage.backfill')
 local binary = require('records.values.binary')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
 local contradictions = require('records.schema.contradictions')
 local earlier_outcomes = require('records.sharding.earlier_outcomes')
-local fiber = require('fiber')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
+local internal_spaces = require('records.storage.internal_spaces')
 local layout = require('records.catalog.layout')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
+local survey = require('records.sharding.survey')
+local vshard = require('records.catalog.vshard')
 local wire = require('records.values.wire')
 local write_pause = require('records.storage.write_pause')
 
 local space_schema = {}
-
--- Seconds. If the leader is deposed while it waits, the next leader continues.
-local COMMIT_TIMEOUT = 5
--- Rows per transaction in fill().
-local BATCH = 100
-
--- Creates a synchronous space, or makes an existing one synchronous: an acknowledged write must be on a majority.
--- `options` can have `engine` and `format`.
-function space_schema.create(name, options)
-    options = options or {}
-    local is_sync = leadership.has_synchronous_spaces() or nil
-    local space = box.schema.space.create(name, {if_not_exists = true, is_sync = is_sync, engine = options.engine, format = options.format})
-    if is_sync and not space.is_sync then
-        space:alter({is_sync = true})
-    end
-    return space
-end
-
--- Adds fields and references to the format. Removes nothing: a node with a newer declaration may have added it.
-function space_schema.extend_format(space, wanted)
-    local format, is_changed = space:format(), false
-    for number, field in ipairs(wanted) do
-        local is_new_reference = field.references ~= nil and (format[number] or {}).references == nil
-        if format[number] == nil or is_new_reference then
-            format[number], is_changed = format[number] or field, true
-            format[number].references = field.references
-            -- Set until check_rows() finds no dangling reference. Stored in the format, so that the next leader sees it.
-            format[number].has_unchecked_rows = is_new_reference or nil
-        end
-    end
-    if is_changed then
-        write_pause.alter(space.name, function() space:format(format) end)
-    end
-end
 
 -- `wanted` is an index of catalog/layout.lua.
 local function ensure_index(space, wanted)
@@ -73,30 +41,11 @@ local function ensure_index(space, wanted)
     write_pause.alter(space.name, function() existing:create_index(wanted.name, options) end)
 end
 
--- Writes the default of a field into older rows, so that indexes sort them correctly. `select_after(row)` returns a batch.
-local function fill(space, field, select_after)
-    local rows = {}
-    while field.default ~= nil do
-        box.begin()
-        rows = select_after(rows[BATCH])
-        for _, row in ipairs(rows) do
-            if row[field.number] == nil then
-                box.space[space.name]:replace(spaces.change(row, {[field.number] = field.default}))
-            end
-        end
-        leadership.commit(COMMIT_TIMEOUT)
-        if #rows < BATCH then
-            return
-        end
-        fiber.yield()
-    end
-end
-
 local function fill_default(space, field)
     -- A missing index is reported by the step that creates it.
     local index = field.is_indexed and layout.find_index(box.space[space.name], layout.sort_index(space, {field}))
     if index then
-        fill(space, field, function() return index:select({box.NULL}, {limit = BATCH}) end)
+        backfill.default(space, field, index)
     end
 end
 
@@ -106,9 +55,8 @@ local function ensure_composite_index(space, fields)
     if #fields == 1 or layout.find_index(existing, wanted) ~= nil or #existing:format() < #space.fields then
         return
     end
-    local key = indexes.definition_of(existing.index[0])
     for _, field in ipairs(fields) do
-        fill(space, field, function(row) return existing:select(row and key:extract_key(row), {iterator = 'GT', limit = BATCH}) end)
+        backfill.default(space, field)
     end
     ensure_index(space, wanted)
 end
@@ -134,7 +82,7 @@ local function ensure_first_rows(space)
             end
         end
     end
-    leadership.commit(COMMIT_TIMEOUT)
+    leadership.commit()
 end
 
 -- Runs a step that can fail because of the data, and adds its problem to `found`. Returns true if there is none.
@@ -167,7 +115,7 @@ local function add_fields(space, found)
         end
     end
     return try(found, space, nil, 'format', function()
-        space_schema.extend_format(box.space[space.name], format)
+        internal_spaces.extend_format(box.space[space.name], format)
         for number in ipairs(format) do
             -- Again, for rows that were added since the first pass.
             fill_default(space, space.fields[number])
@@ -243,15 +191,46 @@ local function report_other_collations(declared, space, found)
     end
 end
 
+-- vshard moves rows as they are stored, so the home shard decides where the field is. Returns the format up to that
+-- field, from any shard that has completed the space; or nil.
+local function format_elsewhere(name)
+    local by_shard = survey.ask(function(connection)
+        return connection.space[name].index[vshard.index_name()] and connection.space._space.index.name:get(name)[7]
+    end)
+    for _, shard in pairs(by_shard) do
+        local number = bucket_field.find_in(shard.results[1] or {})
+        if number ~= nil then
+            return {unpack(shard.results[1], 1, number)}
+        end
+    end
+    return nil
+end
+
 -- Returns false while the home shard has not completed the space.
 local function copy_format_of_home(space)
-    local format = earlier_outcomes.copy(space.name) and backfill.format_elsewhere(space.name) or nil
+    local format = earlier_outcomes.copy(space.name) and format_elsewhere(space.name) or nil
     if format ~= nil then
         ownership.claim(space.name)
-        local existing = space_schema.create(space.name)
+        local existing = internal_spaces.create(space.name)
         write_pause.alter(space.name, function() existing:format(format) end)
     end
     return format ~= nil and spaces.differences()[space.name] == nil
+end
+
+-- Adds the field of catalog/bucket_field.lua, and the index by which vshard finds the rows of a bucket.
+local function make_movable(declared)
+    local existing = box.space[declared.name]
+    if bucket_field.find(declared.name) == nil then
+        local format = existing:format()
+        table.insert(format, bucket_field.entry_for(declared))
+        write_pause.alter(declared.name, function() existing:format(format) end)
+    end
+    if existing.index[vshard.index_name()] == nil then
+        local space = bucket_field.placed(declared)
+        backfill.buckets(space)
+        local parts = {{field = space.bucket_number, type = 'unsigned', is_nullable = false}}
+        write_pause.alter(space.name, function() existing:create_index(vshard.index_name(), {unique = false, parts = parts}) end)
+    end
 end
 
 -- Creates the space with its fields, indexes and initial rows. Adds problems to `found`.
@@ -264,7 +243,7 @@ function space_schema.ensure(declared, found)
     report_other_collations(bucket_field.placed(declared), space, found)
     local is_created = try(found, space, nil, 'space', function()
         ownership.claim(space.name)
-        space_schema.create(space.name)
+        internal_spaces.create(space.name)
         ensure_index(space, layout.sort_index(space, space.key))
         if space.key[1].is_serial then
             ids.ensure(space, is_new)
@@ -275,7 +254,7 @@ function space_schema.ensure(declared, found)
             try(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
         end
         try(found, space, nil, 'collation', function() switch_collations(space) end)
-        if not is_sharded(space) or try(found, space, nil, 'buckets', function() backfill.ensure(declared) end) then
+        if not is_sharded(space) or try(found, space, nil, 'buckets', function() make_movable(declared) end) then
             try(found, space, nil, 'rows', function() ensure_first_rows(bucket_field.placed(declared)) end)
         end
     end

@@ -12,7 +12,7 @@ local earlier_outcomes = {}
 -- Rows per call and transaction.
 local BATCH = 100
 -- Seconds. After COPY_TIMEOUT, the next call continues.
-local COMMIT_TIMEOUT, COPY_TIMEOUT = 5, 5
+local COPY_TIMEOUT = 5
 
 -- {applied_at, id} of the last copied outcome, as the home shard has it.
 local last
@@ -25,7 +25,7 @@ local function insert(rows)
             requests:insert(outcomes.restamp(row))
         end
     end
-    leadership.commit(COMMIT_TIMEOUT)
+    leadership.commit()
 end
 
 local function copy_from(requests)

@@ -18,15 +18,13 @@ local founding = {}
 
 -- In `_schema`: {VOTE, name of a shard, has_rows}.
 local VOTE = 'records_founder'
--- Seconds.
-local COMMIT_TIMEOUT = 5
 -- Buckets per transaction.
 local BATCH = 100
 
 local function commit(change)
     box.begin({is_sync = true})
     change()
-    leadership.commit(COMMIT_TIMEOUT)
+    leadership.commit()
 end
 
 -- With an asynchronous `_bucket`, a new leader could serve a bucket that the last one has given away.

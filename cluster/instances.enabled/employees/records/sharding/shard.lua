@@ -1,11 +1,9 @@
 -- This replica set as a shard: decides when buckets may move, and reports them in the status.
-local backfill = require('records.sharding.backfill')
+local backfill = require('records.storage.backfill')
 local bucket_field = require('records.catalog.bucket_field')
 local bucket_states = require('records.catalog.bucket_states')
 local buckets = require('records.catalog.buckets')
 local entries = require('records.declaration.entries')
-local fiber = require('fiber')
-local fibers = require('replicaset.fibers')
 local followers = require('records.sharding.followers')
 local founding = require('records.sharding.founding')
 local leadership = require('replicaset.leadership')
@@ -14,6 +12,7 @@ local readiness = require('replicaset.readiness')
 local samples = require('records.catalog.samples')
 local shard_index = require('records.sharding.shard_index')
 local spaces = require('records.catalog.spaces')
+local sweeper = require('records.storage.sweeper')
 local vshard = require('records.catalog.vshard')
 
 local shard = {}
@@ -138,7 +137,7 @@ local function tend()
         locate_partners()
     end
     for bucket in pairs(table.copy(arrived)) do
-        backfill.fill_defaults(bucket)
+        backfill.defaults_in(bucket)
         arrived[bucket] = nil
     end
     followers.ask_versions()
@@ -159,10 +158,7 @@ function shard.configure(given)
     if buckets.is_on() and stop_tending == nil and not readiness.problem() then
         vshard.shorten_waits()
         bucket_states.guard_with(guard)
-        stop_tending = fibers.loop('shard', function()
-            tend()
-            fiber.sleep(INTERVAL)
-        end)
+        stop_tending = sweeper.start('shard', {sweep = tend, idle_pause = INTERVAL})
     end
 end
 

@@ -4,14 +4,14 @@ local buckets = require('records.catalog.buckets')
 local ownership = require('records.catalog.ownership')
 local spaces = require('records.catalog.spaces')
 local vshard = require('records.catalog.vshard')
-local write_spaces = require('records.storage.internal_spaces')
+local internal_spaces = require('records.storage.internal_spaces')
 
 local shard_index = {}
 
 -- The number of the field that has the bucket of a row; nil if the roles do not shard the space.
 local function bucket_number_of(space)
     local declared = spaces.declared[space.name] or {}
-    return (declared.bucket_field or {}).number or write_spaces.bucket_number_of(space)
+    return (declared.bucket_field or {}).number or internal_spaces.bucket_number_of(space)
         or bucket_field.find_in(space:format())
 end
 

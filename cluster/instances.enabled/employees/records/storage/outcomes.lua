@@ -6,12 +6,11 @@
 -- the age of an outcome from its own samples. A restarted node has no samples, so it keeps outcomes longer, never shorter.
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
-local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local ownership = require('records.catalog.ownership')
-local triggers = require('records.catalog.triggers')
-local write_spaces = require('records.storage.internal_spaces')
+local internal_spaces = require('records.storage.internal_spaces')
+local sweeper = require('records.storage.sweeper')
 
 local outcomes = {
     -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers
@@ -20,6 +19,8 @@ local outcomes = {
     NO_ROOM = 'There is no room for the outcome of another write',
     -- The code of an outcome that only names the bucket of the real one: write/placement.lua.
     FORWARDED = 'FORWARDED',
+    -- Seconds between two batches of storage/sweeper.lua: 20,000 rows per second.
+    busy_pause = 0.005,
 }
 
 -- Makes the id of a part longer than any request id (write/write.lua), so that they cannot collide.
@@ -35,13 +36,6 @@ local GRACE = 60
 -- Limits of the size of all outcomes, as fractions of memtx.memory; indexes and allocation add 25 to 50 %. Above the
 -- soft limit, the oldest are removed early. If they are too recent for that, new writes are refused at the hard limit.
 local SOFT_LIMIT, HARD_LIMIT = 1 / 4, 1 / 2
-
--- Deleting this many rows takes about 0.2 ms of Tarantool's thread, several times more on the first run. With
--- BUSY_PAUSE, that is 20,000 rows per second.
-local SWEEP_ROWS = 100
-local BUSY_PAUSE = 0.005
-local IDLE_PAUSE = 1
-local COMMIT_TIMEOUT = 1
 
 -- {ttl, max_records}; `ttl` is in seconds.
 local settings
@@ -71,7 +65,7 @@ local last_removed = 0
 
 -- Nil in a cluster without sharding.
 local function of_buckets()
-    return write_spaces.find(write_spaces.OUTCOMES)
+    return internal_spaces.find(internal_spaces.OUTCOMES)
 end
 
 local function space_for(bucket)
@@ -115,9 +109,19 @@ local function before_replace(old, row)
 end
 
 -- Must be called before a bucket arrives: with the `applied_at` of another shard, its outcomes could expire at once.
-function outcomes.watch_moves()
+local function watch_moves()
     if of_buckets() ~= nil and #of_buckets():before_replace() == 0 then
         of_buckets():before_replace(before_replace)
+    end
+end
+
+-- Creates the spaces, on the leader. Idempotent.
+function outcomes.ensure()
+    internal_spaces.ensure_requests()
+    if buckets.is_on() then
+        internal_spaces.ensure(internal_spaces.IDS)
+        internal_spaces.ensure(internal_spaces.OUTCOMES)
+        watch_moves()
     end
 end
 
@@ -228,7 +232,7 @@ local function take_sample()
     end
 end
 
--- Returns the keys of up to SWEEP_ROWS expired outcomes, oldest first. The newest outcome stays: next_applied_at() needs it.
+-- Returns the keys of a batch of expired outcomes, oldest first. The newest outcome stays: next_applied_at() needs it.
 local function expired(requests)
     local now, newest = clock.monotonic(), newest_in(requests)
     local is_over_limit = requests:len() > settings.max_records or exceeds(SOFT_LIMIT)
@@ -237,7 +241,7 @@ local function expired(requests)
         while samples[i] ~= nil and samples[i].applied_at < row.applied_at do
             i = i + 1
         end
-        if samples[i] == nil or row.applied_at >= newest or #keys >= SWEEP_ROWS then
+        if samples[i] == nil or row.applied_at >= newest or #keys >= sweeper.BATCH then
             break
         end
         local age = now - samples[i].seen_at
@@ -260,24 +264,15 @@ local function sweep(requests)
     end
     take_sample()
     local keys = leadership.may_write() and expired(requests) or {}
-    if #keys == 0 then
-        return false
-    end
-    box.begin()
-    triggers.skip_transaction()
-    for _, key in ipairs(keys) do
-        requests:delete(key)
-    end
-    leadership.commit(COMMIT_TIMEOUT)
-    return #keys == SWEEP_ROWS
+    sweeper.remove(requests, keys)
+    return #keys == sweeper.BATCH
 end
 
--- Removes one batch, and returns when the next is due.
 function outcomes.sweep()
     -- On every node: a new leader can receive the rest of a bucket.
-    outcomes.watch_moves()
+    watch_moves()
     local has_more = sweep(ownership.requests())
-    fiber.sleep((sweep(of_buckets()) or has_more) and BUSY_PAUSE or IDLE_PAUSE)
+    return sweep(of_buckets()) or has_more
 end
 
 return outcomes

@@ -18,8 +18,6 @@ local POLL_INTERVAL = 0.02
 local SHORT_PAUSE = 0.001
 -- Followers change a space with fewer rows in less than 0.1 s, so their acknowledgements are not delayed for long.
 local MANY_ROWS = 20000
--- errcode.h
-local TRANSACTION_CONFLICT = 97
 local TOO_LONG = 'its index or format takes longer than writes can wait (%d s); it will be complete when no client writes for long enough'
 
 local write_pause = {}
@@ -54,7 +52,7 @@ local function begin(space_name)
 end
 
 local function is_conflict(err)
-    return type(err) == 'cdata' and err.code == TRANSACTION_CONFLICT
+    return type(err) == 'cdata' and err.code == box.error.TRANSACTION_CONFLICT
 end
 
 -- Runs `change` while new writes to the space are paused, and retries it if a write in flight aborts it. After LIMIT,

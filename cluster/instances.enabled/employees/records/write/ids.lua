@@ -16,8 +16,6 @@ local UNREACHABLE = 2 ^ 52
 local MAX_TRIES = 100
 -- Removed ids that an entry can hold. With more, the sequence skips past them.
 local MAX_REMOVED = 100
--- Seconds.
-local COMMIT_TIMEOUT = 5
 
 local function entry_of(space)
     return box.space._schema:get(space.name .. '_sequence')
@@ -103,7 +101,7 @@ function ids.ensure(space, is_new)
         advance_to(sequence, last)
     end
     store_entry(space, name, {})
-    leadership.commit(COMMIT_TIMEOUT)
+    leadership.commit()
 end
 
 -- Returns an id for a new row, or nil if there is none. Skips those that clients have chosen.

@@ -8,7 +8,7 @@ local clock = require('clock')
 local fiber = require('fiber')
 local outcomes = require('records.storage.outcomes')
 local targets = require('records.write.targets')
-local write_spaces = require('records.storage.internal_spaces')
+local internal_spaces = require('records.storage.internal_spaces')
 
 local placement = {}
 
@@ -112,7 +112,7 @@ function placement.run(request, write, run, replay)
         return replay(write) or RUNNING
     elseif request.bucket == nil and not any(write.targets, targets.involves_shards) then
         return buckets.is_home() and run(write) or buckets.wrong_bucket()
-    elseif write_spaces.find(write_spaces.OUTCOMES) == nil then
+    elseif internal_spaces.find(internal_spaces.OUTCOMES) == nil then
         return UNPREPARED
     elseif request.bucket == nil and not buckets.readable().has_all then
         return replay(write) or UNMARKED

@@ -1,4 +1,5 @@
 -- The replies to writes that a rule refuses: a declared one, or a format, index, constraint or trigger of the space.
+local transient_errors = require('replicaset.transient_errors')
 local utf8 = require('utf8')
 
 local rejections = {}
@@ -7,12 +8,9 @@ local rejections = {}
 local MAX_MESSAGE_LENGTH = 400
 -- In one reply: `maxInputErrors` of the gateway.
 local MAX_REJECTIONS = 100
--- The codes of errors that say nothing about the row, or for which write/write.lua has a reply.
+-- Like the transient ones, these errors say nothing about the row, or write/write.lua has a reply for them.
 local IS_PASSED_ON = {}
-for name in ([[
-    READONLY WAL_IO TIMEOUT MEMORY_ISSUE TRANSACTION_CONFLICT TRANSACTION_TIMEOUT CASCADE_ROLLBACK TXN_ROLLBACK VY_QUOTA_TIMEOUT
-    UNCOMMITTED_FOREIGN_SYNC_TXNS SYNC_QUEUE_UNCLAIMED SYNC_QUEUE_FOREIGN MEMTX_MAX_TUPLE_SIZE VINYL_MAX_TUPLE_SIZE
-]]):gmatch('%S+') do
+for name in ('TIMEOUT MEMORY_ISSUE TRANSACTION_TIMEOUT MEMTX_MAX_TUPLE_SIZE VINYL_MAX_TUPLE_SIZE'):gmatch('%S+') do
     IS_PASSED_ON[box.error[name] or name] = true
 end
 -- A trigger raises one of the last two.
@@ -50,7 +48,7 @@ function rejections.join(first, second, place)
 end
 
 local function of_error(space, err, id)
-    if type(err) ~= 'cdata' or not REFUSING_TYPES[err.base_type] or IS_PASSED_ON[err.code] then
+    if type(err) ~= 'cdata' or not REFUSING_TYPES[err.base_type] or transient_errors[err.code] or IS_PASSED_ON[err.code] then
         error(err, 0)
     elseif err.code == box.error.TUPLE_FOUND then
         -- Without Tarantool's message, which has both rows.

@@ -2,7 +2,7 @@
 -- new rows come last without a central sequence. The last id of each bucket is stored in it: no clock can repeat an id.
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
-local write_spaces = require('records.storage.internal_spaces')
+local internal_spaces = require('records.storage.internal_spaces')
 
 local ids = {}
 
@@ -14,7 +14,7 @@ local IDS_PER_SECOND = 3e6
 local MAX_ID, UNREACHABLE = 2 ^ 53 - 1, 2 ^ 52
 
 local function last_id(space, bucket)
-    local row = box.space[write_spaces.IDS]:get({bucket, space.name})
+    local row = box.space[internal_spaces.IDS]:get({bucket, space.name})
     -- Tarantool decodes integers above 10^14 as cdata.
     return row and tonumber(row.last) or 0
 end
@@ -30,7 +30,7 @@ function ids.next(space, bucket)
     if id > MAX_ID then
         return nil
     end
-    box.space[write_spaces.IDS]:replace({space.name, id, bucket})
+    box.space[internal_spaces.IDS]:replace({space.name, id, bucket})
     return id
 end
 
@@ -38,7 +38,7 @@ end
 function ids.retire(space, id)
     local bucket = buckets.of_row(space, {id})
     if id < UNREACHABLE and id > last_id(space, bucket) then
-        box.space[write_spaces.IDS]:replace({space.name, id, bucket})
+        box.space[internal_spaces.IDS]:replace({space.name, id, bucket})
     end
 end
 

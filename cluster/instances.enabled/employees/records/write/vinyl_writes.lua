@@ -4,20 +4,16 @@
 -- Writes with a bucket have a journal of their own, whose entries end in the bucket and move with it.
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
-local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local outcomes = require('records.storage.outcomes')
-local space_schema = require('records.schema.space_schema')
-local write_spaces = require('records.storage.internal_spaces')
+local internal_spaces = require('records.storage.internal_spaces')
+local sweeper = require('records.storage.sweeper')
 
 local vinyl_writes = {}
 
 local JOURNAL = 'records.vinyl_requests'
-local SWEEP_ROWS = 100
--- Seconds.
-local IDLE_PAUSE, COMMIT_TIMEOUT = 1, 1
 
 -- The ids of the requests in progress. Vinyl yields, so a second attempt could pass the checks of the first.
 local is_running = {}
@@ -26,9 +22,9 @@ local is_running = {}
 function vinyl_writes.ensure(declared)
     for name, space in pairs(declared) do
         if box.space[name] ~= nil and box.space[name].engine == 'vinyl' and not space.is_read_only then
-            space_schema.create(JOURNAL, {engine = 'vinyl'}):create_index('id', {parts = {{1, 'string'}}, if_not_exists = true})
+            internal_spaces.create(JOURNAL, {engine = 'vinyl'}):create_index('id', {parts = {{1, 'string'}}, if_not_exists = true})
             if buckets.is_on() then
-                write_spaces.create(write_spaces.JOURNAL)
+                internal_spaces.ensure(internal_spaces.JOURNAL)
             end
             return
         end
@@ -76,7 +72,7 @@ end
 
 local function run(write)
     -- Retryable: the leader is about to create it.
-    local journal = find_journal(write.bucket and write_spaces.JOURNAL or JOURNAL) or box.error(box.error.TRANSACTION_CONFLICT)
+    local journal = find_journal(write.bucket and internal_spaces.JOURNAL or JOURNAL) or box.error(box.error.TRANSACTION_CONFLICT)
     -- In this order, because the sweeper moves entries from the journal to the outcomes.
     local entry = journal:get(key_of(write.id, write.bucket)) or write.bucket and box.space[JOURNAL]:get(write.id)
     if outcomes.find(write.id, write.bucket) ~= nil then
@@ -111,37 +107,30 @@ end
 -- meanwhile could arrive with neither the entry nor the outcome.
 local function sweep(name, held)
     local journal, keys = find_journal(name), {}
-    for _, entry in ipairs(journal and leadership.may_write() and journal:select({}, {limit = SWEEP_ROWS}) or {}) do
+    for _, entry in ipairs(journal and leadership.may_write() and journal:select({}, {limit = sweeper.BATCH}) or {}) do
         local id, bucket = entry[1], entry[5]
         if not is_running[id] and (bucket == nil or buckets.hold(bucket)) then
             held[#held + 1] = bucket
-            copy(entry, COMMIT_TIMEOUT)
+            copy(entry)
             table.insert(keys, key_of(id, bucket))
         end
     end
-    if #keys > 0 then
-        box.begin()
-        for _, key in ipairs(keys) do
-            journal:delete(key)
-        end
-        leadership.commit(COMMIT_TIMEOUT)
-    end
-    return #keys > SWEEP_ROWS / 2
+    sweeper.remove(journal, keys)
+    return #keys > sweeper.BATCH / 2
 end
 
 local function sweep_all(held)
     local has_more = sweep(JOURNAL, held)
-    return buckets.is_on() and sweep(write_spaces.JOURNAL, held) or has_more
+    return buckets.is_on() and sweep(internal_spaces.JOURNAL, held) or has_more
 end
 
--- Removes one batch, and returns when the next is due.
 function vinyl_writes.sweep()
     local held = {}
     local done, has_more = fibers.attempt(sweep_all, held)
     for _, bucket in ipairs(held) do
         buckets.release(bucket)
     end
-    fiber.sleep(done and has_more and 0 or IDLE_PAUSE)
+    return done and has_more
 end
 
 return vinyl_writes

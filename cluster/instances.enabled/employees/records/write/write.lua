@@ -14,11 +14,10 @@ local placement = require('records.write.placement')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
 local spaces = require('records.catalog.spaces')
+local transient_errors = require('replicaset.transient_errors')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
--- errcode.h
-local TUPLE_FOUND, MAX_TUPLE_SIZE, VINYL_MAX_TUPLE_SIZE = 3, 110, 139
 local OPTIONS = validation.set({'expires_at'})
 -- Every key except `request_id`, `deadline` and those of sharding must be part of the fingerprint.
 local REQUEST = validation.set({
@@ -95,41 +94,30 @@ local function fingerprint_of(request)
     return digest.base64_encode(digest.sha1(json.encode(parts)), {nowrap = true})
 end
 
--- Errors after which nothing was applied, by their numbers in errcode.h. The write can be retried, also on another node.
-local NOT_APPLIED = {
-    [7] = 'READ_ONLY',    -- READONLY
-    [40] = 'TRY_AGAIN',   -- WAL_IO
-    [97] = 'TRY_AGAIN',   -- TRANSACTION_CONFLICT
-    [134] = 'TRY_AGAIN',  -- CASCADE_ROLLBACK
-    [214] = 'READ_ONLY',  -- UNCOMMITTED_FOREIGN_SYNC_TXNS
-    [225] = 'TRY_AGAIN',  -- TXN_ROLLBACK
-    [227] = 'READ_ONLY',  -- SYNC_QUEUE_UNCLAIMED
-    [228] = 'READ_ONLY',  -- SYNC_QUEUE_FOREIGN
-}
-
 -- Returns the reply for a failed transaction, and true to retry it on this node. `stage` is 'request', 'row' or 'commit'.
 local function reply_to_error(err, stage)
     local code, kind
     if type(err) == 'cdata' then
         code, kind = err.code, err.type
     end
+    local reason = transient_errors[code] or 'NODE_FAILURE'
     -- A duplicate key that get() did not find belongs to an unconfirmed transaction, which MVCC hides on Tarantool 3.
-    if code == TUPLE_FOUND and stage == 'request' then
+    if code == box.error.TUPLE_FOUND and stage == 'request' then
         return unconfirmed('An earlier attempt at this request is not confirmed yet'), true
-    elseif code == TUPLE_FOUND and stage == 'row' then
+    elseif code == box.error.TUPLE_FOUND and stage == 'row' then
         return not_applied('TRY_AGAIN', 'Another request for the same row is not confirmed yet'), true
-    elseif code == MAX_TUPLE_SIZE then
+    elseif code == box.error.MEMTX_MAX_TUPLE_SIZE then
         return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.memtx_max_tuple_size}, false
-    elseif code == VINYL_MAX_TUPLE_SIZE then
+    elseif code == box.error.VINYL_MAX_TUPLE_SIZE then
         return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.vinyl_max_tuple_size}, false
     elseif kind == 'OutOfMemory' or err == outcomes.NO_ROOM then
         -- Matched by type: OutOfMemory is not a ClientError, so its code is 0 or missing.
         return not_applied('OUT_OF_MEMORY', tostring(err)), false
-    elseif NOT_APPLIED[code] == nil and stage == 'commit' then
+    elseif reason == 'NODE_FAILURE' and stage == 'commit' then
         -- Mostly 216 (SYNC_QUORUM_TIMEOUT) and 217 (SYNC_ROLLBACK): the write is in the WAL, and a later leader can confirm it.
         return unconfirmed(tostring(err)), false
     end
-    return not_applied(NOT_APPLIED[code] or 'NODE_FAILURE', tostring(err)), false
+    return not_applied(reason, tostring(err)), false
 end
 
 -- Returns the reply that an earlier attempt stored, but only after a quorum has confirmed it. Nil if there is none.

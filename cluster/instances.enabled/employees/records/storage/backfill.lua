@@ -1,0 +1,77 @@
+-- Writes a value into the rows that are older than its field, on the leader. Each function is idempotent.
+local bucket_field = require('records.catalog.bucket_field')
+local buckets = require('records.catalog.buckets')
+local fiber = require('fiber')
+local garbage = require('records.storage.garbage')
+local indexes = require('records.catalog.indexes')
+local leadership = require('replicaset.leadership')
+local spaces = require('records.catalog.spaces')
+local triggers = require('records.catalog.triggers')
+
+local backfill = {}
+
+-- Rows per transaction.
+local BATCH = 100
+
+-- The job is {number, value_of(row), next_batch(), is_hidden}. `next_batch` returns rows without a value; without it, all
+-- rows are read. Subscribers see no change of a hidden job.
+local function fill(space, job)
+    local existing, last = box.space[space.name], nil
+    local key = indexes.definition_of(existing.index[0])
+    repeat
+        -- Sees the writes that wait for their quorum, which would otherwise abort it.
+        box.begin({txn_isolation = 'read-committed'})
+        if job.is_hidden then
+            triggers.skip_transaction()
+        end
+        local rows = job.next_batch and job.next_batch() or existing:select(last and key:extract_key(last), {iterator = 'GT', limit = BATCH})
+        for _, row in ipairs(rows) do
+            local value = job.value_of(row)
+            if row[job.number] == nil then
+                existing:replace(spaces.change(row, {[job.number] = value}))
+            end
+        end
+        leadership.commit()
+        last = rows[BATCH]
+        if last ~= nil then
+            garbage.collect_after(BATCH)
+            fiber.yield()
+        end
+    until last == nil
+end
+
+-- Lets indexes sort older rows correctly. With an `index` that begins with the field, it reads only the rows without a value.
+function backfill.default(space, field, index)
+    if field.default ~= nil then
+        local next_batch = index and function() return index:select({box.NULL}, {limit = BATCH}) end
+        fill(space, {number = field.number, value_of = function() return field.default end, next_batch = next_batch})
+    end
+end
+
+-- Fills the field of catalog/bucket_field.lua.
+function backfill.buckets(space)
+    fill(space, {number = space.bucket_number, is_hidden = true, value_of = function(row)
+        local bucket, stored = buckets.of_row(space, row), row[space.bucket_number]
+        if stored ~= nil and stored ~= bucket then
+            error(('a row has a value of its own in field %d, which bucket_id needs'):format(space.bucket_number), 0)
+        end
+        return bucket
+    end})
+end
+
+-- A bucket can come from a shard with an older declaration. Indexes sort its rows correctly only with their defaults.
+function backfill.defaults_in(bucket)
+    for name in pairs(spaces.declared) do
+        local space = bucket_field.index_of(name) and spaces.differences()[name] == nil and spaces.find(name)
+        for field in pairs(space and space.bucket_index and space.is_filled or {}) do
+            local function next_batch()
+                return space.bucket_index:pairs(bucket):filter(function(row) return row[field.number] == nil end):take(BATCH):totable()
+            end
+            if field.default ~= nil and #next_batch() > 0 then
+                fill(space, {number = field.number, value_of = function() return field.default end, next_batch = next_batch, is_hidden = true})
+            end
+        end
+    end
+end
+
+return backfill

@@ -1,0 +1,37 @@
+-- Background work in batches, mostly the removal of rows that are no longer needed.
+local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
+local leadership = require('replicaset.leadership')
+local triggers = require('records.catalog.triggers')
+
+local sweeper = {
+    -- Deleting this many rows takes about 0.2 ms of Tarantool's thread, several times more on the first run.
+    BATCH = 100,
+}
+
+-- Removes rows in one transaction, which is no change for subscribers.
+function sweeper.remove(space, keys)
+    if #keys > 0 then
+        box.begin()
+        triggers.skip_transaction()
+        for _, key in ipairs(keys) do
+            space:delete(key)
+        end
+        leadership.commit()
+    end
+end
+
+-- Repeats `job.sweep()`, which returns true if more may be due, in a fiber. Returns a function that ends this. The job can
+-- have a `busy_pause` and an `idle_pause` in seconds, and a `condition` that ends them.
+function sweeper.start(name, job)
+    return fibers.loop(name, function()
+        local pause = job.sweep() and (job.busy_pause or 0) or job.idle_pause or 1
+        if job.condition ~= nil then
+            job.condition:wait(pause)
+        else
+            fiber.sleep(pause)
+        end
+    end)
+end
+
+return sweeper
