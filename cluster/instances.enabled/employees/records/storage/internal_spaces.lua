@@ -9,7 +9,7 @@ local internal_spaces = {
     OUTCOMES = 'records.bucket_requests',
     -- write/vinyl_writes.lua
     JOURNAL = 'records.vinyl_bucket_requests',
-    -- write/sharded_ids.lua
+    -- write/ids.lua
     IDS = 'records.bucket_ids',
 }
 

@@ -13,7 +13,10 @@ local validation = require('records.values.validation')
 local values = require('records.values.values')
 local wire = require('records.values.wire')
 
-local constraints = {}
+local constraints = {
+    -- Of a step, and steps of a batch: about 2 ms of Tarantool's thread.
+    MAX_ROWS = 100,
+}
 
 local function is_new(fields, row, previous)
     local key = values.key_of(fields, row)

@@ -3,6 +3,12 @@
 -- `_schema` has an entry for each space. It holds the name of the sequence, because `singular` can change, and the ids
 -- of removed rows that the sequence has not reached yet (clients can choose ids). Version 0.3.0 names the sequence
 -- after `singular`, and its nodes can lead during an upgrade, so an existing sequence keeps that name.
+--
+-- An id of a sharded space names its bucket, `id % bucket_count + 1`, and grows with the time, so that new rows come last
+-- without a central sequence. The last id of each bucket is stored in it: no clock can repeat an id.
+local buckets = require('records.catalog.buckets')
+local clock = require('clock')
+local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local spaces = require('records.catalog.spaces')
@@ -16,6 +22,10 @@ local UNREACHABLE = 2 ^ 52
 local MAX_TRIES = 100
 -- Removed ids that an entry can hold. With more, the sequence skips past them.
 local MAX_REMOVED = 100
+-- 2020-01-01, in seconds.
+local EPOCH = 1577836800
+-- With vshard's 3,000 buckets, one id per bucket and millisecond. That reaches UNREACHABLE in 2067, with any number of buckets.
+local IDS_PER_SECOND = 3e6
 
 local function entry_of(space)
     return box.space._schema:get(space.name .. '_sequence')
@@ -104,8 +114,31 @@ function ids.ensure(space, is_new)
     leadership.commit()
 end
 
--- Returns an id for a new row, or nil if there is none. Skips those that clients have chosen.
-function ids.next(space)
+local function last_in_bucket(space, bucket)
+    local row = box.space[internal_spaces.IDS]:get({bucket, space.name})
+    -- Tarantool decodes integers above 10^14 as cdata.
+    return row and tonumber(row.last) or 0
+end
+
+local function next_in_bucket(space, bucket)
+    local count = buckets.count()
+    local lowest = math.max(math.floor((clock.time() - EPOCH) * IDS_PER_SECOND), last_in_bucket(space, bucket) + 1)
+    local id = lowest + (bucket - 1 - math.fmod(lowest, count)) % count
+    while id <= MAX_ID and box.space[space.name]:get(id) ~= nil do
+        id = id + count
+    end
+    if id > MAX_ID then
+        return nil
+    end
+    box.space[internal_spaces.IDS]:replace({space.name, id, bucket})
+    return id
+end
+
+-- Returns an id for a new row, or nil if there is none. Skips those that clients have chosen. Must run in a transaction.
+function ids.next(space, bucket)
+    if bucket ~= nil then
+        return next_in_bucket(space, bucket)
+    end
     local sequence, rows = sequence_of(space), box.space[space.name]
     local removed, id = removed_ids(space), nil
     local function is_free()
@@ -132,6 +165,13 @@ end
 
 -- Keeps the id of a removed row from being generated. Must run in the transaction that removes the row.
 function ids.retire(space, id)
+    if space.sharding_key ~= nil then
+        local bucket = buckets.of_row(space, {id})
+        if id < UNREACHABLE and id > last_in_bucket(space, bucket) then
+            box.space[internal_spaces.IDS]:replace({space.name, id, bucket})
+        end
+        return
+    end
     local sequence = sequence_of(space)
     if id >= UNREACHABLE or has_reached(sequence, id) then
         return

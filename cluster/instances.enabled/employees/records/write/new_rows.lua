@@ -1,17 +1,17 @@
--- The primary key of a new row. One that is omitted is a serial id, a random uuid, or comes from the sequence of the index.
+-- The step `add` (write/steps.lua). A primary key that is omitted is a serial id, a random uuid, or comes from the sequence
+-- of the index.
 local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
+local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
 local rejections = require('records.write.rejections')
 local rows = require('records.read.iterators')
-local sharded_ids = require('records.write.sharded_ids')
 local uuid = require('uuid')
 local validation = require('records.values.validation')
+local values = require('records.values.values')
 local wire = require('records.values.wire')
-
-local new_keys = {}
 
 -- An id that a client gives advances the sequence of the index. From here on, too few exact numbers would remain for its owner.
 local MAX_GIVEN_ID = 2 ^ 52
@@ -35,7 +35,7 @@ local function missing_key(space, field)
 end
 
 -- Before the transaction: refuses a row whose key cannot be generated, or would use up a sequence.
-function new_keys.check(space, row)
+local function check_key(space, row)
     for _, field in ipairs(space.has_serial_ids and {} or space.key) do
         local value = row[field.number]
         if value == nil and field.type_name ~= 'uuid' and field.number ~= space.bucket_number and not has_sequence(space, field) then
@@ -50,7 +50,7 @@ function new_keys.check(space, row)
 end
 
 -- Returns a rejection if the row has a key, and another row has the same. `write.is_taken`: on another shard.
-function new_keys.check_unused(space, row, write)
+local function check_unused(space, row, write)
     for _, field in ipairs(space.key) do
         if row[field.number] == nil then
             return nil
@@ -61,9 +61,9 @@ function new_keys.check_unused(space, row, write)
 end
 
 -- Adds the omitted key to a row, unless the index does, and its bucket. Returns a rejection, or nil.
-function new_keys.complete(space, row, write)
+local function complete_key(space, row, write)
     if space.has_serial_ids and row[1] == nil then
-        row[1] = (space.sharding_key and sharded_ids or ids).next(space, write.bucket)
+        row[1] = ids.next(space, space.sharding_key and write.bucket)
         if row[1] == nil then
             return {status = 'rejected', code = 'IDS_EXHAUSTED'}
         end
@@ -77,7 +77,85 @@ function new_keys.complete(space, row, write)
         end
     end
     buckets.complete(space, row)
-    return is_given and new_keys.check_unused(space, row, write) or nil
+    return is_given and check_unused(space, row, write) or nil
 end
 
-return new_keys
+-- Returns the row, or nil and a rejection. `write.known` is from constraints.look_ahead().
+local function add_row(space, write)
+    local row = table.copy(write.row)
+    local rejection = rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write.known))
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    return box.space[space.name]:insert(binary.pack(row))
+end
+
+-- Adds the conflicts of the rows after a rejected one. They are not inserted: that would use up ids, and call triggers.
+local function check_remaining(space, writes, rejection)
+    local is_listed = {}
+    for i, write in ipairs(writes) do
+        local row = write.row
+        if i - 1 > rejection.place then
+            local has_target = table.copy(write.known or {})
+            for _, field in ipairs(space.fields) do
+                if field.references == space.name then
+                    has_target[field] = is_listed[values.key_of({field}, row)] or has_target[field]
+                end
+            end
+            rejections.join(rejection, check_unused(space, row, write), i - 1)
+            rejections.join(rejection, constraints.check(space, row, nil, has_target), i - 1)
+        end
+        local key = values.key_of(space.key, row)
+        if key ~= nil then
+            is_listed[key] = true
+        end
+    end
+    return rejection
+end
+
+local add = {arguments = validation.set({'rows'})}
+
+function add.parse(space, given)
+    local writes = {}
+    for i, row_values in ipairs(given.rows) do
+        row_values = wire.parse_row(space, row_values)
+        validation.check_keys(row_values, space.fields, 'a write')
+        local row, invalid = values.parse_row(space.fields, row_values)
+        if space.bucket_field ~= nil then
+            invalid[space.bucket_field.number] = nil
+        end
+        local number, problem = next(invalid)
+        if problem ~= nil then
+            return writes, rejections.of_value(space.fields[number], problem, row_values[number], i - 1)
+        end
+        check_key(space, row)
+        writes[i] = {row = row, known = constraints.look_ahead(space, row)}
+    end
+    if #writes < 1 or #writes > constraints.MAX_ROWS then
+        validation.refuse('an add of %d rows', #writes)
+    end
+    return writes
+end
+
+function add.targets(space, writes, list)
+    for _, write in ipairs(writes) do
+        table.insert(list, {space = space, write = write, values = write.row, is_new = true})
+    end
+end
+
+function add.apply(space, writes)
+    if space.add_obstacle then
+        return rejections.invalid(space.add_obstacle)
+    end
+    local added = {}
+    for i, write in ipairs(writes) do
+        local row, rejection = rejections.catch(add_row, space, write)
+        if rejection ~= nil then
+            return check_remaining(space, writes, rejections.join(nil, rejection, i - 1))
+        end
+        added[i] = row
+    end
+    return {status = 'ok', rows = wire.rows(space, added)}
+end
+
+return {add = add}

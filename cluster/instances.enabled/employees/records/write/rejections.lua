@@ -1,6 +1,7 @@
 -- The replies to writes that a rule refuses: a declared one, or a format, index, constraint or trigger of the space.
 local transient_errors = require('replicaset.transient_errors')
 local utf8 = require('utf8')
+local values = require('records.values.values')
 
 local rejections = {}
 
@@ -45,6 +46,16 @@ function rejections.join(first, second, place)
         end
     end
     return first
+end
+
+-- The problem of an invalid value, for parse() of write/steps.lua. A value that only this Tarantool lacks is an error of the
+-- input, and gets a rejection. Any other is a sign of another declaration, and gets a text for validation.refuse().
+function rejections.of_value(field, problem, value, place)
+    local lack = values.lack(field, value)
+    if lack then
+        return rejections.join(nil, rejections.invalid(('%s cannot be %s: %s'):format(field.name, value, lack)), place or 0)
+    end
+    return ('this %s: it %s'):format(field.name, problem)
 end
 
 local function of_error(space, err, id)

@@ -1,27 +1,77 @@
--- Adds, updates and removes rows, in the open transaction. Each function returns the reply.
+-- The steps `update` and `remove` (write/steps.lua), of one row or many.
 --
 -- The transaction does not yield before its commit, so its checks still hold at the commit: a row never refers to a row
 -- that a concurrent transaction removes (test/cluster/spaces/references.test.ts). Vinyl yields, and aborts on a conflict.
-local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
-local new_keys = require('records.write.new_rows')
 local rejections = require('records.write.rejections')
-local sharded_ids = require('records.write.sharded_ids')
 local spaces = require('records.catalog.spaces')
+local validation = require('records.values.validation')
 local values = require('records.values.values')
 local wire = require('records.values.wire')
 
--- add_row(), update(), delete() and remove() return the row, or nil and a rejection. `write.known` is from constraints.look_ahead().
-local function add_row(space, write)
-    local row = table.copy(write.row)
-    local rejection = rejections.join(new_keys.complete(space, row, write), constraints.check(space, row, nil, write.known))
-    if rejection ~= nil then
-        return nil, rejection
+-- Returns what an update and a removal have in common, or nil and a problem, like the two functions below.
+local function parse_target(space, given, place)
+    local id, first = given.id, space.key[1]
+    local key, misfit_field, misfit = wire.parse_id(space, id)
+    local problem = key == nil and 'must have the type of the key'
+    if first.is_serial then
+        problem = (id == nil or type(id) == 'string') and 'must be a number' or values.check(first, id)
     end
-    return box.space[space.name]:insert(binary.pack(row))
+    if problem then
+        return nil, rejections.of_value(misfit_field or first, problem, misfit, place)
+    end
+    validation.check_keys(given.expected, space.by_name, 'a write')
+    local expected = {}
+    for name, value in pairs(given.expected or {}) do
+        local field = space.by_name[name]
+        local wanted = {field = field}
+        if value ~= nil then
+            local parsed = field.type.parse(value)
+            -- False for a value that no row can have.
+            wanted.key = parsed ~= nil and field.type.key(parsed)
+        end
+        table.insert(expected, wanted)
+    end
+    return {id = given.id, key = key, expected = expected}
+end
+
+local function parse_removal(space, given, place)
+    local write, problem = parse_target(space, given, place)
+    if write ~= nil then
+        write.is_referenced = constraints.is_referenced(space, write.key, not space.is_vinyl)
+    end
+    return write, problem
+end
+
+local function decides_bucket(space, field)
+    for _, part in ipairs(space.sharding_key) do
+        if part.number == field.number then
+            return true
+        end
+    end
+    return field.number == space.bucket_number
+end
+
+local function parse_update(space, given, place)
+    local write, problem = parse_target(space, given, place)
+    if write == nil then
+        return nil, problem
+    end
+    validation.check_keys(given.changes, space.by_name, 'a write')
+    local changes = {}
+    for name, value in pairs(given.changes) do
+        local field = space.by_name[name]
+        local invalid, stored = values.check(field, value)
+        if invalid ~= nil or field.is_key or (space.sharding_key ~= nil and decides_bucket(space, field)) then
+            return nil, rejections.of_value(field, invalid or 'belongs to the key', value, place)
+        end
+        changes[field.number] = stored == nil and box.NULL or stored
+    end
+    write.changes, write.known = changes, constraints.look_ahead(space, changes)
+    return write
 end
 
 -- `expected` is a list of {field, key}: the values that the row must still have.
@@ -57,13 +107,18 @@ local function find(space, write)
     return row and (space.sharding_key == nil or write.held[buckets.of_row(space, row)]) and row
 end
 
-local function update(space, write)
+local function check_expected(space, row, write)
+    if row == nil or not has_values(row, write.expected) then
+        return rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
+    end
+end
+
+-- update_row(), delete_row() and remove_row() return the row, or nil and a rejection.
+local function update_row(space, write)
     local row = find(space, write)
-    local rejection = row and check_json(space, row, write.changes)
+    local rejection = row and check_json(space, row, write.changes) or check_expected(space, row, write)
     if rejection ~= nil then
         return nil, rejection
-    elseif row == nil or not has_values(row, write.expected) then
-        return nil, rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
     end
     local changed = spaces.change(row, write.changes)
     rejection = constraints.check(space, changed, row, write.known)
@@ -78,61 +133,27 @@ local function check_unreferenced(space, write)
     return is_referenced and rejections.of_row(space, '_IN_USE', {id = write.id}) or nil
 end
 
-local function delete(space, write)
+local function delete_row(space, write)
     local row = find(space, write)
-    if row == nil or not has_values(row, write.expected) then
-        return nil, rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
+    local rejection = check_expected(space, row, write)
+    if rejection ~= nil then
+        return nil, rejection
     end
     -- Vinyl finds the row only by the bytes that it has stored.
     box.space[space.name]:delete(space.key_definition:extract_key(row))
     if space.has_serial_ids then
-        local generator = space.sharding_key and sharded_ids or ids
-        generator.retire(space, row[1])
+        ids.retire(space, row[1])
     end
     -- A trigger can keep the row.
     return not (space.is_existing and indexes.get(space.name, write.key)) and row or nil
 end
 
-local function remove(space, write)
+local function remove_row(space, write)
     local rejection = check_unreferenced(space, write)
     if rejection ~= nil then
         return nil, rejection
     end
-    return delete(space, write)
-end
-
--- Adds the conflicts of the rows after a rejected one. They are not inserted: that would use up ids, and call triggers.
-local function check_remaining(space, writes, rejection)
-    local is_listed = {}
-    for i, write in ipairs(writes) do
-        local row = write.row
-        if i - 1 > rejection.place then
-            local has_target = table.copy(write.known or {})
-            for _, field in ipairs(space.fields) do
-                if field.references == space.name then
-                    has_target[field] = is_listed[values.key_of({field}, row)] or has_target[field]
-                end
-            end
-            rejections.join(rejection, new_keys.check_unused(space, row, write), i - 1)
-            rejections.join(rejection, constraints.check(space, row, nil, has_target), i - 1)
-        end
-        local key = values.key_of(space.key, row)
-        if key ~= nil then
-            is_listed[key] = true
-        end
-    end
-    return rejection
-end
-
-local function add(space, writes)
-    local added, rejection = {}, nil
-    for i, write in ipairs(writes) do
-        added[i], rejection = rejections.catch(add_row, space, write)
-        if rejection ~= nil then
-            return check_remaining(space, writes, rejections.join(nil, rejection, i - 1))
-        end
-    end
-    return {status = 'ok', rows = wire.rows(space, added)}
+    return delete_row(space, write)
 end
 
 local function of_one_row(change)
@@ -152,17 +173,62 @@ local function change_all(change, space, writes)
     return first or {status = 'ok', rows = wire.rows(space, rows)}
 end
 
-local function update_many(space, writes)
-    return change_all(update, space, writes)
-end
-
 -- References are checked last, so the rows can refer to each other.
 local function remove_many(space, writes)
-    local reply, rejection = change_all(delete, space, writes), nil
+    local reply, rejection = change_all(delete_row, space, writes), nil
     for i, write in ipairs(reply.status == 'ok' and writes or {}) do
         rejection = rejections.join(rejection, check_unreferenced(space, write), i - 1)
     end
     return rejection or reply
 end
 
-return {add = add, update = of_one_row(update), remove = of_one_row(remove), update_many = update_many, remove_many = remove_many}
+local update = {
+    arguments = validation.set({'id', 'changes', 'expected'}),
+    parse = parse_update,
+    targets = function(space, write, list)
+        table.insert(list, {space = space, write = write, key = write.key, values = write.changes})
+    end,
+    apply = of_one_row(update_row),
+}
+
+local remove = {
+    arguments = validation.set({'id', 'expected'}),
+    parse = parse_removal,
+    targets = function(space, write, list)
+        table.insert(list, {space = space, write = write, key = write.key, values = {}, is_removed = true})
+    end,
+    apply = of_one_row(remove_row),
+}
+
+-- The kind of step whose `items` are the arguments of another kind.
+local function many(one, apply)
+    local kind = {arguments = validation.set({'items'}), apply = apply}
+    function kind.parse(space, given)
+        if #given.items < 1 or #given.items > constraints.MAX_ROWS then
+            validation.refuse('a write of %d rows', #given.items)
+        end
+        local writes = {}
+        for i, item in ipairs(given.items) do
+            validation.check_keys(item, one.arguments, 'a write')
+            local write, problem = one.parse(space, item, i - 1)
+            if write == nil then
+                return writes, problem
+            end
+            writes[i] = write
+        end
+        return writes
+    end
+    function kind.targets(space, writes, list)
+        for _, write in ipairs(writes) do
+            one.targets(space, write, list)
+        end
+    end
+    return kind
+end
+
+return {
+    update = update,
+    remove = remove,
+    update_many = many(update, function(space, writes) return change_all(update_row, space, writes) end),
+    remove_many = many(remove, remove_many),
+}

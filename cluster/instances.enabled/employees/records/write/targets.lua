@@ -1,6 +1,7 @@
--- The rows of a write, as write/steps.lua lists them: {space, row, known} of a new row, {space, key, changes, known}
--- of an update, {space, key} of a removal. A gateway sends one finding for each, about the rows of all shards:
--- {bucket, missing, is_referenced}, as src/records/sharded/findings.ts describes it.
+-- The rows of a write with sharding, as its steps (write/steps.lua) list them. A target is {space, write, values}, with the
+-- values that it stores by field number. It has either `is_new`, or the `key` of a stored row and possibly `is_removed`.
+-- `write` is the step's own table for the row, which prepare() completes. A gateway sends one finding for each target, about
+-- the rows of all shards: {bucket, missing, is_referenced}, as src/records/sharded/findings.ts describes it.
 local buckets = require('records.catalog.buckets')
 local indexes = require('records.catalog.indexes')
 local spaces = require('records.catalog.spaces')
@@ -32,8 +33,8 @@ end
 
 -- The bucket that follows from the request. Nil if the id is generated, or lacks the sharding key.
 function targets.given_bucket(target)
-    if target.row ~= nil then
-        return bucket_of(target.space, target.row)
+    if target.is_new then
+        return bucket_of(target.space, target.values)
     end
     return bucket_of_key(target.space, target.key)
 end
@@ -41,7 +42,7 @@ end
 -- Nil if any bucket will do: the id is generated, or no row has it.
 function targets.locate(target, finding)
     local space, bucket = target.space, targets.given_bucket(target)
-    if bucket ~= nil or target.row ~= nil then
+    if bucket ~= nil or target.is_new then
         return bucket
     end
     local row = finding.bucket == nil and indexes.get(space.name, target.key)
@@ -50,13 +51,13 @@ end
 
 -- True if the write depends on rows that other shards can have.
 function targets.involves_shards(target)
-    local space, values = target.space, target.row or target.changes
-    for _, field in ipairs(values and space.fields or {}) do
+    local space, values = target.space, target.values
+    for _, field in ipairs(space.fields) do
         if field.references ~= nil and values[field.number] ~= nil and spaces.declared[field.references].sharding_key ~= nil then
             return true
         end
     end
-    for _, referrer in ipairs(values == nil and space.referrers or {}) do
+    for _, referrer in ipairs(target.is_removed and space.referrers or {}) do
         if (spaces.declared[referrer.space.name] or {}).sharding_key ~= nil then
             return true
         end
@@ -66,17 +67,18 @@ end
 
 -- The transaction checks a reference to a row of this shard, as without sharding. For the others, the finding decides.
 local function settle_references(target, finding, hold)
-    local values, is_missing = target.row or target.changes, validation.set(finding.missing)
+    local values, known, is_missing = target.values, target.write.known or {}, validation.set(finding.missing)
     for _, field in ipairs(target.space.fields) do
         if field.references ~= nil and values[field.number] ~= nil then
             local bucket = bucket_of_key(spaces.declared[field.references], {values[field.number]})
             -- A missing row whose bucket is not known can be one that the same write adds.
             local is_local = bucket == nil and is_missing[field.name] or bucket ~= nil and hold(bucket)
             if not is_local then
-                target.known[field] = not is_missing[field.name]
+                known[field] = not is_missing[field.name]
             end
         end
     end
+    target.write.known = known
 end
 
 -- Ends, because the write holds a bucket already.
@@ -88,15 +90,15 @@ end
 
 -- Completes a target for the transaction. `hold(bucket)` is true if the bucket stays here until the write has ended.
 function targets.prepare(target, finding, hold)
-    local space, row = target.space, target.row
-    if row ~= nil and not space.has_serial_ids and bucket_of(space, row) == nil then
-        draw_uuid(space, row, hold)
+    local space, write = target.space, target.write
+    if target.is_new and not space.has_serial_ids and bucket_of(space, target.values) == nil then
+        draw_uuid(space, target.values, hold)
     end
-    if finding.missing ~= nil and (row or target.changes) then
+    if finding.missing ~= nil then
         settle_references(target, finding, hold)
     end
-    target.is_taken = row ~= nil and finding.bucket ~= nil and not hold(finding.bucket)
-    target.is_referenced = target.is_referenced or finding.is_referenced
+    write.is_taken = target.is_new and finding.bucket ~= nil and not hold(finding.bucket)
+    write.is_referenced = write.is_referenced or finding.is_referenced
 end
 
 return targets

@@ -3,17 +3,15 @@
 -- finished request therefore changes nothing.
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
-local digest = require('digest')
 local fiber = require('fiber')
-local json = require('json')
+local fingerprint_of = require('records.write.fingerprints')
 local leadership = require('replicaset.leadership')
-local operations = require('records.write.steps')
 local outcomes = require('records.storage.outcomes')
 local ownership = require('records.catalog.ownership')
 local placement = require('records.write.placement')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
-local spaces = require('records.catalog.spaces')
+local steps = require('records.write.steps')
 local transient_errors = require('replicaset.transient_errors')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
@@ -30,15 +28,19 @@ local PENDING_PAUSE = 0.001
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
 local MANY_ROWS = 20
 
-local function parse(request, options, targets)
+local function parse(request, options)
     validation.check_keys(request, REQUEST, 'a write')
     validation.check_keys(options, OPTIONS, 'the options of a write')
     if readiness.problem() then
         validation.lack(readiness.problem())
-    elseif request.bucket ~= nil and targets == nil then
+    elseif request.bucket ~= nil and not buckets.is_on() then
         validation.explain('The config.yaml of this node has no sharding')
     end
-    return operations.parse(request, targets)
+    local step = steps.parse(request)
+    if step.problem ~= nil then
+        error(step.problem, 0)
+    end
+    return step
 end
 
 local function not_applied(code, message)
@@ -47,51 +49,6 @@ end
 
 local function unconfirmed(message)
     return {status = 'unknown', code = 'QUORUM_UNCONFIRMED', message = message}
-end
-
--- A hash that is equal for retries of one request. Encodes only lists, because map keys have no fixed order. Required fields
--- are positional, optional ones are named if given: adding a field changes no fingerprint, and version 0.2 computes the same.
-local function fingerprint_of(request)
-    local args = request.arguments
-    local parts = {request.operation, args.rows or box.NULL, args.id or box.NULL}
-    local optional = {}
-    local space = spaces.find(request.space)
-    for _, values in ipairs(space and {args.changes or {}, args.expected or {}} or {}) do
-        for _, field in ipairs(space.fields) do
-            local value = values[field.name]
-            if not field.is_key and not field.is_nullable and field.default == nil then
-                table.insert(parts, value == nil and box.NULL or value)
-            elseif type(value) ~= 'nil' then
-                table.insert(optional, {field.name, value, values == args.expected})
-            end
-        end
-    end
-    if #optional > 0 then
-        table.insert(parts, optional)
-    end
-    -- If the gateway computed the arguments, they can differ in a retry. `identity` stands for the client's own input.
-    if request.identity ~= nil then
-        parts = {request.operation, request.identity}
-    elseif args.writes ~= nil then
-        local writes = {}
-        for i, write in ipairs(args.writes) do
-            writes[i] = {write.space, fingerprint_of(write)}
-        end
-        table.insert(parts, writes)
-    elseif args.items ~= nil then
-        for _, item in ipairs(args.items) do
-            table.insert(parts, fingerprint_of({space = request.space, operation = request.operation, arguments = item}))
-        end
-    end
-    -- Version 0.2 had one space, and did not name it.
-    if request.space ~= nil and request.space ~= spaces.FIRST then
-        table.insert(parts, {'space', request.space})
-    end
-    -- Only this user can retry the write. Others get IDEMPOTENCY_KEY_REUSED, so they cannot guess what it contained.
-    if request.repeatable_by ~= nil then
-        table.insert(parts, request.repeatable_by)
-    end
-    return digest.base64_encode(digest.sha1(json.encode(parts)), {nowrap = true})
 end
 
 -- Returns the reply for a failed transaction, and true to retry it on this node. `stage` is 'request', 'row' or 'commit'.
@@ -214,8 +171,7 @@ end
 local function serve(request, options)
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
-    local targets = buckets.is_on() and {} or nil
-    local apply_operation, refusal = validation.parse(parse, request, options, targets)
+    local step, refusal = validation.parse(parse, request, options)
     if refusal ~= nil then
         return refusal
     end
@@ -224,7 +180,7 @@ local function serve(request, options)
         return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(MAX_KEY_BYTES))
     end
     local fingerprint = fingerprint_of(request)
-    if #(request.arguments.rows or request.arguments.items or {}) > MANY_ROWS then
+    if #step.parsed > MANY_ROWS then
         fiber.yield()
     end
     if clock.monotonic() > expires_at then
@@ -234,10 +190,10 @@ local function serve(request, options)
         return not_applied('READ_ONLY', 'This node may not write now')
     end
     local write = {
-        id = key, fingerprint = fingerprint, apply = apply_operation, expires_at = expires_at, is_vinyl = operations.is_vinyl(request),
-        targets = targets,
+        id = key, fingerprint = fingerprint, expires_at = expires_at, is_vinyl = steps.is_vinyl(request),
+        apply = function() return steps.apply(step) end, targets = buckets.is_on() and steps.targets(step, {}),
     }
-    return targets and placement.run(request, write, run, stored_reply) or run(write)
+    return write.targets and placement.run(request, write, run, stored_reply) or run(write)
 end
 
 return {write = serve}

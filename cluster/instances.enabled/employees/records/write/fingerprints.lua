@@ -1,0 +1,85 @@
+-- A fingerprint is a hash that is equal for retries of one request. It is stored, and the next leader can have another version,
+-- so those of released requests never change. Any other operation or argument is hashed whole.
+local digest = require('digest')
+local json = require('json')
+local msgpack = require('msgpack')
+local spaces = require('records.catalog.spaces')
+local validation = require('records.values.validation')
+
+-- Of version 0.4. Do not extend them.
+local RELEASED_OPERATIONS = validation.set({'add', 'update', 'remove', 'update_many', 'remove_many', 'batch'})
+local RELEASED_ARGUMENTS = validation.set({'rows', 'id', 'changes', 'expected', 'items', 'writes'})
+
+local fingerprint_of
+
+-- Sorts the entries of maps, which have no fixed order. Unlike JSON, it keeps all digits of a number.
+local function encode(value)
+    if type(value) ~= 'table' then
+        return msgpack.encode(value)
+    end
+    local entries = {}
+    for key, item in pairs(value) do
+        table.insert(entries, encode(key) .. encode(item))
+    end
+    table.sort(entries)
+    return msgpack.encode(entries)
+end
+
+-- Required fields are positional, optional ones are named if given: adding a field changes no fingerprint.
+local function released_parts(request, args)
+    local parts, optional = {request.operation, args.rows or box.NULL, args.id or box.NULL}, {}
+    local space = spaces.find(request.space)
+    for _, values in ipairs(space and {args.changes or {}, args.expected or {}} or {}) do
+        for _, field in ipairs(space.fields) do
+            local value = values[field.name]
+            if not field.is_key and not field.is_nullable and field.default == nil then
+                table.insert(parts, value == nil and box.NULL or value)
+            elseif type(value) ~= 'nil' then
+                table.insert(optional, {field.name, value, values == args.expected})
+            end
+        end
+    end
+    parts[#parts + 1] = optional[1] and optional
+    if args.writes ~= nil then
+        local writes = {}
+        for i, write in ipairs(args.writes) do
+            writes[i] = {write.space, fingerprint_of(write)}
+        end
+        table.insert(parts, writes)
+    elseif args.items ~= nil then
+        for _, item in ipairs(args.items) do
+            table.insert(parts, fingerprint_of({space = request.space, operation = request.operation, arguments = item}))
+        end
+    end
+    return parts
+end
+
+local function parts_of(request)
+    if request.identity ~= nil then
+        -- If the gateway computed the arguments, they can differ in a retry. `identity` stands for the client's own input.
+        return {request.operation, request.identity}
+    end
+    local is_released = RELEASED_OPERATIONS[request.operation]
+    for name in pairs(request.arguments) do
+        is_released = is_released and RELEASED_ARGUMENTS[name]
+    end
+    if is_released then
+        return released_parts(request, request.arguments)
+    end
+    return {request.operation, digest.sha1_hex(encode(request.arguments))}
+end
+
+function fingerprint_of(request)
+    local parts = parts_of(request)
+    -- Version 0.2 had one space, and did not name it.
+    if request.space ~= nil and request.space ~= spaces.FIRST then
+        table.insert(parts, {'space', request.space})
+    end
+    -- Only this user can retry the write. Others get IDEMPOTENCY_KEY_REUSED, so they cannot guess what it contained.
+    if request.repeatable_by ~= nil then
+        table.insert(parts, request.repeatable_by)
+    end
+    return digest.base64_encode(digest.sha1(json.encode(parts)), {nowrap = true})
+end
+
+return fingerprint_of
