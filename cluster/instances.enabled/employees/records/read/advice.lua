@@ -63,7 +63,7 @@ function gaps_of(compiled, is_small)
     local gaps = {}
     for _, one in ipairs(is_small and {} or compiled.fields) do
         local field, has_bounds = one.field, next(one.bounds) ~= nil
-        if not has_index(compiled, field) or (one.operands.contains ~= nil and not has_bounds) then
+        if not has_index(compiled, field) or (one.searches_text and not has_bounds) then
             table.insert(gaps, {space = compiled.space.name, name = field.name, can_index = has_bounds and not field.type.is_unordered})
         end
     end

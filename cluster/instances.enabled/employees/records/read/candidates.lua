@@ -1,10 +1,10 @@
 -- Finds rows by indexes, regardless of their order. Candidates are a list of plans (read/iterators.lua) that together contain
 -- all matches of a filter. Its `size` estimates their rows.
 local filter = require('records.read.filter')
+local iterators = require('records.read.iterators')
 local msgpack = require('msgpack')
 local plans = require('records.read.plans')
 local relations = require('records.read.relations')
-local rows = require('records.read.iterators')
 
 local candidates = {}
 
@@ -14,7 +14,7 @@ local MAX_VINYL_ROWS = 2000
 -- The result is less than twice the number of rows, and above `max` only if that number is.
 local function size_of_range(index, prefix, range, max)
     local size = 1
-    while rows.exceed(index, prefix, range, size) do
+    while iterators.exceed(index, prefix, range, size) do
         if size >= max then
             return math.huge
         end
@@ -121,7 +121,7 @@ local function id_of(space, row)
     if #space.key == 1 and type(first) ~= 'cdata' and first == first then
         return first
     end
-    return msgpack.encode(rows.key_of(space.key, row))
+    return msgpack.encode(iterators.key_of(space.key, row))
 end
 
 -- Calls `visit` once for each candidate.
@@ -132,7 +132,7 @@ function candidates.each(space, found, meter, visit)
             -- One range at a time: many empty ones take time, too.
             for _, range in ipairs(plan.ranges) do
                 meter:step()
-                for row in rows.in_ranges(scan, {index = plan.index, ranges = {range, are_values = plan.ranges.are_values}}, prefix) do
+                for row in iterators.in_ranges(scan, {index = plan.index, ranges = {range, are_values = plan.ranges.are_values}}, prefix) do
                     meter:step()
                     local id = id_of(space, row)
                     if not is_seen[id] then

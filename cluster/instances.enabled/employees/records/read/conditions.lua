@@ -62,29 +62,20 @@ local function is_in_set(value, set, field)
     return set[key_in_set(value, field.type)] ~= nil
 end
 
--- The counterpart of values/collation.lua for other texts.
-local EXACT = {
-    starts_with = function(prefix) return function(text) return text:sub(1, #prefix) == prefix end end,
-    contains = function(part) return function(text) return text:find(part, 1, true) ~= nil end end,
-    -- No UTF-8 text has this byte. With '\255', LuaJIT of Tarantool 2.6 crashes when it compiles the concatenation.
-    end_of_prefix = function(prefix) return prefix .. '\254' end,
-    add_operand = table.insert,
-}
-
-local function search_of(field)
-    return field.collation and collation or EXACT
-end
-
--- Returns {forms, tests}: the different Unicode forms of a part of a text, and the test of this `kind` for each.
-local function parse_part(field, given, kind)
-    local text, search, part = parse_value(field, given), search_of(field), {forms = {}, tests = {}}
-    for _, form in ipairs(field.type.forms and texts.forms(text, true) or {text}) do
-        search.add_operand(part.forms, form)
+-- The parse() of an operator on a part of a text. `exact(part)` and `collated(part)` return the test of a stored text.
+-- The operand becomes {forms, tests}: the different Unicode forms of the part, and the test for each.
+local function parse_part(exact, collated)
+    return function(field, given)
+        local text, part = parse_value(field, given), {forms = {}, tests = {}}
+        local add = field.collation and collation.add_operand or table.insert
+        for _, form in ipairs(field.type.forms and texts.forms(text, true) or {text}) do
+            add(part.forms, form)
+        end
+        for i, form in ipairs(part.forms) do
+            part.tests[i] = field.collation and collation.tolerant(collated, form) or exact(form)
+        end
+        return part
     end
-    for i, form in ipairs(part.forms) do
-        part.tests[i] = search[kind](form)
-    end
-    return part
 end
 
 local function has_part(text, part)
@@ -99,9 +90,10 @@ end
 -- The filter operators. A new one is an entry here, and one in src/records/operators.ts for the gateway.
 --
 --   group                          the types with this group have the operator (values/types.lua); without one, all types do
---   parse(field, operand, name)    converts the operand; the default is one value of the field
+--   parse(field, operand)          converts the operand; the default is one value of the field
 --   matches(value, operand, field) for a value that is not null
 --   matches_null(operand)          the default is false
+--   matches_other(operand)         for NaN and a value of another type; the default is false
 --   narrow(bounds, operand)        lets an index serve the condition: sets `values`, `prefixes`, `low` or `high`; optional
 local OPERATORS = {
     eq = {
@@ -121,6 +113,7 @@ local OPERATORS = {
         parse = parse_single,
         matches = function(value, set, field) return not is_in_set(value, set, field) end,
         matches_null = function() return true end,
+        matches_other = function() return true end,
     },
     gt = {
         group = 'range',
@@ -144,19 +137,20 @@ local OPERATORS = {
     },
     starts_with = {
         group = 'text',
-        parse = parse_part,
+        parse = parse_part(function(prefix) return function(text) return text:sub(1, #prefix) == prefix end end, collation.starting_with),
         matches = has_part,
         narrow = function(bounds, part) bounds.prefixes = part.forms end,
     },
     contains = {
         group = 'text',
-        parse = parse_part,
+        parse = parse_part(function(part) return function(text) return text:find(part, 1, true) ~= nil end end, collation.containing),
         matches = has_part,
     },
     is_null = {
         parse = function(_, is_null) return is_null end,
         matches = function(_, is_null) return not is_null end,
         matches_null = function(is_null) return is_null end,
+        matches_other = function(is_null) return not is_null end,
         narrow = function(bounds, is_null) bounds.values = is_null and {box.NULL} or bounds.values end,
     },
 }
@@ -170,9 +164,9 @@ local function restate(field, name, operand)
     return OPERATORS[name:startswith('gt') and (is_smaller and 'gt' or 'gte') or (is_smaller and 'lte' or 'lt')], nearest
 end
 
--- Compiles the conditions of one field. Null operands are ignored. `matches_any` is for NaN and values of another type.
+-- Compiles the conditions of one field. Null operands are ignored. `searches_text` is for read/advice.lua.
 function conditions.compile(space, field, given)
-    local compiled = {field = field, conditions = {}, bounds = {}, matches_null = true, matches_any = true}
+    local compiled = {field = field, conditions = {}, bounds = {}, matches_null = true, matches_other = true}
     compiled.is_untyped = space.is_existing
     for name, operand in pairs(given) do
         local operator = OPERATORS[name]
@@ -180,10 +174,11 @@ function conditions.compile(space, field, given)
             validation.refuse('%s in a filter of %s', tostring(name), field.name)
         elseif operand ~= nil then
             operator, operand = restate(field, name, operand)
-            local parsed = (operator.parse or parse_value)(field, operand, name)
+            local parsed = (operator.parse or parse_value)(field, operand)
             table.insert(compiled.conditions, {matches = operator.matches, operand = parsed})
             compiled.matches_null = compiled.matches_null and operator.matches_null ~= nil and operator.matches_null(parsed)
-            compiled.matches_any = compiled.matches_any and (name == 'ne' or (name == 'is_null' and not parsed))
+            compiled.matches_other = compiled.matches_other and operator.matches_other ~= nil and operator.matches_other(parsed)
+            compiled.searches_text = compiled.searches_text or operator.group == 'text'
             if operator.narrow ~= nil then
                 operator.narrow(compiled.bounds, parsed)
             end
@@ -201,7 +196,7 @@ function conditions.matches(compiled, value)
     if value == nil then
         return compiled.matches_null
     elseif (type(value) == 'number' and value ~= value) or (compiled.is_untyped and not field.type.has(value)) then
-        return compiled.matches_any
+        return compiled.matches_other
     end
     for _, condition in ipairs(compiled.conditions) do
         if not condition.matches(value, condition.operand, field) then
@@ -252,7 +247,8 @@ function conditions.ranges(compiled, index, column, prefixes)
         return nil
     elseif bounds.prefixes ~= nil then
         for i, prefix in ipairs(bounds.prefixes) do
-            ranges[i] = {low = {value = prefix}, high = {value = search_of(column.field).end_of_prefix(prefix)}}
+            -- No UTF-8 text has this byte. With '\255', LuaJIT of Tarantool 2.6 crashes when it compiles the concatenation.
+            ranges[i] = {low = {value = prefix}, high = {value = prefix .. (column.field.collation and collation.LAST or '\254')}}
         end
     else
         local low, high, lowest = bounds.low, bounds.high, column.field.type.lowest

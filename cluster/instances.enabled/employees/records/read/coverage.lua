@@ -74,51 +74,35 @@ function coverage.read(read, request, ...)
     return result, examined, exceeded
 end
 
--- Returns true if the state of a bucket has changed during the read.
-local function finish(self)
+-- Ends the read, and returns the set of the buckets that are still covered.
+function Coverage:finish()
     local readable = buckets.readable()
     if readable ~= self.readable then
         self.covered = restrict(self.covered.text, readable)
     end
-    return readable ~= self.readable
+    return self.covered.has
 end
 
 -- Rows that are older than the sharding get their bucket in the background.
-local function bucket_of(space, row)
-    local stored = space.bucket_number and row[space.bucket_number]
-    return stored ~= nil and stored or buckets.of_row(space, row)
+function Coverage:bucket_of(row)
+    local stored = self.space.bucket_number and row[self.space.bucket_number]
+    return stored ~= nil and stored or buckets.of_row(self.space, row)
 end
 
 function Coverage:has(row)
-    return self.is_whole or self.covered.has[bucket_of(self.space, row)] == true
+    return self.is_whole or self.covered.has[self:bucket_of(row)] == true
 end
 
 -- Ends the read, and returns those of its rows that are still covered.
 function Coverage:finish_rows(found)
-    if not finish(self) then
+    if buckets.readable() == self.readable then
         return found
     end
-    local kept = {}
+    local has, kept = self:finish(), {}
     for _, row in ipairs(found) do
-        kept[#kept + 1] = self.covered.has[bucket_of(self.space, row)] and row or nil
+        kept[#kept + 1] = has[self:bucket_of(row)] and row or nil
     end
     return kept
-end
-
--- Counts a row in {bucket -> number of rows}.
-function Coverage:add(tally, row)
-    local bucket = bucket_of(self.space, row)
-    tally[bucket] = (tally[bucket] or 0) + 1
-end
-
--- Ends the read, and returns the number of counted rows that are still covered.
-function Coverage:finish_count(tally)
-    finish(self)
-    local sum = 0
-    for bucket, count in pairs(tally) do
-        sum = sum + (self.covered.has[bucket] and count or 0)
-    end
-    return sum
 end
 
 -- The rows of a read that covers only a part of this shard, if they are at most `limit`; else nil.

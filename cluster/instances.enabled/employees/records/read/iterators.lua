@@ -10,7 +10,7 @@ local binary = require('records.values.binary')
 local indexes = require('records.catalog.indexes')
 local time_hints = require('records.catalog.time_hints')
 
-local rows = {}
+local iterators = {}
 
 local ASCENDING = {sign = 1, inclusive = 'GE', exclusive = 'GT', equal = 'EQ', first = 'low', last = 'high'}
 local DESCENDING = {sign = -1, inclusive = 'LE', exclusive = 'LT', equal = 'REQ', first = 'high', last = 'low'}
@@ -18,7 +18,7 @@ local DESCENDING = {sign = -1, inclusive = 'LE', exclusive = 'LT', equal = 'REQ'
 local MAX_SORTED_ROWS = 350
 
 -- Has no loop for the most frequent order: LuaJIT compiles short inner loops badly.
-function rows.key_of(order, row)
+function iterators.key_of(order, row)
     if #order == 1 then
         return {row[order[1].number]}
     end
@@ -30,16 +30,27 @@ function rows.key_of(order, row)
     return key
 end
 
--- True if the key `a` comes before `b` in the direction of the scan.
-function rows.is_before(scan, a, b)
-    local order, columns = scan.order, scan.plan.index.by_number
-    for i = 1, #order do
-        local difference = columns[order[i].number].compare(a[i], b[i])
+-- True if the key `a` comes before `b`, by the first `count` parts (read/sorting.lua) or by all.
+function iterators.is_before(scan, a, b, count)
+    for i = 1, count or #scan.parts do
+        local part = scan.parts[i]
+        local x, y = a[part.slot], b[part.slot]
+        local difference = rawequal(x, y) and 0 or part.compare(x, y)
         if difference ~= 0 then
-            return (difference < 0) ~= scan.descending
+            return (difference < 0) ~= part.descending
         end
     end
     return false
+end
+
+-- True if a row comes after the key `after`, or there is none.
+function iterators.has_begun(scan, row)
+    return scan.after == nil or iterators.is_before(scan, scan.after, iterators.key_of(scan.order, row))
+end
+
+-- True if a row does not come before the key `before`, if there is one.
+function iterators.has_ended(scan, row)
+    return scan.before ~= nil and not iterators.is_before(scan, iterators.key_of(scan.order, row), scan.before)
 end
 
 -- True if a value is outside a bound. `sign` is 1 for an upper bound, -1 for a lower bound.
@@ -89,9 +100,7 @@ end
 -- result is true if the iterator ends with the prefix.
 local function open_range(scan, plan, prefix, range)
     local index, direction = plan.index, scan.descending and DESCENDING or ASCENDING
-    local is_after = scan.after ~= nil and plan == scan.plan and function(row)
-        return rows.is_before(scan, scan.after, rows.key_of(scan.order, row))
-    end
+    local is_after = scan.after ~= nil and plan == scan.plan and function(row) return iterators.has_begun(scan, row) end
     if plan.is_lookup then
         local next_row = indexes.open(index, prefix, {iterator = index.equal})
         return is_after and indexes.skip(next_row, is_after) or next_row
@@ -117,8 +126,8 @@ local function in_spans(index, prefix, ranges)
     end
     local column, pieces = index.columns[1], {}
     for _, span in ipairs(time_hints.spans_of(index)) do
-        local from_low = span.low and rows.clip(ranges, column, span.low, false) or ranges
-        for _, piece in ipairs(rows.clip(from_low, column, span.high, true)) do
+        local from_low = span.low and iterators.clip(ranges, column, span.low, false) or ranges
+        for _, piece in ipairs(iterators.clip(from_low, column, span.high, true)) do
             table.insert(pieces, piece)
         end
     end
@@ -126,7 +135,7 @@ local function in_spans(index, prefix, ranges)
 end
 
 -- Iterates over the ranges of one prefix.
-function rows.in_ranges(scan, plan, prefix)
+function iterators.in_ranges(scan, plan, prefix)
     local ranges, column = in_spans(plan.index, prefix, plan.ranges), plan.index.columns[#prefix + 1]
     local direction = scan.descending and DESCENDING or ASCENDING
     local opened, first, last, next_row, is_exact = 0, nil, nil, nil, false
@@ -154,8 +163,8 @@ function rows.in_ranges(scan, plan, prefix)
     end
 end
 
--- Iterates over all prefixes of a plan. open(scan, plan, prefix) returns rows that are sorted by is_before(scan, a, b) already.
-function rows.merge(scan, open, is_before)
+-- Iterates over all prefixes of a plan. open(scan, plan, prefix) returns rows that are sorted by `scan.depth` parts already.
+function iterators.merge(scan, open)
     local plan, heads = scan.plan, {}
     if #plan.prefixes == 1 then
         return open(scan, plan, plan.prefixes[1])
@@ -164,11 +173,11 @@ function rows.merge(scan, open, is_before)
     local function advance(head)
         head.row = head.next_row()
         if head.row ~= nil then
-            head.key = rows.key_of(scan.order, head.row)
+            head.key = iterators.key_of(scan.order, head.row)
             local low, high = 1, #heads + 1
             while low < high do
                 local middle = math.floor((low + high) / 2)
-                local is_earlier = is_before(scan, head.key, heads[middle].key)
+                local is_earlier = iterators.is_before(scan, head.key, heads[middle].key, scan.depth)
                 low, high = is_earlier and middle + 1 or low, is_earlier and high or middle
             end
             table.insert(heads, low, head)
@@ -187,13 +196,8 @@ function rows.merge(scan, open, is_before)
     end
 end
 
--- Iterates over the plan of a scan.
-function rows.merged(scan)
-    return rows.merge(scan, rows.in_ranges, rows.is_before)
-end
-
 -- The parts of ranges from the bound `start` on, in a direction.
-function rows.clip(ranges, column, start, descending)
+function iterators.clip(ranges, column, start, descending)
     local direction, clipped = descending and DESCENDING or ASCENDING, {}
     for _, range in ipairs(ranges) do
         if is_beyond(column, range[direction.first], start.value, -direction.sign) then
@@ -205,15 +209,15 @@ function rows.clip(ranges, column, start, descending)
     return clipped
 end
 
--- True if rows.first() can serve the scan.
-function rows.can_select(scan)
+-- True if iterators.first() can serve the scan.
+function iterators.can_select(scan)
     local index = scan.plan.index
     return #scan.filter.fields == 0 and scan.before == nil and index.is_tree and not index.has_time_hints
         and (scan.after == nil or #index.columns == index.width)
 end
 
 -- Returns the first rows of a scan as a list. Faster than an iterator.
-function rows.first(scan)
+function iterators.first(scan)
     local index, direction = scan.plan.index, scan.descending and DESCENDING or ASCENDING
     local key = scan.after and binary.pack(position_of(scan, index, {}))
     local found = index.handle:select(key, {iterator = key and direction.exclusive or direction.inclusive, limit = scan.limit})
@@ -222,7 +226,7 @@ function rows.first(scan)
 end
 
 -- True if a range has more than `count` rows. Probes with `offset`: Tarantool skips rows much faster than Lua reads them.
-function rows.exceed(index, prefix, range, count)
+function iterators.exceed(index, prefix, range, count)
     for _, piece in ipairs(in_spans(index, prefix, {range})) do
         local column, key, iterator = index.columns[#prefix + 1], start_of(index, prefix, piece.low, ASCENDING)
         -- Without `fullscan`, Tarantool 3 logs a warning about a large offset.
@@ -235,10 +239,10 @@ function rows.exceed(index, prefix, range, count)
 end
 
 -- True if sorting the rows in ranges of the first column is cheaper than a scan: they are few, and at most a tenth of the space.
-function rows.are_few(index, ranges)
+function iterators.are_few(index, ranges)
     local left = math.floor(math.min(MAX_SORTED_ROWS, index.handle:len() / 10))
     for _, range in ipairs(ranges) do
-        if rows.exceed(index, {}, range, math.max(0, left)) then
+        if iterators.exceed(index, {}, range, math.max(0, left)) then
             return false
         end
         left = ranges.are_values and left - index.handle:count(binary.pack({range.low.value})) or left
@@ -247,15 +251,15 @@ function rows.are_few(index, ranges)
 end
 
 -- Reads all rows in those ranges, and iterates over them in the order of the scan.
-function rows.sorted(scan, index, ranges)
+function iterators.sorted(scan, index, ranges)
     local entries = {}
-    for row in rows.in_ranges(scan, {index = index, ranges = ranges}, {}) do
-        local key = rows.key_of(scan.order, row)
-        if scan.after == nil or rows.is_before(scan, scan.after, key) then
+    for row in iterators.in_ranges(scan, {index = index, ranges = ranges}, {}) do
+        local key = iterators.key_of(scan.order, row)
+        if scan.after == nil or iterators.is_before(scan, scan.after, key) then
             table.insert(entries, {key = key, row = row})
         end
     end
-    table.sort(entries, function(a, b) return rows.is_before(scan, a.key, b.key) end)
+    table.sort(entries, function(a, b) return iterators.is_before(scan, a.key, b.key) end)
     local taken = 0
     return function()
         taken = taken + 1
@@ -263,4 +267,4 @@ function rows.sorted(scan, index, ranges)
     end
 end
 
-return rows
+return iterators

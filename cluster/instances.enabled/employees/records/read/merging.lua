@@ -1,4 +1,5 @@
 -- What the gateway needs to merge the pages of several shards. Where it cannot compare keys as the indexes do, a node does.
+local iterators = require('records.read.iterators')
 local needs = require('records.catalog.needs')
 local sorting = require('records.read.sorting')
 local validation = require('records.values.validation')
@@ -49,7 +50,7 @@ function merging.merge(scan)
     while #merged < scan.limit do
         local first
         for _, run in ipairs(scan.runs) do
-            if head(run) ~= nil and (first == nil or sorting.is_before(scan, head(run), head(first))) then
+            if head(run) ~= nil and (first == nil or iterators.is_before(scan, head(run), head(first))) then
                 first = run
             end
         end

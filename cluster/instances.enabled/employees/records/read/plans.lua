@@ -3,8 +3,8 @@
 local binary = require('records.values.binary')
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
+local iterators = require('records.read.iterators')
 local needs = require('records.catalog.needs')
-local rows = require('records.read.iterators')
 local validation = require('records.values.validation')
 
 local plans = {}
@@ -80,55 +80,70 @@ local function is_sorted(order, index, length, is_fixed)
     return length == #index.columns
 end
 
-local function extend(prefixes, ranges)
+local function new_plan(compiled, index, prefixes, length)
+    return {index = index, prefixes = prefixes, length = length, ranges = filter.ranges(compiled, index, length + 1, prefixes) or WHOLE_RANGE}
+end
+
+-- The plan whose prefixes have one more column. Nil unless the filter restricts that column to a few values.
+local function narrow(compiled, plan)
+    if not plan.ranges.are_values or #plan.prefixes * #plan.ranges > MAX_PREFIXES then
+        return nil
+    end
     local extended = {}
-    for _, prefix in ipairs(prefixes) do
-        for _, range in ipairs(ranges) do
+    for _, prefix in ipairs(plan.prefixes) do
+        for _, range in ipairs(plan.ranges) do
             local longer = table.copy(prefix)
             longer[#longer + 1] = range.low.value
             table.insert(extended, longer)
         end
     end
-    return extended
+    return new_plan(compiled, plan.index, extended, plan.length + 1)
 end
 
 -- The narrowest plan of an index, in no particular order. Its prefixes have `length` values, at most `max_length`.
 function plans.narrowest(compiled, index, max_length)
-    local prefixes, length, ranges = NO_PREFIX, 0, filter.ranges(compiled, index, 1)
-    while length < max_length and ranges ~= nil and ranges.are_values and #prefixes * #ranges <= MAX_PREFIXES do
-        prefixes, length = extend(prefixes, ranges), length + 1
-        ranges = filter.ranges(compiled, index, length + 1, prefixes)
+    local plan = new_plan(compiled, index, NO_PREFIX, 0)
+    while true do
+        local narrower = plan.length < max_length and narrow(compiled, plan)
+        if not narrower then
+            return plan
+        end
+        plan = narrower
     end
-    return {index = index, prefixes = prefixes, length = length, ranges = ranges or WHOLE_RANGE}
 end
 
-local function better(best, plan)
-    local is_better = best == nil or plan.score > best.score or (plan.score == best.score and plan.lookups < best.lookups)
-    return is_better and plan or best
+-- The number of columns that a plan restricts; a range counts half.
+local function score(plan)
+    return plan.length + (plan.ranges == WHOLE_RANGE and 0 or plan.ranges.are_values and 1 or 0.5)
 end
 
--- Returns the best plan with this index, or `best` if that is better. A lookup finds at most one row per prefix.
+local function is_better(plan, other)
+    local lead = score(plan) - score(other)
+    return lead > 0 or (lead == 0 and #plan.prefixes * #plan.ranges < #other.prefixes * #other.ranges)
+end
+
+-- Tries the plans of an index from the widest to the narrowest. Returns the best that has the order, or `best` if that is better.
 local function improve(best, scan, index)
-    local prefixes, is_fixed, is_unique = NO_PREFIX, {}, index.handle.unique
-    -- The most values that the prefixes have for a field of the order. With several, a key is not a position in each prefix.
-    local in_order = 0
-    for length = 0, index.width do
-        local ranges, is_lookup = filter.ranges(scan.filter, index, length + 1, prefixes), is_unique and length == index.width
-        if (is_lookup or (index.is_tree and in_order <= 1)) and is_sorted(scan.order, index, length, is_fixed) then
-            best = better(best, {
-                index = index, prefixes = prefixes, ranges = ranges or WHOLE_RANGE, is_lookup = is_lookup, is_final = in_order > 0,
-                score = length + (ranges and (ranges.are_values and 1 or 0.5) or 0), lookups = #prefixes * #(ranges or WHOLE_RANGE),
-            })
+    local plan = new_plan(scan.filter, index, NO_PREFIX, 0)
+    -- Of the prefixes so far: the numbers of their fields, whether one has a null, and the most values that they have for a
+    -- field of the order. With several such values, a key is not a position in each prefix.
+    local is_fixed, has_null, in_order = {}, false, 0
+    while true do
+        -- A lookup finds at most one row per prefix.
+        plan.is_lookup, plan.is_final = index.handle.unique and plan.length == index.width and not has_null, in_order > 0
+        local can_continue = plan.is_lookup or (index.is_tree and in_order <= 1)
+        if can_continue and is_sorted(scan.order, index, plan.length, is_fixed) and (best == nil or is_better(plan, best)) then
+            best = plan
         end
-        if ranges == nil or not ranges.are_values or #prefixes * #ranges > MAX_PREFIXES then
-            break
+        local fixed = plan.ranges
+        plan = narrow(scan.filter, plan)
+        if plan == nil then
+            return best
         end
-        local number = index.columns[length + 1].number
-        prefixes, is_fixed[number] = extend(prefixes, ranges), true
-        is_unique = is_unique and (#ranges == 0 or ranges[1].low.value ~= nil)
-        in_order = scan.order.slots[number] and math.max(in_order, #ranges) or in_order
+        local number = index.columns[plan.length].number
+        is_fixed[number], has_null = true, has_null or (#fixed > 0 and fixed[1].low.value == nil)
+        in_order = scan.order.slots[number] and math.max(in_order, #fixed) or in_order
     end
-    return best
 end
 
 -- A hash index has an order of its own. It can only go forwards, and only from a row that it still has.
@@ -185,11 +200,11 @@ function plans.candidates(scan)
     for _, index in ipairs(scan.plan.is_final and {} or scan.space.indexes) do
         local first = index.is_tree and index.columns[1]
         local ranges = first and first.number ~= used and filter.ranges(scan.filter, index, 1)
-        if ranges and rows.are_few(index, ranges) then
-            return rows.sorted(scan, index, ranges)
+        if ranges and iterators.are_few(index, ranges) then
+            return iterators.sorted(scan, index, ranges)
         end
     end
-    return rows.merged(scan)
+    return iterators.merge(scan, iterators.in_ranges)
 end
 
 return plans

@@ -3,16 +3,18 @@
 -- not yield, so it sees a consistent snapshot; catalog/indexes.lua and read/search.lua have the exceptions.
 -- A linearizable read must fit in one call. docs/decisions/0017 has the costs.
 local clock = require('clock')
+local collectors = require('records.read.collectors')
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local filter = require('records.read.filter')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
+local iterators = require('records.read.iterators')
 local merging = require('records.read.merging')
 local plans = require('records.read.plans')
 local recorder = require('records.changes.recorder')
-local rows = require('records.read.iterators')
 local searches = require('records.read.search')
 local sorting = require('records.read.sorting')
 local spaces = require('records.catalog.spaces')
@@ -30,6 +32,7 @@ local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
 local ROWS_PER_CLOCK_CHECK = 16
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
+local NO_FIELDS = {}
 
 local GET = validation.set({'space', 'ids', 'buckets'})
 -- Older gateways send `is_continued`, which is ignored.
@@ -51,13 +54,15 @@ local function parse_ids(request)
     if #request.ids > MAX_IDS then
         validation.refuse('a read of %d ids: %d are the most', #request.ids, MAX_IDS)
     end
-    return {space = space, ids = request.ids, coverage = coverage.parse(space, request.buckets)}
+    return {space = space, ids = request.ids, coverage = coverage.parse(space, request.buckets), limit = math.huge, max_bytes = LONG.bytes + 1}
 end
 
--- Returns a scan (read/iterators.lua) that also has {filter, before, limit, coverage}, or a search.
-local function new_scan(space, order, compiled, request)
+-- Returns a scan (read/iterators.lua) that also has {collector, filter, before, limit, coverage}, or a search.
+local function new_scan(collector, compiled, order, request)
+    local space = compiled.space
     time_hints.check_scan(space, order, compiled)
     local scan = {
+        collector = collector,
         space = space,
         order = order,
         descending = request.descending == true,
@@ -78,7 +83,8 @@ end
 local function parse_page(request)
     local space = parse_space(request, PAGE)
     local following = request.then_by ~= nil and sorting.parse_names(request) or request['then']
-    local scan = new_scan(space, plans.order_by(space, request.order, following), filter.compile(space, request.filter), request)
+    local order = plans.order_by(space, request.order, following)
+    local scan = new_scan(collectors.page, filter.compile(space, request.filter), order, request)
     if scan.coverage ~= nil then
         merging.prepare(scan, request.merge)
     end
@@ -96,84 +102,88 @@ end
 local function parse_count(request)
     local space = parse_space(request, COUNT)
     local compiled = filter.compile(space, request.filter)
-    return new_scan(space, plans.order_to_count(space, compiled), compiled, request)
+    return new_scan(collectors.count, compiled, plans.order_to_count(space, compiled), request)
 end
 
--- Calls `visit` for each matching row until it returns true, or `max_rows` or the deadline is reached. Always examines
--- some rows, so that each call makes progress. Returns the key where it stopped, or nil if no rows remain.
-local function run_scan(scan, max_rows, deadline, visit)
-    scan.examined = 0
-    local order, taken = scan.order, 0
+-- The three functions below feed the collector of a scan. They return the row at which it has stopped, or nil if none remain.
+
+-- Stops when `max_rows` or the deadline is reached. Always examines some rows, so that each call makes progress.
+local function feed_from_plan(scan, result, max_rows, deadline)
+    local add, taken = scan.collector.add, 0
+    sorting.prepare(scan, NO_FIELDS)
     for row in plans.candidates(scan) do
-        if scan.before ~= nil and not rows.is_before(scan, rows.key_of(order, row), scan.before) then
+        if iterators.has_ended(scan, row) then
             return nil
         end
         taken = taken + 1
-        local is_enough = filter.matches(scan.filter, row) and visit(row)
-        local is_at_limit = scan.examined >= max_rows or (taken % ROWS_PER_CLOCK_CHECK == 0 and clock.thread() >= deadline)
-        if is_enough or is_at_limit then
-            return wire.key(order, row)
+        local is_enough = filter.matches(scan.filter, row) and add(result, row, scan)
+        if is_enough or scan.examined >= max_rows or (taken % ROWS_PER_CLOCK_CHECK == 0 and clock.thread() >= deadline) then
+            return row
         end
     end
-    return nil
-end
-
--- scan_page() and select_page() return the rows of a page, their bytes, and the key where the page stopped.
-local function scan_page(scan, max_bytes, max_rows, deadline)
-    local found, bytes = {}, 0
-    local scanned_to = run_scan(scan, max_rows, deadline, function(row)
-        table.insert(found, row)
-        bytes = bytes + row:bsize()
-        return #found >= scan.limit or bytes >= max_bytes
-    end)
-    return found, bytes, scanned_to
 end
 
 -- For a scan without conditions. Creates no closure, which LuaJIT cannot compile.
-local function select_page(scan, max_bytes)
-    local found, bytes = rows.first(scan), 0
+local function feed_from_select(scan, result)
+    local add, found = scan.collector.add, iterators.first(scan)
     for i = 1, #found do
-        if bytes < max_bytes then
-            bytes = bytes + box.tuple.bsize(found[i])
-        else
-            found[i] = nil
+        if add(result, found[i], scan) then
+            return found[i]
         end
     end
-    local is_full = #found >= scan.limit or bytes >= max_bytes
-    return found, bytes, is_full and wire.key(scan.order, found[#found]) or nil
+end
+
+-- For a bucket that has moved here during a count: a scan of the whole shard for each would outlast the request.
+local function feed_from_buckets(scan, result, found)
+    sorting.prepare(scan, NO_FIELDS)
+    for _, row in ipairs(found) do
+        if filter.matches(scan.filter, row) and iterators.has_begun(scan, row) then
+            scan.collector.add(result, row, scan)
+        end
+    end
+    scan.examined = #found
+end
+
+local function feed(scan, result, limits, deadline)
+    local covered, limit = scan.coverage, scan.limit
+    local few = limit == nil and covered ~= nil and not scan.plan.is_hash_order and covered:few_rows(limits.rows)
+    if few then
+        return feed_from_buckets(scan, result, few)
+    elseif limit ~= nil and limit > 0 and limit <= limits.rows and iterators.can_select(scan) and (covered == nil or covered.is_whole) then
+        return feed_from_select(scan, result)
+    end
+    return feed_from_plan(scan, result, limits.rows, deadline)
+end
+
+-- Returns the reply of the collector, and the number of examined rows.
+local function collect(scan, limits, deadline, is_linearizable)
+    scan.examined = 0
+    if scan.runs ~= nil then
+        return merging.merge(scan), scan.limit
+    elseif scan.is_search then
+        return searches.run(scan, is_linearizable and limits or nil)
+    end
+    local result = scan.collector.new()
+    local last = feed(scan, result, limits, deadline)
+    local reply = scan.collector.finish(result, scan)
+    reply.scanned_to, reply.examined = last and wire.key(scan.order, last), scan.examined
+    return reply, scan.examined
 end
 
 -- get(), read_pages() and count() return the reply, the number of examined rows, and the limit that cut the reply short, if any.
 
 -- Never returns a partial result, because an omitted row means "not found". After REPLY_TOO_LARGE, the gateway asks for fewer ids.
 local function get(request)
-    local found, bytes = {}, 0
+    local page, covered = collectors.page.new(), request.coverage
     for i, id in ipairs(request.ids) do
         local key = wire.parse_id(request.space, id)
         local row = key and indexes.get(request.space.name, key)
-        if row ~= nil and (request.coverage == nil or request.coverage:has(row)) then
-            table.insert(found, row)
-            bytes = bytes + row:bsize()
-        end
-        if bytes > LONG.bytes and #request.ids > 1 then
+        if row ~= nil and (covered == nil or covered:has(row)) and collectors.page.add(page, row, request) and #request.ids > 1 then
             return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = LONG.bytes}, i, nil
         end
     end
-    found = request.coverage and request.coverage:finish_rows(found) or found
-    return {rows = wire.rows(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
-end
-
-local function read_page(scan, max_bytes, limits, deadline, is_linearizable)
-    if scan.runs ~= nil then
-        return merging.merge(scan), scan.limit
-    elseif scan.is_search then
-        return searches.page(scan, max_bytes, is_linearizable and limits or nil)
-    end
-    local is_plain = rows.can_select(scan) and scan.limit > 0 and scan.limit <= limits.rows
-        and (scan.coverage == nil or scan.coverage.is_whole)
-    local found, bytes, scanned_to = (is_plain and select_page or scan_page)(scan, max_bytes, limits.rows, deadline)
-    found = scan.coverage and scan.coverage:finish_rows(found) or found
-    return {rows = wire.rows(scan.space, found), scanned_to = scanned_to, examined = scan.examined, bytes = bytes}, scan.examined
+    page.bytes = page.bytes >= MIN_REPORTED_BYTES and page.bytes or nil
+    return collectors.page.finish(page, request), #request.ids, nil
 end
 
 -- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.
@@ -185,7 +195,8 @@ local function read_pages(scans, limits, is_linearizable)
             return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
         positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
-        local page, of_page = coverage.read(read_page, scan, limits.bytes - bytes, limits, deadline, is_linearizable)
+        scan.max_bytes = limits.bytes - bytes
+        local page, of_page = coverage.read(collect, scan, limits, deadline, is_linearizable)
         if page.status ~= nil or page.exceeded ~= nil then
             return page, examined + of_page, page.exceeded
         end
@@ -200,44 +211,21 @@ local function read_pages(scans, limits, is_linearizable)
     return {pages = pages, positions = positions}, examined, exceeded
 end
 
--- For a bucket that has moved here during a count: a scan of the whole shard for each would outlast the request.
-local function count_among(scan, found)
-    local number = 0
-    for _, row in ipairs(scan.coverage:finish_rows(found)) do
-        if filter.matches(scan.filter, row)
-            and (scan.after == nil or rows.is_before(scan, scan.after, rows.key_of(scan.order, row))) then
-            number = number + 1
-        end
+-- The number of all rows, if that needs no scan; otherwise nil. Vinyl only estimates its length.
+local function length_of(scan)
+    if #scan.filter.fields > 0 or scan.filter.clauses ~= nil or scan.after ~= nil or scan.space.is_vinyl then
+        return nil
     end
-    return {count = number, examined = #found}, #found, nil
+    return scan.coverage == nil and box.space[scan.space.name]:len() or scan.coverage:count_all()
 end
 
--- Counts matching rows until a limit is reached. Without a filter, no scan is needed, but vinyl only estimates its length.
 local function count(scan, limits, is_linearizable)
-    local covered, length = scan.coverage, nil
-    if #scan.filter.fields == 0 and scan.filter.clauses == nil and scan.after == nil and not scan.space.is_vinyl then
-        length = covered == nil and box.space[scan.space.name]:len() or covered:count_all()
-    end
+    local length = length_of(scan)
     if length ~= nil then
         return {count = length, examined = 0}, 0, nil
-    elseif scan.is_search then
-        local reply, examined = searches.count(scan, is_linearizable and limits or nil)
-        return reply, examined, reply.exceeded
     end
-    local few = covered and not scan.plan.is_hash_order and covered:few_rows(limits.rows)
-    if few then
-        return count_among(scan, few)
-    end
-    local number, tally = 0, {}
-    local scanned_to = run_scan(scan, limits.rows, clock.thread() + limits.seconds, function(row)
-        number = number + 1
-        if covered ~= nil then
-            covered:add(tally, row)
-        end
-        return false
-    end)
-    number = covered and covered:finish_count(tally) or number
-    return {count = number, scanned_to = scanned_to, examined = scan.examined}, scan.examined, scanned_to ~= nil and 'rows' or nil
+    local reply, examined = collect(scan, limits, clock.thread() + limits.seconds, is_linearizable)
+    return reply, examined, reply.exceeded or reply.scanned_to and 'rows'
 end
 
 -- Serializes LONG reads. Each first waits for a majority, which lets the event loop run between them. A hundred without
@@ -250,9 +238,7 @@ local function read_long(read_within)
     if not long_read_lock:put(true, LOCK_TIMEOUT) then
         return {status = 'not_applied', code = 'TRY_AGAIN', message = 'Other linearizable lists are being read'}
     end
-    local done, reply = pcall(read_within, LONG)
-    long_read_lock:get()
-    return done and reply or error(reply, 0)
+    return fibers.finally(function() long_read_lock:get() end, read_within, LONG)
 end
 
 -- {exceeded limit -> code}. A linearizable read cannot be continued: a second call would see another snapshot.

@@ -6,8 +6,8 @@
 local advice = require('records.read.advice')
 local candidates = require('records.read.candidates')
 local filter = require('records.read.filter')
+local iterators = require('records.read.iterators')
 local meters = require('records.read.meters')
-local rows = require('records.read.iterators')
 local sorting = require('records.read.sorting')
 local wire = require('records.values.wire')
 
@@ -26,23 +26,23 @@ function searches.new(scan, request)
     return scan
 end
 
--- A result is {count, tally, rows, keys, stopped_at}. Only a page, which has a limit, keeps rows; `keys` are those of sorted rows.
-local function new_result()
-    return {count = 0, tally = {}, rows = {}, keys = {}}
+-- A result is {collected, rows, keys, stopped_at}. A search with a limit keeps its rows until it knows that they are the first;
+-- `keys` are those of sorted rows. Any other feeds its collector (read/collectors.lua) at once.
+local function new_result(search)
+    return {collected = search.collector.new(), rows = {}, keys = {}}
 end
 
-local function count_row(search, result, row)
-    result.count = result.count + 1
-    if search.coverage ~= nil then
-        search.coverage:add(result.tally, row)
+-- Takes a row that matches. Without a `key`, it comes after all others.
+local function accept(search, result, row, key)
+    if search.limit == nil then
+        return search.collector.add(result.collected, row, search)
+    elseif key == nil then
+        return table.insert(result.rows, row)
     end
-end
-
-local function insert_sorted(search, result, row, key)
     local low, high = 1, #result.keys + 1
     while low < high do
         local middle = math.floor((low + high) / 2)
-        local is_earlier = sorting.is_before(search, key, result.keys[middle])
+        local is_earlier = iterators.is_before(search, key, result.keys[middle])
         low, high = is_earlier and low or middle + 1, is_earlier and middle or high
     end
     table.insert(result.keys, low, key)
@@ -58,32 +58,29 @@ end
 -- Adds a row that arrives in any order, if it belongs to the result. Returns true if the filter has rejected it.
 local function offer(search, result, row, meter, key)
     local last = end_of(search, result)
-    if (last and not sorting.is_before(search, key, last)) or (search.after and not sorting.is_before(search, search.after, key)) then
+    if (last and not iterators.is_before(search, key, last)) or (search.after and not iterators.is_before(search, search.after, key)) then
         return false
     elseif not filter.examine(search.filter, row, meter) then
         return true
-    elseif search.limit ~= nil then
-        insert_sorted(search, result, row, key)
     end
-    count_row(search, result, row)
+    accept(search, result, row, key)
     return false
 end
 
 -- take_sorted() and take_grouped() take the next row of sorting.open(), and return true if the call needs no more.
 local function take_sorted(search, result, row, meter)
-    if search.before ~= nil and not sorting.is_before(search, rows.key_of(search.order, row), search.before) then
+    if iterators.has_ended(search, row) then
         return true
     elseif filter.examine(search.filter, row, meter) then
-        count_row(search, result, row)
-        result.rows[#result.rows + 1] = search.limit and row
+        accept(search, result, row)
     end
     result.stopped_at = meter.steps >= STEPS_PER_CALL and row or nil
-    return result.count == search.limit or result.stopped_at ~= nil
+    return #result.rows == search.limit or result.stopped_at ~= nil
 end
 
 local function take_grouped(search, result, row, meter)
-    local key, last = rows.key_of(search.order, row), end_of(search, result)
-    if last ~= nil and sorting.is_before(search, last, key, search.depth) then
+    local key, last = iterators.key_of(search.order, row), end_of(search, result)
+    if last ~= nil and iterators.is_before(search, last, key, search.depth) then
         return true
     elseif not offer(search, result, row, meter, key) then
         meter:charge('order', 1)
@@ -98,15 +95,15 @@ local function from_candidates(search, max, meter)
     if not found then
         return nil
     end
-    local result, needs_key = new_result(), search.limit ~= nil or search.after ~= nil
+    local result, needs_key = new_result(search), search.limit ~= nil or search.after ~= nil
     candidates.each(search.space, found, meter, function(row)
-        offer(search, result, row, meter, needs_key and rows.key_of(search.order, row))
+        offer(search, result, row, meter, needs_key and iterators.key_of(search.order, row))
     end)
     return result
 end
 
 local function find(search, meter)
-    local result, next_row = new_result(), nil
+    local result, next_row = new_result(search), nil
     local take = search.depth == #search.parts and take_sorted or take_grouped
     for round, max in ipairs(ROUNDS) do
         local sorted = from_candidates(search, max, meter)
@@ -125,42 +122,30 @@ local function find(search, meter)
     end
 end
 
--- Returns reply_of(result), or what the meter has raised; and the number of rows whose garbage is left.
-local function run(search, limits, reply_of)
+local function reply_of(search, result, meter)
+    local last = result.stopped_at
+    for _, row in ipairs(result.rows) do
+        if search.collector.add(result.collected, row, search) then
+            last = row
+            break
+        end
+    end
+    local reply = search.collector.finish(result.collected, search)
+    reply.scanned_to = last and wire.key(search.order, last)
+    reply.examined = search.budget and math.ceil(meter.charged) or meter.steps
+    return reply
+end
+
+-- Returns the reply, or what the meter has raised; and the number of rows whose garbage is left. `limits` are those of a
+-- linearizable read, or nil.
+function searches.run(search, limits)
     local meter = meters.new(search, limits)
     local done, result = pcall(find, search, meter)
     meter:close()
     if not done and type(result) ~= 'table' then
         error(result, 0)
     end
-    local reply = done and reply_of(result) or result
-    if done then
-        reply.scanned_to = result.stopped_at and wire.key(search.order, result.stopped_at)
-        reply.examined = search.budget and math.ceil(meter.charged) or meter.steps
-    end
-    return reply, meter.steps - meter.collected
-end
-
--- `limits` are those of a linearizable read, or nil.
-function searches.page(search, max_bytes, limits)
-    return run(search, limits, function(result)
-        local found, bytes = {}, 0
-        for i, row in ipairs(result.rows) do
-            found[i], bytes = row, bytes + row:bsize()
-            if i >= search.limit or bytes >= max_bytes then
-                result.stopped_at = row
-                break
-            end
-        end
-        found = search.coverage and search.coverage:finish_rows(found) or found
-        return {rows = wire.rows(search.space, found), bytes = bytes}
-    end)
-end
-
-function searches.count(search, limits)
-    return run(search, limits, function(result)
-        return {count = search.coverage and search.coverage:finish_count(result.tally) or result.count}
-    end)
+    return done and reply_of(search, result, meter) or result, meter.steps - meter.collected
 end
 
 return searches

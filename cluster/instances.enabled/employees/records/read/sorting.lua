@@ -1,11 +1,11 @@
--- The order of a search (read/search.lua), in which each field has its own direction. Adds to the search:
+-- The order of a scan, in which each field has its own direction. Adds to the scan:
 --
 --   parts  a {field, slot, descending, compare} for each field that decides the order; `slot` is its position in a key
 --   plan   the index to read
 --   depth  the number of parts by which that index is sorted
 local indexes = require('records.catalog.indexes')
+local iterators = require('records.read.iterators')
 local plans = require('records.read.plans')
-local rows = require('records.read.iterators')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
 
@@ -86,30 +86,17 @@ local function comparison_without_index(space, field)
     return function(a, b) return compare(shown(a), shown(b)) end
 end
 
--- Refuses the request if no index has the first field.
+-- Keeps the plan that a scan has. Otherwise refuses the request if no index has the first field.
 function sorting.prepare(search, then_by)
     local parts, is_uniform = parts_of(search, then_by)
     search.parts = parts
-    local plan = #then_by == 0 and plans.choose(search) or (is_uniform and plans.find(search))
+    local plan = search.plan or #then_by == 0 and plans.choose(search) or (is_uniform and plans.find(search))
         or deepest_walk(search) or plans.without_index(search)
     search.plan, search.depth = plan, plan.depth or #parts
     for _, part in ipairs(parts) do
         local column = plan.index.by_number[part.field.number]
         part.compare = column and column.compare or comparison_without_index(search.space, part.field)
     end
-end
-
--- True if the key `a` comes before `b`, by the first `count` parts or by all.
-function sorting.is_before(search, a, b, count)
-    for i = 1, count or #search.parts do
-        local part = search.parts[i]
-        local x, y = a[part.slot], b[part.slot]
-        local difference = rawequal(x, y) and 0 or part.compare(x, y)
-        if difference ~= 0 then
-            return (difference < 0) ~= part.descending
-        end
-    end
-    return false
 end
 
 -- Iterates over the rows of a prefix, from the key `from` on. Seeks each value of the next column, and walks the rows
@@ -119,8 +106,8 @@ local function walk(search, prefix, from)
     local part, ranges = search.parts[level], level == 1 and plan.ranges or WHOLE_RANGE
     local start, next_inner = from and {value = from[part.slot]}, nil
     local function seek()
-        local rest = start and rows.clip(ranges, part, start, part.descending) or ranges
-        return rows.in_ranges({descending = part.descending, examined = 0}, {index = plan.index, ranges = rest}, prefix)
+        local rest = start and iterators.clip(ranges, part, start, part.descending) or ranges
+        return iterators.in_ranges({descending = part.descending, examined = 0}, {index = plan.index, ranges = rest}, prefix)
     end
     return level == plan.depth and seek() or function()
         local row = next_inner and next_inner()
@@ -141,18 +128,13 @@ end
 -- Iterates over the rows that can match, sorted by `depth` parts. If these are not all, rows before `after` can be among them.
 function sorting.open(search)
     if search.plan.depth == nil then
-        search.examined = 0
-        return rows.merged(search)
+        return iterators.merge(search, iterators.in_ranges)
     end
-    local next_row = rows.merge(
-        search,
-        function(_, _, prefix) return walk(search, prefix, search.after) end,
-        function(_, a, b) return sorting.is_before(search, a, b, search.depth) end
-    )
+    local next_row = iterators.merge(search, function(_, _, prefix) return walk(search, prefix, search.after) end)
     if search.after == nil or search.depth < #search.parts then
         return next_row
     end
-    return indexes.skip(next_row, function(row) return sorting.is_before(search, search.after, rows.key_of(search.order, row)) end)
+    return indexes.skip(next_row, function(row) return iterators.has_begun(search, row) end)
 end
 
 return sorting

@@ -6,18 +6,13 @@ local utf8 = require('utf8')
 
 local compare = utf8.casecmp
 
-local collation = {compare = compare}
-
 -- ICU sorts this character last, for ranges of prefixes.
 local LAST = utf8.char(0xFFFF)
 
+local collation = {compare = compare, LAST = LAST}
+
 function collation.less(a, b)
     return compare(a, b) < 0
-end
-
--- Greater than the texts that start with the prefix.
-function collation.end_of_prefix(prefix)
-    return prefix .. LAST
 end
 
 local function is_between(text, low, high)
@@ -109,7 +104,8 @@ function collation.continuations(prefix)
     return found or {}
 end
 
-local function starting_with(prefix)
+-- Like containing() below, it returns the test of a text.
+function collation.starting_with(prefix)
     local high = prefix .. LAST
     return function(text) return is_between(text, prefix, high) end
 end
@@ -141,7 +137,7 @@ local function is_at(text, at, part)
 end
 
 -- A text contains a part if it starts with it from one of its characters on.
-local function containing(part)
+function collation.containing(part)
     if compare(part, '') == 0 then
         return function() return true end
     end
@@ -162,30 +158,25 @@ local function containing(part)
     end
 end
 
--- Extends a search to folded texts, and to those that continue the part with a character that ICU joins with it.
-local function tolerant(search)
-    return function(part)
-        local test, chars, continued = search(part), collation.continuations(part), {}
-        local function holds(text)
-            for _, char in ipairs(chars) do
-                if text:find(char, 1, true) then
-                    continued[char] = continued[char] or search(part .. char)
-                    if continued[char](text) then
-                        return true
-                    end
+-- Extends the test `search(part)` to folded texts, and to those that continue the part with a character that ICU joins with it.
+function collation.tolerant(search, part)
+    local test, chars, continued = search(part), collation.continuations(part), {}
+    local function holds(text)
+        for _, char in ipairs(chars) do
+            if text:find(char, 1, true) then
+                continued[char] = continued[char] or search(part .. char)
+                if continued[char](text) then
+                    return true
                 end
             end
-            return test(text)
         end
-        return function(text)
-            local folded = fold(text)
-            return holds(text) or (folded ~= text and holds(folded))
-        end
+        return test(text)
+    end
+    return function(text)
+        local folded = fold(text)
+        return holds(text) or (folded ~= text and holds(folded))
     end
 end
-
--- Both return the test of a text.
-collation.starts_with, collation.contains = tolerant(starting_with), tolerant(containing)
 
 -- Returns the equal text of a sorted list, or nil and the position for this one.
 function collation.find(sorted, text)

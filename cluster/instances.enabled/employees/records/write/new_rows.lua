@@ -5,9 +5,9 @@ local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
+local iterators = require('records.read.iterators')
 local problems = require('records.declaration.problems')
 local rejections = require('records.write.rejections')
-local rows = require('records.read.iterators')
 local uuid = require('uuid')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
@@ -56,7 +56,7 @@ local function check_unused(space, row, write)
             return nil
         end
     end
-    local other = write.is_taken and row or indexes.get(space.name, binary.pack(rows.key_of(space.key, row)))
+    local other = write.is_taken and row or indexes.get(space.name, binary.pack(iterators.key_of(space.key, row)))
     return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
 end
 
