@@ -65,6 +65,7 @@ local function publish(declared)
 end
 
 local SETTINGS = {changes = true, idempotency_max_records = true, idempotency_ttl = true, spaces = true}
+local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes}
 
@@ -80,20 +81,32 @@ local function new_mistakes(given)
     return found
 end
 
+local function problem_with_name(prefix, name, known)
+    return not known[name] and ('%s%s: is unknown; use %s'):format(prefix, name, table.concat(entries.sorted_keys(known), ', ')) or nil
+end
+
+local function problem_with_count(path, value)
+    local is_count = type(value) == 'number' and value >= 1 and value == math.floor(value)
+    return not is_count and ('%s: must be an integer from 1 on, not %s'):format(path, tostring(value)) or nil
+end
+
 -- Raises one error that lists all problems.
 function role.validate(config)
     config = config or {}
-    local found = new_mistakes(config.spaces)
-    for _, problem in ipairs(outcomes.validate(config)) do
-        table.insert(found, problem)
+    local found, changes = new_mistakes(config.spaces), config.changes
+    for _, name in ipairs({'idempotency_ttl', 'idempotency_max_records'}) do
+        found[#found + 1] = config[name] ~= nil and problem_with_count(name, config[name]) or nil
     end
-    for _, problem in ipairs(retention.validate(config.changes)) do
-        table.insert(found, problem)
+    if type(changes) == 'table' and changes[1] == nil then
+        for name, value in pairs(changes) do
+            found[#found + 1] = problem_with_name('changes.', name, CHANGES) or problem_with_count('changes.' .. name, value)
+        end
+    -- An empty key is '' on Tarantool 2.6.
+    elseif changes ~= nil and changes ~= '' and type(changes) ~= 'boolean' then
+        table.insert(found, 'changes: must be false, or a map with max_bytes, max_rows, ttl')
     end
     for name in pairs(config) do
-        if not SETTINGS[name] then
-            table.insert(found, ('%s: is unknown; use changes, idempotency_max_records, idempotency_ttl, spaces'):format(name))
-        end
+        found[#found + 1] = problem_with_name('', name, SETTINGS)
     end
     if #found > 0 then
         error('roles_cfg["roles.records"] is invalid:\n  ' .. table.concat(found, '\n  '), 0)

@@ -2,6 +2,7 @@
 -- sharded; fields that are declared later follow it. Its entry in the format has the rule for its values, so a node
 -- whose config.yaml has no `sharding` yet hides and writes it, too.
 local buckets = require('records.catalog.buckets')
+local declared_space = require('records.declaration.declared_space')
 local indexes = require('records.catalog.indexes')
 local types = require('records.values.types')
 local vshard = require('records.catalog.vshard')
@@ -42,27 +43,14 @@ function bucket_field.index_of(name)
 end
 
 local function with_field_at(declared, number)
-    local space, by_name = table.copy(declared), {}
-    space.fields = {}
-    for i, field in ipairs(declared.fields) do
-        local copy = table.copy(field)
-        copy.number, copy.declared_number = i < number and i or i + 1, i
-        space.fields[i], by_name[field.name] = copy, copy
-    end
+    local by_name = {}
+    local space = declared_space.copy(declared, function(copy, field)
+        copy.number, copy.declared_number = field.number < number and field.number or field.number + 1, field.number
+        by_name[field.name] = copy
+    end)
     if number <= #declared.fields then
         local hidden = {name = 'bucket_id', number = number, type_name = 'unsigned', type = types.unsigned, is_nullable = true, is_hidden = true}
         table.insert(space.fields, number, hidden)
-    end
-    -- Of a field, or of nested lists of fields.
-    local function copy_of(given)
-        local list = {}
-        for i, item in ipairs(given) do
-            list[i] = copy_of(item)
-        end
-        return by_name[given.name] or list
-    end
-    for _, key in ipairs({'key', 'sorted_by', 'unique', 'sharding_key'}) do
-        space[key] = declared[key] and copy_of(declared[key])
     end
     return space, by_name
 end

@@ -52,6 +52,27 @@ function buckets.of_row(space, row)
     return buckets.of_text(text, count)
 end
 
+-- Like of_row(), for any space. Nil if a value of the sharding key is missing.
+function buckets.of_values(space, row)
+    if space.sharding_key == nil then
+        return buckets.HOME
+    end
+    for _, field in ipairs(space.sharding_key) do
+        if row[field.number] == nil then
+            return nil
+        end
+    end
+    return buckets.of_row(space, row)
+end
+
+function buckets.of_key(space, key)
+    local row = {}
+    for i, field in ipairs(space.key) do
+        row[field.number] = key[i]
+    end
+    return buckets.of_values(space, row)
+end
+
 -- Adds its bucket to a new row whose key is complete, if the space stores buckets.
 function buckets.complete(space, row)
     if space.bucket_number ~= nil then

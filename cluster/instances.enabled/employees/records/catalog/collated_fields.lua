@@ -4,40 +4,18 @@
 --
 -- Each function takes a declared space, and returns a copy whose fields have those collations, and types that sort by them.
 local collation = require('records.values.collation')
+local declared_space = require('records.declaration.declared_space')
 
 local collated_fields = {}
 
 -- The declared fields that this node has seen stored as declared.
 local was_applied = setmetatable({}, {__mode = 'k'})
 
-local function with_collation(field, name)
-    local copy = table.copy(field)
-    copy.collation = name
-    copy.type = name and setmetatable({less = collation.less}, {__index = field.type}) or field.type
-    return copy
-end
-
-local function map(list, convert)
-    local converted = {}
-    for i, item in ipairs(list) do
-        converted[i] = convert(item)
-    end
-    return converted
-end
-
 local function copy_of(declared, collation_of)
-    local space = table.copy(declared)
-    space.fields = map(declared.fields, function(field) return with_collation(field, collation_of(field)) end)
-    local function copies_of(fields)
-        return map(fields, function(field) return space.fields[field.number] end)
-    end
-    space.key, space.sorted_by, space.unique = copies_of(declared.key), map(declared.sorted_by, copies_of), map(declared.unique, copies_of)
-    space.sharding_key = declared.sharding_key and copies_of(declared.sharding_key)
-    return space
-end
-
-local function format_of(space)
-    return box.space[space.name] and box.space[space.name]:format() or {}
+    return declared_space.copy(declared, function(copy, field)
+        copy.collation = collation_of(field)
+        copy.type = copy.collation and setmetatable({less = collation.less}, {__index = field.type}) or field.type
+    end)
 end
 
 -- For a space of another program.
@@ -46,7 +24,7 @@ function collated_fields.as_declared(declared)
 end
 
 function collated_fields.as_stored(declared)
-    local format = format_of(declared)
+    local format = box.space[declared.name] and box.space[declared.name]:format() or {}
     return copy_of(declared, function(field)
         local stored = format[field.number]
         if stored == nil then

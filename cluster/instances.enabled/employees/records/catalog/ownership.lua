@@ -10,6 +10,7 @@ local FIRST_USER_SPACE = 512
 local SEQUENCE_MAX = 2 ^ 53 - 1
 -- Of a key in _schema.
 local CLAIM_PREFIX = 'records_owns_'
+local IS_INTERNAL = {election_terms = true, _bucket = true, ['records.changes'] = true, ['records.handovers'] = true}
 
 function ownership.is_own_sequence(sequence)
     return sequence.name:match('_ids$') ~= nil and sequence.max == SEQUENCE_MAX
@@ -56,36 +57,34 @@ function ownership.is_existing(space)
     return found ~= nil and not ownership.is_claimed(space.name) and not has_older_marks(space)
 end
 
-local function is_internal(name)
-    return name == 'election_terms' or name == '_bucket' or name == 'records.changes' or name == 'records.handovers'
+-- Iterates over the spaces of Tarantool, besides those that precede the space of the outcomes.
+local function user_spaces()
+    return box.space._space:pairs({FIRST_USER_SPACE}, {iterator = 'GE'}):filter(function(space) return not IS_INTERNAL[space.name] end)
 end
 
 -- True if a space of this replica set has a row.
 function ownership.has_rows()
-    for _, space in box.space._space:pairs({FIRST_USER_SPACE}, {iterator = 'GE'}) do
+    return user_spaces():any(function(space)
         local primary = box.space[space.id].index[0]
-        if not is_internal(space.name) and primary ~= nil and primary:len() > 0 then
-            return true
-        end
-    end
-    return false
+        return primary ~= nil and primary:len() > 0
+    end)
 end
 
--- True if this cluster has a space, besides those that precede the space of the outcomes.
-function ownership.has_spaces()
-    for _, space in box.space._space:pairs({FIRST_USER_SPACE}, {iterator = 'GE'}) do
-        if not is_internal(space.name) then
+-- True if this cluster has a space, or `declared` has one that another program is to create.
+function ownership.has_spaces(declared)
+    for _, space in pairs(declared) do
+        if space.existing then
             return true
         end
     end
-    return false
+    return user_spaces():nth(1) ~= nil
 end
 
 -- True if another program had spaces in this cluster before this project.
 local function is_shared()
     local format = box.space.requests and box.space.requests:format() or {}
     local is_own = #format >= 4 and format[2].name == 'fingerprint' and format[4].name == 'applied_at'
-    return not is_own and ownership.has_spaces()
+    return not is_own and ownership.has_spaces({})
 end
 
 -- The space for the outcomes of writes. Another program may have the plain name, or want it later.

@@ -9,7 +9,6 @@ local sweeper = require('records.storage.sweeper')
 -- A job of storage/sweeper.lua.
 local retention = {condition = log.has_grown}
 
-local SETTINGS = {max_bytes = true, max_rows = true, ttl = true}
 -- Seconds. A laptop that slept overnight can continue, and a leader whose clock is hours ahead removes nothing recent.
 local DEFAULT_TTL = 86400
 -- About 20 MB with the rows of the example; 20 s of the fastest writes through a gateway.
@@ -21,25 +20,6 @@ local DEFAULT_SHARE = 1 / 16
 local MIN_BATCH, MAX_BATCH = sweeper.BATCH, 10000
 
 local settings = {}
-
--- Validates the setting `changes`. Returns a list of messages, each starting with a path.
-function retention.validate(given)
-    -- An empty key is '' on Tarantool 2.6.
-    if given == nil or given == '' or type(given) == 'boolean' then
-        return {}
-    elseif type(given) ~= 'table' or given[1] ~= nil then
-        return {'changes: must be false, or a map with max_bytes, max_rows, ttl'}
-    end
-    local problems = {}
-    for name, value in pairs(given) do
-        if not SETTINGS[name] then
-            table.insert(problems, ('changes.%s: is unknown; use max_bytes, max_rows, ttl'):format(name))
-        elseif type(value) ~= 'number' or value < 1 or value ~= math.floor(value) then
-            table.insert(problems, ('changes.%s: must be an integer from 1 on, not %s'):format(name, tostring(value)))
-        end
-    end
-    return problems
-end
 
 function retention.configure(given)
     given = type(given) == 'table' and given or {}

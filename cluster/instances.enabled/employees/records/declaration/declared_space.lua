@@ -190,4 +190,24 @@ function declared_space.parse(name, all, report)
     return space.singular and space
 end
 
+-- Returns a copy with copies of its fields, each of which change(copy, field) has edited.
+function declared_space.copy(declared, change)
+    local space, copies = table.copy(declared), {}
+    for _, field in ipairs(declared.fields) do
+        copies[field] = table.copy(field)
+        change(copies[field], field)
+    end
+    local function copy_of(list)
+        local copy = {}
+        for i, item in ipairs(list) do
+            copy[i] = copies[item] or copy_of(item)
+        end
+        return copy
+    end
+    for _, key in ipairs({'fields', 'key', 'sorted_by', 'unique', 'sharding_key'}) do
+        space[key] = declared[key] and copy_of(declared[key])
+    end
+    return space
+end
+
 return declared_space

@@ -1,6 +1,7 @@
 -- Retries schema changes that can fail because of the stored rows, and keeps the last error message of each.
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
+local problems = require('records.declaration.problems')
 
 local attempts = {}
 
@@ -17,9 +18,8 @@ local function message_of(err)
     return is_duplicate and 'two rows have the same value in a unique index' or tostring(err)
 end
 
--- Runs `step`, which fails by returning a message or raising an error. Returns that message, or nil on success. Until
--- the retry is due, returns the last message without running `step`. Raises an error if this node no longer leads.
-function attempts.run(name, step)
+-- Returns the message of a failure, or nil. Until the retry is due, returns the last one without running `step`.
+local function attempt(name, step)
     local last, started_at = failed[name], fiber.clock()
     if last ~= nil and started_at < last.due_at then
         return last.message
@@ -36,6 +36,14 @@ function attempts.run(name, step)
     local now = fiber.clock()
     failed[name] = result and {message = result, due_at = now + math.max(INTERVAL, BACKOFF_FACTOR * (now - started_at))}
     return result
+end
+
+-- Runs `step`, which fails by returning a message or raising an error, and adds that problem of the space or its field
+-- `number` to `found`. Returns true if there is none. Raises an error if this node no longer leads.
+function attempts.run(found, space, number, name, step)
+    local message = attempt(('%s %s %s'):format(name, space.name, number or ''), step)
+    found[#found + 1] = message and problems.new(space, number, message)
+    return message == nil
 end
 
 return attempts

@@ -2,7 +2,6 @@
 -- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
 local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
-local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
@@ -11,14 +10,7 @@ local values = require('records.values.values')
 
 local contradictions = {}
 
--- Rows examined between two yields: about 0.3 ms of Tarantool's thread.
-local CHUNK = 300
 local MAX_GROUPS = 5
-
-local function collect_and_yield()
-    garbage.collect_after(CHUNK)
-    fiber.yield()
-end
 
 local function name_rows(space, rows, count)
     local ids = {}
@@ -30,7 +22,7 @@ end
 
 -- Returns the first rows for which is_wrong(value, key) holds, and the number of all. `index` begins with the field.
 local function find_by_index(index, field, is_wrong)
-    local wrong, count, examined = {}, 0, 0
+    local wrong, count, pace = {}, 0, garbage.pacer()
     local row = index:min()
     while row ~= nil do
         local value = row[field.number]
@@ -41,10 +33,7 @@ local function find_by_index(index, field, is_wrong)
             end
             count = count + index:count(key)
         end
-        examined = examined + 1
-        if examined % CHUNK == 0 then
-            collect_and_yield()
-        end
+        pace()
         -- Skips all other rows with the same value.
         row = index:select(key, {iterator = 'GT', limit = 1})[1]
     end
@@ -53,30 +42,25 @@ end
 
 -- The same without an index.
 local function find_by_scan(primary, field, is_wrong)
-    local wrong, count, examined = {}, 0, 0
+    local wrong, count, pace = {}, 0, garbage.pacer()
     for _, row in primary:pairs() do
         local value = row[field.number]
         if value ~= nil and is_wrong(value) then
             count = count + 1
             wrong[math.min(count, problems.MAX_IDS + 1)] = row
         end
-        examined = examined + 1
-        if examined % CHUNK == 0 then
-            collect_and_yield()
-        end
+        pace()
     end
     return wrong, count
 end
 
 -- True if the row with this id would be on this shard.
 local function belongs_here(name, id)
-    local target = buckets.is_on() and spaces.declared[name]
-    if not target or target.sharding_key == nil then
+    if not buckets.is_on() or spaces.declared[name] == nil then
         return buckets.is_home()
-    elseif #target.sharding_key > 1 or not target.sharding_key[1].is_key then
-        return buckets.has_all()
     end
-    return buckets.readable().has[buckets.of_row(target, {[target.key[1].number] = id})]
+    local bucket = buckets.of_key(spaces.declared[name], {id})
+    return bucket == nil and buckets.has_all() or buckets.readable().has[bucket]
 end
 
 -- Returns a message if rows refer to a row that is missing on this shard, or nil.
@@ -108,7 +92,7 @@ end
 
 -- Returns a message that names the first groups of rows with equal values, or nil. `index` has the fields and the key.
 function contradictions.in_unique(space, fields, index)
-    local definition, named, groups = indexes.definition_of(index), {}, 0
+    local named, groups, pace = {}, 0, garbage.pacer()
     local of_fields, key, previous, group, count = indexes.definition_of(index, #fields), nil, nil, {}, 0
     local function end_group()
         if count > 1 then
@@ -117,19 +101,15 @@ function contradictions.in_unique(space, fields, index)
         end
         count = 0
     end
-    local rows = index:select({}, {limit = CHUNK})
-    while #rows > 0 do
-        for _, row in ipairs(rows) do
-            local own = values.key_of(fields, row)
-            -- With a collation, values with different keys can be equal.
-            if not own or not key or (own ~= key and of_fields:compare(row, previous) ~= 0) then
-                end_group()
-            end
-            key, previous, count = own, row, count + 1
-            group[math.min(count, problems.MAX_IDS + 1)] = row
+    for _, row in index:pairs() do
+        local own = values.key_of(fields, row)
+        -- With a collation, values with different keys can be equal.
+        if not own or not key or (own ~= key and of_fields:compare(row, previous) ~= 0) then
+            end_group()
         end
-        collect_and_yield()
-        rows = index:select(definition:extract_key(rows[#rows]), {iterator = 'GT', limit = CHUNK})
+        key, previous, count = own, row, count + 1
+        group[math.min(count, problems.MAX_IDS + 1)] = row
+        pace()
     end
     end_group()
     named[1] = named[1] and ('%s is unique, but %s have equal values'):format(indexes.names_of(fields, ' with '), named[1])

@@ -25,11 +25,9 @@ function enums.check_rows(declared, found)
         space = bucket_field.placed(space)
         for number, field in ipairs(space.fields) do
             if field.values ~= nil and valid_in[field] ~= term and is_stored(space) then
-                local message = attempts.run(('values %s %d'):format(space.name, number), function()
+                valid_in[field] = attempts.run(found, space, number, 'values', function()
                     return contradictions.in_values(space, field, function(value) return not field.has_value[value] end)
-                end)
-                found[#found + 1] = message and problems.new(space, number, message)
-                valid_in[field] = message == nil and term
+                end) and term
             end
         end
     end

@@ -6,11 +6,7 @@ local public_role = {}
 
 -- Revokes all privileges of the role, but only in a new cluster of this project alone: other applications may rely on them.
 function public_role.revoke_public_privileges(declared)
-    local is_shared = ownership.has_spaces() or next(declared) == nil
-    for _, space in pairs(declared) do
-        is_shared = is_shared or space.existing
-    end
-    if is_shared then
+    if next(declared) == nil or ownership.has_spaces(declared) then
         return
     end
     local public = box.space._user.index.name:get('public').id

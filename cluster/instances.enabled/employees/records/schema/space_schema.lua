@@ -77,7 +77,7 @@ local function ensure_first_rows(space)
         for _, row in ipairs(space.rows) do
             row = table.copy(wire.parse_row(space, row))
             row[1] = row[1] == nil and space.fields[1].is_serial and ids.next(space) or row[1]
-            if not buckets.is_on() or buckets.readable().has[is_sharded(space) and buckets.of_row(space, row) or buckets.HOME] then
+            if not buckets.is_on() or buckets.readable().has[buckets.of_values(space, row)] then
                 box.space[space.name]:insert(binary.pack(buckets.complete(space, row)))
             end
         end
@@ -85,20 +85,11 @@ local function ensure_first_rows(space)
     leadership.commit()
 end
 
--- Runs a step that can fail because of the data, and adds its problem to `found`. Returns true if there is none.
-local function try(found, space, number, name, step)
-    local message = attempts.run(('%s %s %s'):format(name, space.name, number or ''), step)
-    if message ~= nil then
-        table.insert(found, problems.new(space, number, message))
-    end
-    return message == nil
-end
-
 -- Extends the format last, because nodes serve a field as soon as it is in the format. Stops at a new field that is not ready.
 local function add_fields(space, found)
     local format = {}
     for number, field in ipairs(layout.format_of(space)) do
-        local is_ready = try(found, space, number, 'field', function()
+        local is_ready = attempts.run(found, space, number, 'field', function()
             local declared = space.fields[number]
             if declared.is_indexed then
                 ensure_index(space, layout.sort_index(space, {declared}))
@@ -114,7 +105,7 @@ local function add_fields(space, found)
             field.references = nil
         end
     end
-    return try(found, space, nil, 'format', function()
+    return attempts.run(found, space, nil, 'format', function()
         internal_spaces.extend_format(box.space[space.name], format)
         for number in ipairs(format) do
             -- Again, for rows that were added since the first pass.
@@ -241,7 +232,7 @@ function space_schema.ensure(declared, found)
     end
     local space = collated_fields.as_wanted(bucket_field.placed(declared))
     report_other_collations(bucket_field.placed(declared), space, found)
-    local is_created = try(found, space, nil, 'space', function()
+    local is_created = attempts.run(found, space, nil, 'space', function()
         ownership.claim(space.name)
         internal_spaces.create(space.name)
         ensure_index(space, layout.sort_index(space, space.key))
@@ -251,11 +242,11 @@ function space_schema.ensure(declared, found)
     end)
     if is_created and add_fields(space, found) then
         for i, fields in ipairs(space.sorted_by) do
-            try(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
+            attempts.run(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
         end
-        try(found, space, nil, 'collation', function() switch_collations(space) end)
-        if not is_sharded(space) or try(found, space, nil, 'buckets', function() make_movable(declared) end) then
-            try(found, space, nil, 'rows', function() ensure_first_rows(bucket_field.placed(declared)) end)
+        attempts.run(found, space, nil, 'collation', function() switch_collations(space) end)
+        if not is_sharded(space) or attempts.run(found, space, nil, 'buckets', function() make_movable(declared) end) then
+            attempts.run(found, space, nil, 'rows', function() ensure_first_rows(bucket_field.placed(declared)) end)
         end
     end
 end
@@ -268,10 +259,10 @@ function space_schema.check_rows(declared, found)
     end
     local space = collated_fields.as_stored(bucket_field.placed(declared))
     for number, field in ipairs(space.fields) do
-        try(found, space, number, 'references', function() return check_references(space, field) end)
+        attempts.run(found, space, number, 'references', function() return check_references(space, field) end)
     end
     for i, fields in ipairs(space.unique) do
-        try(found, space, fields[1].number, 'unique ' .. i, function() return ensure_unique(space, fields) end)
+        attempts.run(found, space, fields[1].number, 'unique ' .. i, function() return ensure_unique(space, fields) end)
     end
 end
 

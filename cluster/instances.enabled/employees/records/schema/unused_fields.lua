@@ -2,16 +2,13 @@
 -- value are therefore dropped when the declaration changes them. A `space` here is {name, format, unique} of that
 -- declaration; `unique` has the names of the fields of each unique key.
 local bucket_field = require('records.catalog.bucket_field')
-local fiber = require('fiber')
+local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
 local problems = require('records.declaration.problems')
 local write_pause = require('records.storage.write_pause')
 
 local unused_fields = {}
-
--- Rows examined between two yields.
-local CHUNK = 1000
 
 -- The entry that the declaration wants at this place of `format`, or nil. It lacks the hidden field of a sharded space.
 local function wanted_at(space, format, number)
@@ -32,17 +29,15 @@ end
 
 -- The number of the last field from `first` on in which a row has a value; `first` - 1 if there is none.
 local function last_used(existing, first)
-    local last, width, examined = first - 1, #existing:format(), 0
+    local last, width, pace = first - 1, #existing:format(), garbage.pacer()
     for _, row in existing:pairs() do
         for number = last + 1, width do
             last = row[number] ~= nil and number or last
         end
-        examined = examined + 1
         if last == width then
             break
-        elseif examined % CHUNK == 0 then
-            fiber.yield()
         end
+        pace()
     end
     return last
 end

@@ -92,15 +92,6 @@ local function create_buckets()
     log.info('This shard has created the %d buckets of the cluster', buckets.count())
 end
 
-local function has_application()
-    for _, space in pairs(spaces.declared) do
-        if space.existing then
-            return true
-        end
-    end
-    return ownership.has_spaces()
-end
-
 local function found_or_join()
     if box.space._schema:get(buckets.FOUNDER) ~= nil then
         return vshard.version_problem() or create_buckets()
@@ -110,7 +101,7 @@ local function found_or_join()
     local holder, obstacle = ask_others(store_vote())
     if holder ~= nil then
         return buckets.is_undivided() and ('%s has the buckets, but this replica set has rows of its own'):format(holder) or nil
-    elseif vshard.has_routers() and has_application() and not buckets.is_undivided() then
+    elseif vshard.has_routers() and ownership.has_spaces(spaces.declared) and not buckets.is_undivided() then
         -- An application that does so at the same time would create each bucket twice.
         return 'waiting for a router to call vshard.router.bootstrap()'
     end

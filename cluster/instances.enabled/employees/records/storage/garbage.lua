@@ -1,6 +1,7 @@
 -- Collects the garbage of a call at its end. Each row that Lua reads leaves an object with a finalizer. If tens of
 -- thousands accumulate, the collector blocks Tarantool's thread for up to 100 ms within one call (measured).
 local clock = require('clock')
+local fiber = require('fiber')
 
 local garbage = {}
 
@@ -8,6 +9,8 @@ local garbage = {}
 local MIN_ROWS = 50
 -- Seconds of CPU time per row: half to free its garbage, half to mark live objects.
 local SECONDS_PER_ROW = 0.7e-6
+-- About 0.3 ms of Tarantool's thread.
+local ROWS_PER_YIELD = 300
 
 -- Runs the collector for a time proportional to `examined` rows, in steps of a few microseconds.
 function garbage.collect_after(examined)
@@ -18,6 +21,18 @@ function garbage.collect_after(examined)
     repeat
         local is_done = collectgarbage('step', 0)
     until is_done or clock.thread() >= deadline
+end
+
+-- For long scans in the background: returns a function to call for each row, which collects and yields at times.
+function garbage.pacer()
+    local examined = 0
+    return function()
+        examined = examined + 1
+        if examined % ROWS_PER_YIELD == 0 then
+            garbage.collect_after(ROWS_PER_YIELD)
+            fiber.yield()
+        end
+    end
 end
 
 return garbage

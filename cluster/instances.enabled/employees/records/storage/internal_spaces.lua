@@ -85,7 +85,7 @@ end
 -- Nil until a leader has completed the space.
 function internal_spaces.find(name)
     local space = box.space[name]
-    return space and space.index[#DEFINITIONS[name].indexes] and space
+    return space and space.index[DEFINITIONS[name] and #DEFINITIONS[name].indexes or 0] and space
 end
 
 return internal_spaces

@@ -40,18 +40,6 @@ local SOFT_LIMIT, HARD_LIMIT = 1 / 4, 1 / 2
 -- {ttl, max_records}; `ttl` is in seconds.
 local settings
 
--- Validates the settings of this module. Returns a list of messages, each starting with the name of a setting.
-function outcomes.validate(given)
-    local problems = {}
-    for _, name in ipairs({'idempotency_ttl', 'idempotency_max_records'}) do
-        local value = given[name]
-        if value ~= nil and (type(value) ~= 'number' or value < 1 or value ~= math.floor(value)) then
-            table.insert(problems, ('%s: must be an integer from 1 on, not %s'):format(name, tostring(value)))
-        end
-    end
-    return problems
-end
-
 function outcomes.configure(given)
     settings = {
         ttl = given.idempotency_ttl or DEFAULT_TTL,

@@ -119,11 +119,7 @@ function write_pause.wait(space_name)
         return
     end
     waiting = waiting + 1
-    local done, err = pcall(ended.wait, ended, math.max(0, ends_at - fiber.clock()))
-    waiting = waiting - 1
-    if not done then
-        error(err, 0)
-    end
+    fibers.finally(function() waiting = waiting - 1 end, ended.wait, ended, math.max(0, ends_at - fiber.clock()))
 end
 
 return write_pause

@@ -10,33 +10,12 @@ local validation = require('records.values.validation')
 
 local targets = {}
 
--- Nil if a value of the sharding key is missing.
-local function bucket_of(space, row)
-    if space.sharding_key == nil then
-        return buckets.HOME
-    end
-    for _, field in ipairs(space.sharding_key) do
-        if row[field.number] == nil then
-            return nil
-        end
-    end
-    return buckets.of_row(space, row)
-end
-
-local function bucket_of_key(space, key)
-    local row = {}
-    for i, field in ipairs(space.key) do
-        row[field.number] = key[i]
-    end
-    return bucket_of(space, row)
-end
-
 -- The bucket that follows from the request. Nil if the id is generated, or lacks the sharding key.
 function targets.given_bucket(target)
     if target.is_new then
-        return bucket_of(target.space, target.values)
+        return buckets.of_values(target.space, target.values)
     end
-    return bucket_of_key(target.space, target.key)
+    return buckets.of_key(target.space, target.key)
 end
 
 -- Nil if any bucket will do: the id is generated, or no row has it.
@@ -70,7 +49,7 @@ local function settle_references(target, finding, hold)
     local values, known, is_missing = target.values, target.write.known or {}, validation.set(finding.missing)
     for _, field in ipairs(target.space.fields) do
         if field.references ~= nil and values[field.number] ~= nil then
-            local bucket = bucket_of_key(spaces.declared[field.references], {values[field.number]})
+            local bucket = buckets.of_key(spaces.declared[field.references], {values[field.number]})
             -- A missing row whose bucket is not known can be one that the same write adds.
             local is_local = bucket == nil and is_missing[field.name] or bucket ~= nil and hold(bucket)
             if not is_local then
@@ -91,7 +70,7 @@ end
 -- Completes a target for the transaction. `hold(bucket)` is true if the bucket stays here until the write has ended.
 function targets.prepare(target, finding, hold)
     local space, write = target.space, target.write
-    if target.is_new and not space.has_serial_ids and bucket_of(space, target.values) == nil then
+    if target.is_new and not space.has_serial_ids and buckets.of_values(space, target.values) == nil then
         draw_uuid(space, target.values, hold)
     end
     if finding.missing ~= nil then

@@ -31,11 +31,6 @@ function vinyl_writes.ensure(declared)
     end
 end
 
-local function find_journal(name)
-    local journal = box.space[name]
-    return journal and journal.index[0] and journal
-end
-
 local function key_of(id, bucket)
     return bucket and {bucket, id} or id
 end
@@ -72,7 +67,7 @@ end
 
 local function run(write)
     -- Retryable: the leader is about to create it.
-    local journal = find_journal(write.bucket and internal_spaces.JOURNAL or JOURNAL) or box.error(box.error.TRANSACTION_CONFLICT)
+    local journal = internal_spaces.find(write.bucket and internal_spaces.JOURNAL or JOURNAL) or box.error(box.error.TRANSACTION_CONFLICT)
     -- In this order, because the sweeper moves entries from the journal to the outcomes.
     local entry = journal:get(key_of(write.id, write.bucket)) or write.bucket and box.space[JOURNAL]:get(write.id)
     if outcomes.find(write.id, write.bucket) ~= nil then
@@ -106,7 +101,7 @@ end
 -- Returns true if the journal may have more entries. Adds the buckets that it holds to the list `held`: a bucket that moved
 -- meanwhile could arrive with neither the entry nor the outcome.
 local function sweep(name, held)
-    local journal, keys = find_journal(name), {}
+    local journal, keys = internal_spaces.find(name), {}
     for _, entry in ipairs(journal and leadership.may_write() and journal:select({}, {limit = sweeper.BATCH}) or {}) do
         local id, bucket = entry[1], entry[5]
         if not is_running[id] and (bucket == nil or buckets.hold(bucket)) then
