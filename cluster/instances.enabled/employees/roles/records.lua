@@ -8,7 +8,7 @@ local globals = require('records.schema.globals')
 local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
 local log = require('log')
-local older_leaders = require('records.changes.older_leaders')
+local older_leaders = require('records.compat.older_leaders')
 local outcomes = require('records.storage.outcomes')
 local problems = require('records.declaration.problems')
 local process = require('replicaset.process')
@@ -58,7 +58,7 @@ local function publish(declared)
     globals.publish(version_0_1)
     -- If another program owns the space, it may want the global, too.
     local is_shared = (declared[spaces.FIRST] or {}).existing
-    for name, fn in pairs(is_shared and {} or globals.publish(version_0_2.functions)) do
+    for name, fn in pairs(is_shared and {} or globals.publish(version_0_2.functions(API))) do
         published[name] = fn
     end
     return published, found

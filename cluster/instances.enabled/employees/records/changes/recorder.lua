@@ -7,7 +7,7 @@ local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local moves = require('records.changes.moves')
 local node_log = require('log')
-local older_leaders = require('records.changes.older_leaders')
+local older_leaders = require('records.compat.older_leaders')
 local ownership = require('records.catalog.ownership')
 local triggers = require('records.catalog.triggers')
 

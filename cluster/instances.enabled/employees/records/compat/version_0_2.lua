@@ -1,7 +1,4 @@
 -- The functions that gateways of versions 0.1 and 0.2 call, for a rolling upgrade. They know one space.
-local query = require('records.read.query')
-local write = require('records.write.write')
-local diagnosis = require('records.diagnosis')
 local spaces = require('records.catalog.spaces')
 
 local SPACE = spaces.FIRST
@@ -12,8 +9,7 @@ local function with_space(request)
     return request
 end
 
-local function page(request, options)
-    local reply = query.pages({with_space(request)}, options)
+local function first_page(reply)
     if reply.status ~= 'ok' then
         return reply
     end
@@ -23,7 +19,7 @@ local function page(request, options)
 end
 
 -- In these versions, an update has its changed fields next to `id`, not in `changes`.
-local function write_employee(request, options)
+local function with_changes(request)
     local given = request.arguments
     if request.operation == 'update' and type(given) == 'table' then
         request.arguments = {id = given.id, expected = given.expected, changes = {}}
@@ -33,18 +29,21 @@ local function write_employee(request, options)
             end
         end
     end
-    return write.write(with_space(request), options)
+    return request
 end
 
 local version_0_2 = {}
 
-version_0_2.functions = {
-    ['employees.get'] = function(ids, options) return query.get({space = SPACE, ids = ids}, options) end,
-    ['employees.page'] = page,
-    ['employees.count'] = function(request, options) return query.count(with_space(request), options) end,
-    ['employees.write'] = write_employee,
-    ['employees.diagnosis'] = diagnosis,
-}
+-- `api` has the current functions by their names.
+function version_0_2.functions(api)
+    return {
+        ['employees.get'] = function(ids, options) return api['records.get']({space = SPACE, ids = ids}, options) end,
+        ['employees.page'] = function(request, options) return first_page(api['records.pages']({with_space(request)}, options)) end,
+        ['employees.count'] = function(request, options) return api['records.count'](with_space(request), options) end,
+        ['employees.write'] = function(request, options) return api['records.write'](with_space(with_changes(request)), options) end,
+        ['employees.diagnosis'] = api['records.diagnosis'],
+    }
+end
 
 -- {former name -> name in version 0.3}. A config.yaml of these versions grants functions by their former names.
 version_0_2.renamed = {
