@@ -1,30 +1,35 @@
 -- What a read makes of the rows that match. A scan (read/query.lua) and a search (read/search.lua) feed each in the same way:
 --
---   new()                   returns an empty result
+--   new(scan)               returns an empty result
 --   add(result, row, scan)  returns true if the reply is full. With `scan.limit`, the rows arrive in order; without, in any
---   finish(result, scan)    returns the reply. Drops the rows of buckets that have left meanwhile: read/coverage.lua
+--   finish(result, scan, scanned_to, examined)
+--                           returns the reply, without the rows of buckets that have left meanwhile (read/coverage.lua)
+local new_table = require('table.new')
 local wire = require('records.values.wire')
 
 local page, count = {}, {}
 
-function page.new()
-    return {rows = {}, bytes = 0}
+-- Growing its list row by row would take a tenth of the time of a short page.
+local RESERVED_ROWS = 128
+
+function page.new(scan)
+    return {rows = new_table(math.max(0, math.min(scan.limit, RESERVED_ROWS)), 0), length = 0, bytes = 0}
 end
 
 function page.add(result, row, scan)
-    local length, bytes = #result.rows + 1, result.bytes + box.tuple.bsize(row)
-    result.rows[length], result.bytes = row, bytes
+    local length, bytes = result.length + 1, result.bytes + box.tuple.bsize(row)
+    result.rows[length], result.length, result.bytes = row, length, bytes
     return length >= scan.limit or bytes >= scan.max_bytes
 end
 
-function page.finish(result, scan)
-    result.rows = wire.rows(scan.space, scan.coverage and scan.coverage:finish_rows(result.rows) or result.rows)
-    return result
+function page.finish(result, scan, scanned_to, examined)
+    local found = scan.coverage and scan.coverage:finish_rows(result.rows) or result.rows
+    return {rows = wire.rows(scan.space, found), bytes = result.bytes, scanned_to = scanned_to, examined = examined}
 end
 
 -- With a coverage, the rows are counted by their buckets.
-function count.new()
-    return {count = 0, by_bucket = {}}
+function count.new(scan)
+    return {count = 0, by_bucket = scan.coverage and {}}
 end
 
 function count.add(result, row, scan)
@@ -37,12 +42,14 @@ function count.add(result, row, scan)
     return false
 end
 
-function count.finish(result, scan)
-    local sum, is_covered = result.count, scan.coverage and scan.coverage:finish()
-    for bucket, number in pairs(result.by_bucket) do
-        sum = sum + (is_covered[bucket] and number or 0)
+function count.finish(result, scan, scanned_to, examined)
+    if scan.coverage ~= nil then
+        local is_covered = scan.coverage:finish()
+        for bucket, number in pairs(result.by_bucket) do
+            result.count = result.count + (is_covered[bucket] and number or 0)
+        end
     end
-    return {count = sum}
+    return {count = result.count, scanned_to = scanned_to, examined = examined}
 end
 
 return {page = page, count = count}

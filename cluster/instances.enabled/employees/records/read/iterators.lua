@@ -30,10 +30,20 @@ function iterators.key_of(order, row)
     return key
 end
 
--- True if the key `a` comes before `b`, by the first `count` parts (read/sorting.lua) or by all.
+-- Like those of read/sorting.lua, for a scan in one direction. On demand: most scans compare no keys.
+local function add_parts(scan)
+    scan.parts = {}
+    for slot, field in ipairs(scan.order) do
+        scan.parts[slot] = {slot = slot, descending = scan.descending, compare = scan.plan.index.by_number[field.number].compare}
+    end
+    return scan.parts
+end
+
+-- True if the key `a` comes before `b`, by the first `count` parts or by all.
 function iterators.is_before(scan, a, b, count)
-    for i = 1, count or #scan.parts do
-        local part = scan.parts[i]
+    local parts = scan.parts or add_parts(scan)
+    for i = 1, count or #parts do
+        local part = parts[i]
         local x, y = a[part.slot], b[part.slot]
         local difference = rawequal(x, y) and 0 or part.compare(x, y)
         if difference ~= 0 then
@@ -48,9 +58,9 @@ function iterators.has_begun(scan, row)
     return scan.after == nil or iterators.is_before(scan, scan.after, iterators.key_of(scan.order, row))
 end
 
--- True if a row does not come before the key `before`, if there is one.
+-- True if a row does not come before the key `before`, which the scan must have.
 function iterators.has_ended(scan, row)
-    return scan.before ~= nil and not iterators.is_before(scan, iterators.key_of(scan.order, row), scan.before)
+    return not iterators.is_before(scan, iterators.key_of(scan.order, row), scan.before)
 end
 
 -- True if a value is outside a bound. `sign` is 1 for an upper bound, -1 for a lower bound.

@@ -32,7 +32,6 @@ local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
 local ROWS_PER_CLOCK_CHECK = 16
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
-local NO_FIELDS = {}
 
 local GET = validation.set({'space', 'ids', 'buckets'})
 -- Older gateways send `is_continued`, which is ignored.
@@ -54,7 +53,7 @@ local function parse_ids(request)
     if #request.ids > MAX_IDS then
         validation.refuse('a read of %d ids: %d are the most', #request.ids, MAX_IDS)
     end
-    return {space = space, ids = request.ids, coverage = coverage.parse(space, request.buckets), limit = math.huge, max_bytes = LONG.bytes + 1}
+    return {space = space, ids = request.ids, coverage = coverage.parse(space, request.buckets)}
 end
 
 -- Returns a scan (read/iterators.lua) that also has {collector, filter, before, limit, coverage}, or a search.
@@ -110,9 +109,8 @@ end
 -- Stops when `max_rows` or the deadline is reached. Always examines some rows, so that each call makes progress.
 local function feed_from_plan(scan, result, max_rows, deadline)
     local add, taken = scan.collector.add, 0
-    sorting.prepare(scan, NO_FIELDS)
     for row in plans.candidates(scan) do
-        if iterators.has_ended(scan, row) then
+        if scan.before ~= nil and iterators.has_ended(scan, row) then
             return nil
         end
         taken = taken + 1
@@ -135,7 +133,6 @@ end
 
 -- For a bucket that has moved here during a count: a scan of the whole shard for each would outlast the request.
 local function feed_from_buckets(scan, result, found)
-    sorting.prepare(scan, NO_FIELDS)
     for _, row in ipairs(found) do
         if filter.matches(scan.filter, row) and iterators.has_begun(scan, row) then
             scan.collector.add(result, row, scan)
@@ -163,27 +160,29 @@ local function collect(scan, limits, deadline, is_linearizable)
     elseif scan.is_search then
         return searches.run(scan, is_linearizable and limits or nil)
     end
-    local result = scan.collector.new()
+    local result = scan.collector.new(scan)
     local last = feed(scan, result, limits, deadline)
-    local reply = scan.collector.finish(result, scan)
-    reply.scanned_to, reply.examined = last and wire.key(scan.order, last), scan.examined
-    return reply, scan.examined
+    return scan.collector.finish(result, scan, last and wire.key(scan.order, last), scan.examined), scan.examined
 end
 
 -- get(), read_pages() and count() return the reply, the number of examined rows, and the limit that cut the reply short, if any.
 
 -- Never returns a partial result, because an omitted row means "not found". After REPLY_TOO_LARGE, the gateway asks for fewer ids.
 local function get(request)
-    local page, covered = collectors.page.new(), request.coverage
+    local found, bytes = {}, 0
     for i, id in ipairs(request.ids) do
         local key = wire.parse_id(request.space, id)
         local row = key and indexes.get(request.space.name, key)
-        if row ~= nil and (covered == nil or covered:has(row)) and collectors.page.add(page, row, request) and #request.ids > 1 then
+        if row ~= nil and (request.coverage == nil or request.coverage:has(row)) then
+            table.insert(found, row)
+            bytes = bytes + row:bsize()
+        end
+        if bytes > LONG.bytes and #request.ids > 1 then
             return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = LONG.bytes}, i, nil
         end
     end
-    page.bytes = page.bytes >= MIN_REPORTED_BYTES and page.bytes or nil
-    return collectors.page.finish(page, request), #request.ids, nil
+    found = request.coverage and request.coverage:finish_rows(found) or found
+    return {rows = wire.rows(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
 end
 
 -- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.

@@ -29,7 +29,7 @@ end
 -- A result is {collected, rows, keys, stopped_at}. A search with a limit keeps its rows until it knows that they are the first;
 -- `keys` are those of sorted rows. Any other feeds its collector (read/collectors.lua) at once.
 local function new_result(search)
-    return {collected = search.collector.new(), rows = {}, keys = {}}
+    return {collected = search.collector.new(search), rows = {}, keys = {}}
 end
 
 -- Takes a row that matches. Without a `key`, it comes after all others.
@@ -69,7 +69,7 @@ end
 
 -- take_sorted() and take_grouped() take the next row of sorting.open(), and return true if the call needs no more.
 local function take_sorted(search, result, row, meter)
-    if iterators.has_ended(search, row) then
+    if search.before ~= nil and iterators.has_ended(search, row) then
         return true
     elseif filter.examine(search.filter, row, meter) then
         accept(search, result, row)
@@ -130,10 +130,8 @@ local function reply_of(search, result, meter)
             break
         end
     end
-    local reply = search.collector.finish(result.collected, search)
-    reply.scanned_to = last and wire.key(search.order, last)
-    reply.examined = search.budget and math.ceil(meter.charged) or meter.steps
-    return reply
+    local examined = search.budget and math.ceil(meter.charged) or meter.steps
+    return search.collector.finish(result.collected, search, last and wire.key(search.order, last), examined)
 end
 
 -- Returns the reply, or what the meter has raised; and the number of rows whose garbage is left. `limits` are those of a

@@ -1,4 +1,4 @@
--- The order of a scan, in which each field has its own direction. Adds to the scan:
+-- The order of a search (read/search.lua), in which each field has its own direction. Adds to the search:
 --
 --   parts  a {field, slot, descending, compare} for each field that decides the order; `slot` is its position in a key
 --   plan   the index to read
@@ -86,11 +86,11 @@ local function comparison_without_index(space, field)
     return function(a, b) return compare(shown(a), shown(b)) end
 end
 
--- Keeps the plan that a scan has. Otherwise refuses the request if no index has the first field.
+-- Refuses the request if no index has the first field.
 function sorting.prepare(search, then_by)
     local parts, is_uniform = parts_of(search, then_by)
     search.parts = parts
-    local plan = search.plan or #then_by == 0 and plans.choose(search) or (is_uniform and plans.find(search))
+    local plan = #then_by == 0 and plans.choose(search) or (is_uniform and plans.find(search))
         or deepest_walk(search) or plans.without_index(search)
     search.plan, search.depth = plan, plan.depth or #parts
     for _, part in ipairs(parts) do
