@@ -24,7 +24,8 @@ local function fill(space, job)
         if job.is_hidden then
             triggers.skip_transaction()
         end
-        local rows = job.next_batch and job.next_batch() or existing:select(last and key:extract_key(last), {iterator = 'GT', limit = BATCH})
+        local rows = job.next_batch and job.next_batch()
+            or existing:select(last and key:extract_key(last), {iterator = 'GT', limit = BATCH})
         for _, row in ipairs(rows) do
             local value = job.value_of(row)
             if row[job.number] == nil then
@@ -59,17 +60,21 @@ function backfill.buckets(space)
     end})
 end
 
+local function fill_bucket(space, field, bucket)
+    local function next_batch()
+        return space.bucket_index:pairs(bucket):filter(function(row) return row[field.number] == nil end):take(BATCH):totable()
+    end
+    if field.default ~= nil and #next_batch() > 0 then
+        fill(space, {number = field.number, value_of = function() return field.default end, next_batch = next_batch, is_hidden = true})
+    end
+end
+
 -- A bucket can come from a shard with an older declaration. Indexes sort its rows correctly only with their defaults.
 function backfill.defaults_in(bucket)
     for name in pairs(spaces.declared) do
         local space = bucket_field.index_of(name) and spaces.differences()[name] == nil and spaces.find(name)
         for field in pairs(space and space.bucket_index and space.is_filled or {}) do
-            local function next_batch()
-                return space.bucket_index:pairs(bucket):filter(function(row) return row[field.number] == nil end):take(BATCH):totable()
-            end
-            if field.default ~= nil and #next_batch() > 0 then
-                fill(space, {number = field.number, value_of = function() return field.default end, next_batch = next_batch, is_hidden = true})
-            end
+            fill_bucket(space, field, bucket)
         end
     end
 end

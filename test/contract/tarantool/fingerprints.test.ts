@@ -1,0 +1,79 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { packageRoot } from '../../../src/package-root.js';
+import { findTestTarantool } from '../../support/tarantool.js';
+
+/* A retry can reach a leader of another version, which must compute the fingerprint that the first one has stored. */
+
+const released: readonly (readonly [fingerprint: string, request: object])[] = [
+  [
+    'fGLnNDyUCF/OAchlxebk6z8iy2k=',
+    { space: 'employees', operation: 'add', arguments: { rows: [[null, 'Ann']] } },
+  ],
+  [
+    'Sl4VGq446AXiGJU9n/yLVGBuO00=',
+    {
+      space: 'tasks',
+      operation: 'update',
+      arguments: { id: 1, changes: { note: null }, expected: { name: 'Ann' } },
+    },
+  ],
+  [
+    'Nz5kT+LMQDJP5klq5e0q02gTe+M=',
+    { space: 'tasks', operation: 'remove', arguments: { id: 1 }, repeatable_by: 'ann' },
+  ],
+  [
+    '2I1n6xg+s4sKUGTMO5DeyCSgrDs=',
+    { space: 'tasks', operation: 'update_many', arguments: { items: [{ id: 1, changes: { name: 'Bob' } }] } },
+  ],
+  [
+    'sfzqP97ceEtvfaHWI/TmH+hbSCE=',
+    { space: 'tasks', operation: 'remove_many', arguments: { items: [{ id: 1 }, { id: 2 }] } },
+  ],
+  [
+    'KKnfCBIodOvsduQp0Ncag+ztGAs=',
+    {
+      operation: 'batch',
+      arguments: { writes: [{ space: 'tasks', operation: 'remove', arguments: { id: 1 } }] },
+    },
+  ],
+  ['bI1Zz0YRZaBmz7iiH2tPSnrV1rs=', { operation: 'batch', arguments: { writes: [] }, identity: 'input' }],
+];
+
+async function fingerprintsOf(requests: readonly object[]): Promise<readonly string[]> {
+  const script = `
+    local fields = {{name = 'id', is_key = true}, {name = 'name'}, {name = 'note', is_nullable = true}}
+    package.loaded['records.catalog.spaces'] = {FIRST = 'employees', find = function(name) return name and {fields = fields} end}
+    for _, request in ipairs(require('json').decode([=[${JSON.stringify(requests)}]=])) do
+        print(require('records.write.fingerprints')(request))
+    end
+    os.exit(0)`;
+  const { path } = await findTestTarantool();
+  const cwd = `${packageRoot}cluster/instances.enabled/employees`;
+  const { stdout } = await promisify(execFile)(path, ['-e', script], { cwd });
+  return stdout.trim().split('\n');
+}
+
+test('the fingerprints of released requests stay', async () => {
+  expect(await fingerprintsOf(released.map(([, request]) => request))).toEqual(
+    released.map(([hash]) => hash),
+  );
+});
+
+test.each(['upsert', 'update'])(
+  'the fingerprint of %s covers a new argument, in any order of its keys',
+  async (operation) => {
+    const additions = [
+      { a: 1, b: 0.1 },
+      { b: 0.1, a: 1 },
+      { a: 1, b: 0.1 + 2 ** -55 },
+      { a: 0.1, b: 1 },
+      undefined,
+    ];
+    const [first, ...others] = await fingerprintsOf(
+      additions.map((increments) => ({ space: 'tasks', operation, arguments: { id: 1, increments } })),
+    );
+    expect(others.map((other) => other === first)).toEqual([true, false, false, false]);
+  },
+);
