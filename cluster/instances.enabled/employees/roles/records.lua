@@ -1,34 +1,34 @@
 -- The declared spaces: their schema, which the leader creates, and the functions that the gateway and the peers call.
 local candidate_backoff = require('replicaset.candidate_backoff')
-local declaration = require('records.declaration')
+local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
-local entries = require('records.entries')
-local fibers = require('replicaset.fibers')
-local globals = require('records.globals')
+local entries = require('records.declaration.entries')
+local globals = require('records.schema.globals')
 local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
 local log = require('log')
-local older_leaders = require('changes.older_leaders')
-local outcomes = require('records.outcomes')
-local problems = require('records.problems')
+local older_leaders = require('records.compat.older_leaders')
+local outcomes = require('records.storage.outcomes')
+local problems = require('records.declaration.problems')
 local process = require('replicaset.process')
-local query = require('records.query')
-local read_changes = require('changes.read')
-local recorder = require('changes.recorder')
-local retention = require('changes.retention')
-local samples = require('sharding.samples')
-local schema = require('records.schema')
-local shard = require('sharding.shard')
-local spaces = require('records.spaces')
-local status = require('replicaset.status')
+local query = require('records.read.query')
+local read_changes = require('records.read.changes')
+local recorder = require('records.changes.recorder')
+local retention = require('records.changes.retention')
+local samples = require('records.catalog.samples')
+local schema = require('records.schema.schema')
+local shard = require('records.sharding.shard')
+local spaces = require('records.catalog.spaces')
+local status = require('records.status')
+local sweeper = require('records.storage.sweeper')
 local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
-local validation = require('records.validation')
-local version_0_1 = require('replicaset.version_0_1')
-local version_0_2 = require('records.version_0_2')
-local vinyl_writes = require('records.vinyl_writes')
-local write = require('records.write')
+local validation = require('records.values.validation')
+local version_0_1 = require('records.compat.version_0_1')
+local version_0_2 = require('records.compat.version_0_2')
+local vinyl_writes = require('records.write.vinyl_writes')
+local write = require('records.write.write')
 
 -- The change log has no function of its own, because an existing config.yaml would not grant it.
 local function get(request, options)
@@ -58,13 +58,14 @@ local function publish(declared)
     globals.publish(version_0_1)
     -- If another program owns the space, it may want the global, too.
     local is_shared = (declared[spaces.FIRST] or {}).existing
-    for name, fn in pairs(is_shared and {} or globals.publish(version_0_2.functions)) do
+    for name, fn in pairs(is_shared and {} or globals.publish(version_0_2.functions(API))) do
         published[name] = fn
     end
     return published, found
 end
 
 local SETTINGS = {changes = true, idempotency_max_records = true, idempotency_ttl = true, spaces = true}
+local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes}
 
@@ -80,20 +81,32 @@ local function new_mistakes(given)
     return found
 end
 
+local function problem_with_name(prefix, name, known)
+    return not known[name] and ('%s%s: is unknown; use %s'):format(prefix, name, table.concat(entries.sorted_keys(known), ', ')) or nil
+end
+
+local function problem_with_count(path, value)
+    local is_count = type(value) == 'number' and value >= 1 and value == math.floor(value)
+    return not is_count and ('%s: must be an integer from 1 on, not %s'):format(path, tostring(value)) or nil
+end
+
 -- Raises one error that lists all problems.
 function role.validate(config)
     config = config or {}
-    local found = new_mistakes(config.spaces)
-    for _, problem in ipairs(outcomes.validate(config)) do
-        table.insert(found, problem)
+    local found, changes = new_mistakes(config.spaces), config.changes
+    for _, name in ipairs({'idempotency_ttl', 'idempotency_max_records'}) do
+        found[#found + 1] = config[name] ~= nil and problem_with_count(name, config[name]) or nil
     end
-    for _, problem in ipairs(retention.validate(config.changes)) do
-        table.insert(found, problem)
+    if type(changes) == 'table' and changes[1] == nil then
+        for name, value in pairs(changes) do
+            found[#found + 1] = problem_with_name('changes.', name, CHANGES) or problem_with_count('changes.' .. name, value)
+        end
+    -- An empty key is '' on Tarantool 2.6.
+    elseif changes ~= nil and changes ~= '' and type(changes) ~= 'boolean' then
+        table.insert(found, 'changes: must be false, or a map with max_bytes, max_rows, ttl')
     end
     for name in pairs(config) do
-        if not SETTINGS[name] then
-            table.insert(found, ('%s: is unknown; use changes, idempotency_max_records, idempotency_ttl, spaces'):format(name))
-        end
+        found[#found + 1] = problem_with_name('', name, SETTINGS)
     end
     if #found > 0 then
         error('roles_cfg["roles.records"] is invalid:\n  ' .. table.concat(found, '\n  '), 0)
@@ -114,32 +127,34 @@ local function configure(config)
     grants.configure(published, version_0_2.renamed)
 end
 
+local function ensure_schema()
+    local term = leadership.info().term
+    local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed)
+    if done and result ~= nil then
+        grants.mark_granted(term)
+    elseif not done then
+        box.rollback()
+        log.warn('The schema could not be updated; trying again: %s', result)
+    end
+    return done and result
+end
+
 -- `name` is the name of the role in config.yaml.
 function role.apply_as(name, config)
     if running.name ~= nil and running.name ~= name then
         error('roles.employees is the former name of roles.records: remove it from `roles`', 0)
     end
     configure(config or {})
-    if running.stop ~= nil then
+    if running.stops ~= nil then
         running.ensure_again()
         return
     end
-    running.name = name
-    running.stop, running.ensure_again = leadership.on_writable(function()
-        local term = leadership.info().term
-        local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed)
-        if done and result ~= nil then
-            grants.mark_granted(term)
-        elseif not done then
-            box.rollback()
-            log.warn('The schema could not be updated; trying again: %s', result)
-        end
-        return done and result
-    end)
-    for sweeper, module in pairs(SWEEPERS) do
-        running[sweeper] = fibers.loop(sweeper, module.sweep)
+    local stop_ensuring, ensure_again = leadership.on_writable(ensure_schema)
+    running.name, running.ensure_again, running.stops = name, ensure_again, {stop_ensuring, shard.stop}
+    for fiber_name, job in pairs(SWEEPERS) do
+        table.insert(running.stops, sweeper.start(fiber_name, job))
     end
-    running.stop_watching = leadership.start()
+    table.insert(running.stops, leadership.start())
 end
 
 -- Called again when the configuration is reloaded.
@@ -152,11 +167,8 @@ function role.stop()
     if process.is_stopping() then
         return
     end
-    running.stop()
-    running.stop_watching()
-    shard.stop()
-    for sweeper in pairs(SWEEPERS) do
-        running[sweeper]()
+    for _, stop in ipairs(running.stops) do
+        stop()
     end
     recorder.configure({})
     running = {}

@@ -1,0 +1,45 @@
+-- Decides which fields have a collation. In a space of this project, the format says so, as `compared_by`: Tarantool would
+-- pass a `collation` on to new indexes. The leader sets it when the indexes are complete (schema/space_schema.lua). So all
+-- nodes change their order at the same point of the log, whatever each of them declares.
+--
+-- Each function takes a declared space, and returns a copy whose fields have those collations, and types that sort by them.
+local collation = require('records.values.collation')
+local declared_space = require('records.declaration.declared_space')
+
+local collated_fields = {}
+
+-- The declared fields that this node has seen stored as declared.
+local was_applied = setmetatable({}, {__mode = 'k'})
+
+local function copy_of(declared, collation_of)
+    return declared_space.copy(declared, function(copy, field)
+        copy.collation = collation_of(field)
+        copy.type = copy.collation and setmetatable({less = collation.less}, {__index = field.type}) or field.type
+    end)
+end
+
+-- For a space of another program.
+function collated_fields.as_declared(declared)
+    return copy_of(declared, function(field) return field.collation end)
+end
+
+function collated_fields.as_stored(declared)
+    local format = box.space[declared.name] and box.space[declared.name]:format() or {}
+    return copy_of(declared, function(field)
+        local stored = format[field.number]
+        if stored == nil then
+            return field.collation
+        end
+        was_applied[field] = was_applied[field] or stored.compared_by == field.collation
+        return stored.compared_by
+    end)
+end
+
+-- What this node stores as the leader. It does not undo the change of another leader, whose declaration is newer: during
+-- a rolling restart, the order would change with each election.
+function collated_fields.as_wanted(declared)
+    local stored = collated_fields.as_stored(declared)
+    return copy_of(declared, function(field) return (was_applied[field] and stored.fields[field.number] or field).collation end)
+end
+
+return collated_fields

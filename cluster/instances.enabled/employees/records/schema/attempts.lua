@@ -1,0 +1,49 @@
+-- Retries schema changes that can fail because of the stored rows, and keeps the last error message of each.
+local fiber = require('fiber')
+local leadership = require('replicaset.leadership')
+local problems = require('records.declaration.problems')
+
+local attempts = {}
+
+-- A retry waits INTERVAL seconds, or BACKOFF_FACTOR times the last duration: a large space must not keep the node busy.
+local INTERVAL = 1
+local BACKOFF_FACTOR = 20
+
+-- {name -> {message, due_at}} of steps that have failed.
+local failed = {}
+
+-- Tarantool's message for a duplicate key contains both rows, which can have private fields.
+local function message_of(err)
+    local is_duplicate = type(err) == 'cdata' and err.code == box.error.TUPLE_FOUND
+    return is_duplicate and 'two rows have the same value in a unique index' or tostring(err)
+end
+
+-- Returns the message of a failure, or nil. Until the retry is due, returns the last one without running `step`.
+local function attempt(name, step)
+    local last, started_at = failed[name], fiber.clock()
+    if last ~= nil and started_at < last.due_at then
+        return last.message
+    end
+    local done, result = pcall(step)
+    fiber.testcancel()
+    if not done then
+        box.rollback()
+        if not leadership.may_write() then
+            error(result, 0)
+        end
+        result = message_of(result)
+    end
+    local now = fiber.clock()
+    failed[name] = result and {message = result, due_at = now + math.max(INTERVAL, BACKOFF_FACTOR * (now - started_at))}
+    return result
+end
+
+-- Runs `step`, which fails by returning a message or raising an error, and adds that problem of the space or its field
+-- `number` to `found`. Returns true if there is none. Raises an error if this node no longer leads.
+function attempts.run(found, space, number, name, step)
+    local message = attempt(('%s %s %s'):format(name, space.name, number or ''), step)
+    found[#found + 1] = message and problems.new(space, number, message)
+    return message == nil
+end
+
+return attempts

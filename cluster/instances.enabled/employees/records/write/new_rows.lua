@@ -1,0 +1,161 @@
+-- The step `add` (write/steps.lua). A primary key that is omitted is a serial id, a random uuid, or comes from the sequence
+-- of the index.
+local binary = require('records.values.binary')
+local buckets = require('records.catalog.buckets')
+local constraints = require('records.write.constraints')
+local ids = require('records.write.ids')
+local indexes = require('records.catalog.indexes')
+local iterators = require('records.read.iterators')
+local problems = require('records.declaration.problems')
+local rejections = require('records.write.rejections')
+local uuid = require('uuid')
+local validation = require('records.values.validation')
+local values = require('records.values.values')
+local wire = require('records.values.wire')
+
+-- An id that a client gives advances the sequence of the index. From here on, too few exact numbers would remain for its owner.
+local MAX_GIVEN_ID = 2 ^ 52
+
+-- The sequences of two shards would give the same ids.
+local function has_sequence(space, field)
+    local primary = box.space[space.name].index[0]
+    return space.sharding_key == nil and primary.sequence_id ~= nil and primary.sequence_fieldno == field.number
+end
+
+local function missing_key(space, field)
+    local message = ('a new row of %s needs its %s'):format(space.name, field.name)
+    if #space.key > 1 or space.sharding_key ~= nil or (field.type_name ~= 'unsigned' and field.type_name ~= 'integer') then
+        return message
+    end
+    local primary = box.space[space.name].index[0]
+    local start = primary.type == 'TREE' and ('(s.index[0]:max() or {[%d] = 0})[%d] + 1'):format(field.number, field.number)
+        or ('s:pairs():reduce(function(last, row) return math.max(last, row[%d]) end, 0) + 1'):format(field.number)
+    return ("%s, or a sequence: local s = %s s.index[0]:alter({sequence = box.schema.sequence.create('%s_seq', {start = %s}).id})")
+        :format(message, problems.in_lua(space), space.name, start)
+end
+
+-- Before the transaction: refuses a row whose key cannot be generated, or would use up a sequence.
+local function check_key(space, row)
+    for _, field in ipairs(space.has_serial_ids and {} or space.key) do
+        local value = row[field.number]
+        if value == nil and field.type_name ~= 'uuid' and field.number ~= space.bucket_number and not has_sequence(space, field) then
+            validation.lack(missing_key(space, field))
+        elseif value ~= nil and has_sequence(space, field) then
+            local sequence = box.space._sequence:get(box.space[space.name].index[0].sequence_id)
+            if tonumber(value) > math.min(tonumber(sequence.max) / 2, MAX_GIVEN_ID) then
+                error(rejections.invalid(('this %s would use up the sequence of %s; omit it'):format(field.name, space.name)), 0)
+            end
+        end
+    end
+end
+
+-- Returns a rejection if the row has a key, and another row has the same. `write.is_taken`: on another shard.
+local function check_unused(space, row, write)
+    for _, field in ipairs(space.key) do
+        if row[field.number] == nil then
+            return nil
+        end
+    end
+    local other = write.is_taken and row or indexes.get(space.name, binary.pack(iterators.key_of(space.key, row)))
+    return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
+end
+
+-- Adds the omitted key to a row, unless the index does, and its bucket. Returns a rejection, or nil.
+local function complete_key(space, row, write)
+    if space.has_serial_ids and row[1] == nil then
+        row[1] = ids.next(space, space.sharding_key and write.bucket)
+        if row[1] == nil then
+            return {status = 'rejected', code = 'IDS_EXHAUSTED'}
+        end
+        buckets.complete(space, row)
+        return nil
+    end
+    local is_given = true
+    for _, field in ipairs(space.key) do
+        if row[field.number] == nil and field.number ~= space.bucket_number then
+            row[field.number], is_given = field.type_name == 'uuid' and uuid.new() or box.NULL, false
+        end
+    end
+    buckets.complete(space, row)
+    return is_given and check_unused(space, row, write) or nil
+end
+
+-- Returns the row, or nil and a rejection. `write.known` is from constraints.look_ahead().
+local function add_row(space, write)
+    local row = table.copy(write.row)
+    local rejection = rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write.known))
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    return box.space[space.name]:insert(binary.pack(row))
+end
+
+-- Adds the conflicts of the rows after a rejected one. They are not inserted: that would use up ids, and call triggers.
+local function check_remaining(space, writes, rejection)
+    local is_listed = {}
+    for i, write in ipairs(writes) do
+        local row = write.row
+        if i - 1 > rejection.place then
+            local has_target = table.copy(write.known or {})
+            for _, field in ipairs(space.fields) do
+                if field.references == space.name then
+                    has_target[field] = is_listed[values.key_of({field}, row)] or has_target[field]
+                end
+            end
+            rejections.join(rejection, check_unused(space, row, write), i - 1)
+            rejections.join(rejection, constraints.check(space, row, nil, has_target), i - 1)
+        end
+        local key = values.key_of(space.key, row)
+        if key ~= nil then
+            is_listed[key] = true
+        end
+    end
+    return rejection
+end
+
+local add = {arguments = validation.set({'rows'})}
+
+function add.parse(space, given)
+    local writes = {}
+    for i, row_values in ipairs(given.rows) do
+        row_values = wire.parse_row(space, row_values)
+        validation.check_keys(row_values, space.fields, 'a write')
+        local row, invalid = values.parse_row(space.fields, row_values)
+        if space.bucket_field ~= nil then
+            invalid[space.bucket_field.number] = nil
+        end
+        local number, problem = next(invalid)
+        if problem ~= nil then
+            return writes, rejections.of_value(space.fields[number], problem, row_values[number], i - 1)
+        end
+        check_key(space, row)
+        writes[i] = {row = row, known = constraints.look_ahead(space, row)}
+    end
+    if #writes < 1 or #writes > constraints.MAX_ROWS then
+        validation.refuse('an add of %d rows', #writes)
+    end
+    return writes
+end
+
+function add.targets(space, writes, list)
+    for _, write in ipairs(writes) do
+        table.insert(list, {space = space, write = write, values = write.row, is_new = true})
+    end
+end
+
+function add.apply(space, writes)
+    if space.add_obstacle then
+        return rejections.invalid(space.add_obstacle)
+    end
+    local added = {}
+    for i, write in ipairs(writes) do
+        local row, rejection = rejections.catch(add_row, space, write)
+        if rejection ~= nil then
+            return check_remaining(space, writes, rejections.join(nil, rejection, i - 1))
+        end
+        added[i] = row
+    end
+    return {status = 'ok', rows = wire.rows(space, added)}
+end
+
+return {add = add}

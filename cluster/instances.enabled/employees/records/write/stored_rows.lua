@@ -1,0 +1,234 @@
+-- The steps `update` and `remove` (write/steps.lua), of one row or many.
+--
+-- The transaction does not yield before its commit, so its checks still hold at the commit: a row never refers to a row
+-- that a concurrent transaction removes (test/cluster/spaces/references.test.ts). Vinyl yields, and aborts on a conflict.
+local buckets = require('records.catalog.buckets')
+local constraints = require('records.write.constraints')
+local ids = require('records.write.ids')
+local indexes = require('records.catalog.indexes')
+local rejections = require('records.write.rejections')
+local spaces = require('records.catalog.spaces')
+local validation = require('records.values.validation')
+local values = require('records.values.values')
+local wire = require('records.values.wire')
+
+-- Returns what an update and a removal have in common, or nil and a problem, like the two functions below.
+local function parse_target(space, given, place)
+    local id, first = given.id, space.key[1]
+    local key, misfit_field, misfit = wire.parse_id(space, id)
+    local problem = key == nil and 'must have the type of the key'
+    if first.is_serial then
+        problem = (id == nil or type(id) == 'string') and 'must be a number' or values.check(first, id)
+    end
+    if problem then
+        return nil, rejections.of_value(misfit_field or first, problem, misfit, place)
+    end
+    validation.check_keys(given.expected, space.by_name, 'a write')
+    local expected = {}
+    for name, value in pairs(given.expected or {}) do
+        local field = space.by_name[name]
+        local wanted = {field = field}
+        if value ~= nil then
+            local parsed = field.type.parse(value)
+            -- False for a value that no row can have.
+            wanted.key = parsed ~= nil and field.type.key(parsed)
+        end
+        table.insert(expected, wanted)
+    end
+    return {id = given.id, key = key, expected = expected}
+end
+
+local function parse_removal(space, given, place)
+    local write, problem = parse_target(space, given, place)
+    if write ~= nil then
+        write.is_referenced = constraints.is_referenced(space, write.key, not space.is_vinyl)
+    end
+    return write, problem
+end
+
+local function decides_bucket(space, field)
+    for _, part in ipairs(space.sharding_key) do
+        if part.number == field.number then
+            return true
+        end
+    end
+    return field.number == space.bucket_number
+end
+
+local function parse_update(space, given, place)
+    local write, problem = parse_target(space, given, place)
+    if write == nil then
+        return nil, problem
+    end
+    validation.check_keys(given.changes, space.by_name, 'a write')
+    local changes = {}
+    for name, value in pairs(given.changes) do
+        local field = space.by_name[name]
+        local invalid, stored = values.check(field, value)
+        if invalid ~= nil or field.is_key or (space.sharding_key ~= nil and decides_bucket(space, field)) then
+            return nil, rejections.of_value(field, invalid or 'belongs to the key', value, place)
+        end
+        changes[field.number] = stored == nil and box.NULL or stored
+    end
+    write.changes, write.known = changes, constraints.look_ahead(space, changes)
+    return write
+end
+
+-- `expected` is a list of {field, key}: the values that the row must still have.
+local function has_values(row, expected)
+    for _, wanted in ipairs(expected) do
+        local field, value = wanted.field, row[wanted.field.number]
+        if value == nil then
+            value = field.default
+        end
+        if (value ~= nil and (not field.type.has(value) or field.type.key(value)) or nil) ~= wanted.key then
+            return false
+        end
+    end
+    return true
+end
+
+-- A client that edits a JSON value sends all of it back, which would change the type of the parts that JSON lacks.
+local function check_json(space, row, changes)
+    for number, value in pairs(changes) do
+        local field = space.fields[number]
+        local part = value ~= nil and field.type.shown_as_text and field.type.shown_as_text(row[number])
+        if part then
+            return rejections.invalid(('the stored %s has %s, which JSON would turn into a string; change it in Tarantool')
+                :format(field.name, part))
+        end
+    end
+    return nil
+end
+
+-- An id without the sharding key can match a row of a bucket that arrives or has left.
+local function find(space, write)
+    local row = indexes.get(space.name, write.key)
+    return row and (space.sharding_key == nil or write.held[buckets.of_row(space, row)]) and row
+end
+
+local function check_expected(space, row, write)
+    if row == nil or not has_values(row, write.expected) then
+        return rejections.of_row(space, row == nil and '_NOT_FOUND' or '_CHANGED', {id = write.id})
+    end
+end
+
+-- update_row(), delete_row() and remove_row() return the row, or nil and a rejection.
+local function update_row(space, write)
+    local row = find(space, write)
+    local rejection = row and check_json(space, row, write.changes) or check_expected(space, row, write)
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    local changed = spaces.change(row, write.changes)
+    rejection = constraints.check(space, changed, row, write.known)
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    return box.space[space.name]:replace(changed)
+end
+
+local function check_unreferenced(space, write)
+    local is_referenced = write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl)
+    return is_referenced and rejections.of_row(space, '_IN_USE', {id = write.id}) or nil
+end
+
+local function delete_row(space, write)
+    local row = find(space, write)
+    local rejection = check_expected(space, row, write)
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    -- Vinyl finds the row only by the bytes that it has stored.
+    box.space[space.name]:delete(space.key_definition:extract_key(row))
+    if space.has_serial_ids then
+        ids.retire(space, row[1])
+    end
+    -- A trigger can keep the row.
+    return not (space.is_existing and indexes.get(space.name, write.key)) and row or nil
+end
+
+local function remove_row(space, write)
+    local rejection = check_unreferenced(space, write)
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    return delete_row(space, write)
+end
+
+local function of_one_row(change)
+    return function(space, write)
+        local row, rejection = rejections.catch(change, space, write)
+        return rejection or {status = 'ok', rows = wire.rows(space, {row})}
+    end
+end
+
+-- Continues after a rejection, to report all of them. The caller then rolls back.
+local function change_all(change, space, writes)
+    local rows, first = {}, nil
+    for i, write in ipairs(writes) do
+        local row, rejection = rejections.catch(change, space, write)
+        rows[i], first = row, rejections.join(first, rejection, i - 1)
+    end
+    return first or {status = 'ok', rows = wire.rows(space, rows)}
+end
+
+-- References are checked last, so the rows can refer to each other.
+local function remove_many(space, writes)
+    local reply, rejection = change_all(delete_row, space, writes), nil
+    for i, write in ipairs(reply.status == 'ok' and writes or {}) do
+        rejection = rejections.join(rejection, check_unreferenced(space, write), i - 1)
+    end
+    return rejection or reply
+end
+
+local update = {
+    arguments = validation.set({'id', 'changes', 'expected'}),
+    parse = parse_update,
+    targets = function(space, write, list)
+        table.insert(list, {space = space, write = write, key = write.key, values = write.changes})
+    end,
+    apply = of_one_row(update_row),
+}
+
+local remove = {
+    arguments = validation.set({'id', 'expected'}),
+    parse = parse_removal,
+    targets = function(space, write, list)
+        table.insert(list, {space = space, write = write, key = write.key, values = {}, is_removed = true})
+    end,
+    apply = of_one_row(remove_row),
+}
+
+-- The kind of step whose `items` are the arguments of another kind.
+local function many(one, apply)
+    local kind = {arguments = validation.set({'items'}), apply = apply}
+    function kind.parse(space, given)
+        if #given.items < 1 or #given.items > constraints.MAX_ROWS then
+            validation.refuse('a write of %d rows', #given.items)
+        end
+        local writes = {}
+        for i, item in ipairs(given.items) do
+            validation.check_keys(item, one.arguments, 'a write')
+            local write, problem = one.parse(space, item, i - 1)
+            if write == nil then
+                return writes, problem
+            end
+            writes[i] = write
+        end
+        return writes
+    end
+    function kind.targets(space, writes, list)
+        for _, write in ipairs(writes) do
+            one.targets(space, write, list)
+        end
+    end
+    return kind
+end
+
+return {
+    update = update,
+    remove = remove,
+    update_many = many(update, function(space, writes) return change_all(update_row, space, writes) end),
+    remove_many = many(remove, remove_many),
+}

@@ -1,0 +1,199 @@
+-- records.write: one call is one synchronous transaction, which stores the change, the request id and the reply. A
+-- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
+-- finished request therefore changes nothing.
+local buckets = require('records.catalog.buckets')
+local clock = require('clock')
+local fiber = require('fiber')
+local fingerprint_of = require('records.write.fingerprints')
+local leadership = require('replicaset.leadership')
+local outcomes = require('records.storage.outcomes')
+local ownership = require('records.catalog.ownership')
+local placement = require('records.write.placement')
+local readiness = require('replicaset.readiness')
+local recorder = require('records.changes.recorder')
+local steps = require('records.write.steps')
+local transient_errors = require('replicaset.transient_errors')
+local validation = require('records.values.validation')
+local vinyl_writes = require('records.write.vinyl_writes')
+
+local OPTIONS = validation.set({'expires_at'})
+-- Every key except `request_id`, `deadline` and those of sharding must be part of the fingerprint.
+local REQUEST = validation.set({
+    'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings',
+})
+-- Bytes.
+local MAX_KEY_BYTES = 128
+-- Seconds.
+local PENDING_PAUSE = 0.001
+-- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
+local MANY_ROWS = 20
+
+local function parse(request, options)
+    validation.check_keys(request, REQUEST, 'a write')
+    validation.check_keys(options, OPTIONS, 'the options of a write')
+    if readiness.problem() then
+        validation.lack(readiness.problem())
+    elseif request.bucket ~= nil and not buckets.is_on() then
+        validation.explain('The config.yaml of this node has no sharding')
+    end
+    local step = steps.parse(request)
+    if step.problem ~= nil then
+        error(step.problem, 0)
+    end
+    return step
+end
+
+local function not_applied(code, message)
+    return {status = 'not_applied', code = code, message = message}
+end
+
+local function unconfirmed(message)
+    return {status = 'unknown', code = 'QUORUM_UNCONFIRMED', message = message}
+end
+
+-- Returns the reply for a failed transaction, and true to retry it on this node. `stage` is 'request', 'row' or 'commit'.
+local function reply_to_error(err, stage)
+    local code, kind
+    if type(err) == 'cdata' then
+        code, kind = err.code, err.type
+    end
+    local reason = transient_errors[code] or 'NODE_FAILURE'
+    -- A duplicate key that get() did not find belongs to an unconfirmed transaction, which MVCC hides on Tarantool 3.
+    if code == box.error.TUPLE_FOUND and stage == 'request' then
+        return unconfirmed('An earlier attempt at this request is not confirmed yet'), true
+    elseif code == box.error.TUPLE_FOUND and stage == 'row' then
+        return not_applied('TRY_AGAIN', 'Another request for the same row is not confirmed yet'), true
+    elseif code == box.error.MEMTX_MAX_TUPLE_SIZE then
+        return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.memtx_max_tuple_size}, false
+    elseif code == box.error.VINYL_MAX_TUPLE_SIZE then
+        return {status = 'rejected', code = 'ROW_TOO_LARGE', max = box.cfg.vinyl_max_tuple_size}, false
+    elseif kind == 'OutOfMemory' or err == outcomes.NO_ROOM then
+        -- Matched by type: OutOfMemory is not a ClientError, so its code is 0 or missing.
+        return not_applied('OUT_OF_MEMORY', tostring(err)), false
+    elseif reason == 'NODE_FAILURE' and stage == 'commit' then
+        -- Mostly 216 (SYNC_QUORUM_TIMEOUT) and 217 (SYNC_ROLLBACK): the write is in the WAL, and a later leader can confirm it.
+        return unconfirmed(tostring(err)), false
+    end
+    return not_applied(reason, tostring(err)), false
+end
+
+-- Returns the reply that an earlier attempt stored, but only after a quorum has confirmed it. Nil if there is none.
+local function stored_reply(write)
+    local stored = outcomes.find(write.id, write.bucket)
+    if stored == nil then
+        return nil
+    elseif not leadership.confirm_reads() then
+        return unconfirmed('The stored outcome is not confirmed yet')
+    end
+    if stored.fingerprint ~= write.fingerprint then
+        return {status = 'rejected', code = 'IDEMPOTENCY_KEY_REUSED'}
+    end
+    return outcomes.reply_of(stored)
+end
+
+-- Applies the write and stores its outcome, in the open transaction. A rejection changes no rows, but is stored too.
+local function apply(write, applied_at)
+    local before = box.savepoint()
+    local reply = write.apply()
+    if reply.status ~= 'ok' then
+        box.rollback_to_savepoint(before)
+    end
+    reply.applied_at = applied_at
+    if not outcomes.store(write, reply) then
+        box.rollback_to_savepoint(before)
+        reply = {status = 'rejected', code = 'REPLY_TOO_LARGE', max = outcomes.MAX_BYTES, applied_at = applied_at}
+        outcomes.store(write, reply)
+    end
+    return reply
+end
+
+-- Returns the reply, and true if an unconfirmed transaction is in the way, so that a retry can succeed soon.
+local function attempt(write)
+    local stored = stored_reply(write)
+    if stored ~= nil then
+        return stored, false
+    end
+    if outcomes.is_full() then
+        return not_applied('OUT_OF_MEMORY', outcomes.NO_ROOM), false
+    end
+    local applied_at = outcomes.next_applied_at()
+    local time_left = math.max(0, write.expires_at - clock.monotonic())
+    local stage = 'request'
+    local transaction = recorder.begin()
+    local done, reply = pcall(function()
+        -- Inserted first, so that a concurrent attempt at the same request fails here.
+        outcomes.reserve(write, applied_at, time_left)
+        stage = 'row'
+        local outcome = apply(write, applied_at)
+        stage = 'commit'
+        if outcome.status == 'ok' then
+            recorder.commit(transaction, time_left)
+        else
+            leadership.commit(time_left)
+        end
+        return outcome
+    end)
+    if done then
+        return reply, false
+    end
+    box.rollback()
+    return reply_to_error(reply, stage)
+end
+
+-- Like attempt(), in the two transactions of write/vinyl_writes.lua.
+local function attempt_in_vinyl(write)
+    local stage, err = vinyl_writes.apply(write)
+    if stage == nil then
+        return stored_reply(write), false
+    elseif stage == 'request' or stage == 'outcome' then
+        return unconfirmed(tostring(err)), stage == 'request'
+    end
+    local reply = reply_to_error(err, stage)
+    return reply, reply.code == 'TRY_AGAIN'
+end
+
+-- `write` is {id, fingerprint, apply, expires_at, is_vinyl}, and with sharding {targets, bucket}.
+local function run(write)
+    local attempt_once = write.is_vinyl and attempt_in_vinyl or attempt
+    local reply, is_pending
+    repeat
+        reply, is_pending = attempt_once(write)
+        if is_pending then
+            fiber.sleep(PENDING_PAUSE)
+        end
+    until not is_pending or clock.monotonic() > write.expires_at or not leadership.may_write()
+    return reply
+end
+
+-- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
+-- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
+-- Older gateways send only `request.deadline`: wall clock, in milliseconds.
+local function serve(request, options)
+    local expires_at = options ~= nil and options.expires_at
+        or clock.monotonic() + request.deadline / 1000 - clock.time()
+    local step, refusal = validation.parse(parse, request, options)
+    if refusal ~= nil then
+        return refusal
+    end
+    local key = request.request_id
+    if type(key) ~= 'string' or #key < 1 or #key > MAX_KEY_BYTES then
+        return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(MAX_KEY_BYTES))
+    end
+    local fingerprint = fingerprint_of(request)
+    if #step.parsed > MANY_ROWS then
+        fiber.yield()
+    end
+    if clock.monotonic() > expires_at then
+        return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
+    end
+    if not leadership.may_write() or ownership.requests() == nil then
+        return not_applied('READ_ONLY', 'This node may not write now')
+    end
+    local write = {
+        id = key, fingerprint = fingerprint, expires_at = expires_at, is_vinyl = steps.is_vinyl(request),
+        apply = function() return steps.apply(step) end, targets = buckets.is_on() and steps.targets(step, {}),
+    }
+    return write.targets and placement.run(request, write, run, stored_reply) or run(write)
+end
+
+return {write = serve}
