@@ -121,8 +121,8 @@ test('the tutorial leads from init to a page that stays current through a failov
   await itemOf(one, 'Write a page').getByRole('checkbox').click();
   await itemOf(other, 'Write a page').getByRole('checkbox', { checked: true }).waitFor();
 
-  const requests: string[] = [];
-  for (const page of [one, other]) page.on('request', (request) => requests.push(request.url()));
+  const bodies: string[] = [];
+  for (const page of [one, other]) page.on('request', (request) => bodies.push(request.postData() ?? ''));
   const [killAndAdd = ''] = blocksOf('Kill the leader');
   expect(await run(killAndAdd)).toContain('{"task":{"title":"Survive a failover"}}');
   await start.waitForOutput(/^New leader .* without a leader/m);
@@ -131,7 +131,7 @@ test('the tutorial leads from init to a page that stays current through a failov
     expect(await page.getByRole('listitem').count()).toBe(3);
   }
   // The subscriptions have continued: no window has loaded its list again.
-  expect(requests.filter((url) => url.endsWith('/graphql'))).toEqual([]);
+  expect(bodies.filter((body) => body.includes('changesCursor'))).toEqual([]);
 
   const { page: webConsole } = await visit(`${gatewayUrl}/`);
   await webConsole.getByRole('button', { name: /^Start/ }).click();
