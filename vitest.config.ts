@@ -4,16 +4,16 @@ import { defineConfig } from 'vitest/config';
 const alias = [{ find: /^graphql$/, replacement: 'graphql/index.js' }];
 
 // Installs Tarantool as `npm start` does.
-const tarantool = 'test/support/tarantool-setup.ts';
+const tarantool = 'test/support/setup/tarantool-setup.ts';
 
 // Also builds the project with its pages.
-const withTarantool = [tarantool, 'test/support/build-setup.ts'];
+const withTarantool = [tarantool, 'test/support/setup/build-setup.ts'];
 
 // Has HAProxy installed in the same way.
-const withHAProxy = [...withTarantool, 'test/support/haproxy-setup.ts'];
+const withHAProxy = [...withTarantool, 'test/support/setup/haproxy-setup.ts'];
 
 // Has a browser installed where it can be.
-const browser = 'test/support/browser-setup.ts';
+const browser = 'test/support/setup/browser-setup.ts';
 
 /**
  * One project per kind of test: the kind decides how long a test may take and how many files run side by side. The files of a
@@ -27,7 +27,7 @@ const project = (
   test: {
     name,
     globalSetup: options.globalSetup ?? [],
-    setupFiles: ['test/support/seed.ts'],
+    setupFiles: ['test/support/setup/seed.ts'],
     include: [`test/${name}/**/*.test.ts`],
     testTimeout: options.timeoutMs,
     hookTimeout: options.timeoutMs,

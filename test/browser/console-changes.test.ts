@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { savePicture, useBrowser, type VisitOptions } from '../support/browser.js';
+import { savePicture, useBrowser, type VisitOptions } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { untilFeed, untilLoaded } from './console-page.js';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NotAvailableError } from '../../src/replicaset/errors.js';
 import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-under-test.js';
-import { savePicture, useBrowser } from '../support/browser.js';
+import { savePicture, useBrowser } from '../support/browser/browser.js';
 import { createRecords, spaces } from '../support/library.js';
 
 /* The console with the spaces of another program. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
-import { useBrowser } from '../support/browser.js';
+import { useBrowser } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { startGateway } from '../support/gateway.js';
 import { leaderInDrawing, untilFeed, untilLoaded } from './console-page.js';

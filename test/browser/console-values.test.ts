@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-under-test.js';
-import { savePicture, useBrowser } from '../support/browser.js';
-import { FakeRecords } from '../support/fake-records.js';
+import { savePicture, useBrowser } from '../support/browser/browser.js';
+import { FakeRecords } from '../support/fakes/fake-records.js';
 import { declare } from '../support/spaces.js';
 import { addFilter, badRequest } from './console-page.js';
 

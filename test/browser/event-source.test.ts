@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '../../src/package-root.js';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
-import { useBrowser } from '../support/browser.js';
+import { useBrowser } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { startGateway } from '../support/gateway.js';
 

@@ -1,10 +1,16 @@
 import type { Route } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
-import { useBrowser, type Visit, type VisitOptions } from '../support/browser.js';
+import { useBrowser, type Visit, type VisitOptions } from '../support/browser/browser.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
-import { followLink, listAndAdd, seeText, watchLeaderDie, type Editor } from '../support/editor-scenario.js';
+import {
+  followLink,
+  listAndAdd,
+  seeText,
+  watchLeaderDie,
+  type Editor,
+} from '../support/browser/editor-scenario.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';
 
 /* The bundled GraphiQL. useBrowser checks for script errors and requests to other origins. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
 import { useCluster } from '../support/cluster.js';
-import { Launched } from '../support/launched.js';
+import { Launched } from '../support/processes/launched.js';
 import { waitForReplication } from '../support/replication.js';
 import { packageRoot } from '../../src/package-root.js';
 

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { type Launched, Place } from '../support/launched.js';
+import { type Launched, Place } from '../support/processes/launched.js';
 
 /* Rows and spaces that contradict a changed declaration: npm start is ready, and everything that people look at names them. */
 

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { useCluster } from '../support/cluster.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
-import { Load } from '../support/load.js';
+import { Load } from '../support/load/load.js';
 import { expectNothingLost, waitForLinks, waitForReplication } from '../support/replication.js';
 
 /*

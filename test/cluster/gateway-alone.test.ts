@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Place } from '../support/launched.js';
+import { Place } from '../support/processes/launched.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 
 let place: Place;

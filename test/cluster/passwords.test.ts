@@ -7,7 +7,7 @@ import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { openSocket } from '../contract/http/raw-socket.js';
 import { useCluster } from '../support/cluster.js';
-import { GatewayProcess } from '../support/gateway-process.js';
+import { GatewayProcess } from '../support/processes/gateway-process.js';
 import { waitForReplication } from '../support/replication.js';
 
 const passwords: Readonly<Record<string, string>> = {

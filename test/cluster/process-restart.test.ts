@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
 import { useCluster } from '../support/cluster.js';
-import { Load } from '../support/load.js';
+import { Load } from '../support/load/load.js';
 import { expectNothingLost, waitForReplication } from '../support/replication.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 

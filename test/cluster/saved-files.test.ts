@@ -11,8 +11,8 @@ import {
   outputAfter,
   saveConfig,
   spacesPath,
-} from '../support/edited-project.js';
-import { type Launched, Place } from '../support/launched.js';
+} from '../support/processes/edited-project.js';
+import { type Launched, Place } from '../support/processes/launched.js';
 
 let place: Place;
 let launched: Launched;

@@ -9,7 +9,7 @@ import { GraphQLClient } from '../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
 import { startGateway } from '../support/gateway.js';
-import { Launched } from '../support/launched.js';
+import { Launched } from '../support/processes/launched.js';
 
 /* Shutdown of the gateway process while clients write and subscribe over every transport. */
 

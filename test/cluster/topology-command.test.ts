@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Place } from '../support/launched.js';
+import { Place } from '../support/processes/launched.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 
 let place: Place;

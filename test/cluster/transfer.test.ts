@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
 import { startGateway, type GraphQLFailure, type TestGateway } from '../support/gateway.js';
-import { Load } from '../support/load.js';
+import { Load } from '../support/load/load.js';
 import { expectNothingLost, stopReplication, waitForReplication } from '../support/replication.js';
 
 const cluster = useCluster();

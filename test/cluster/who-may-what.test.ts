@@ -9,7 +9,7 @@ import {
   notJoined,
   readOnly,
   type,
-} from '../support/iproto.js';
+} from '../support/fakes/iproto.js';
 import { waitForReplication } from '../support/replication.js';
 import { writeRequest } from '../support/writes.js';
 

@@ -6,9 +6,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
-import { deployed } from '../support/deploy.js';
-import { GatewayProcess } from '../support/gateway-process.js';
-import { Launched } from '../support/launched.js';
+import { deployed } from '../support/hosts/deploy.js';
+import { GatewayProcess } from '../support/processes/gateway-process.js';
+import { Launched } from '../support/processes/launched.js';
 import { waitForLinks } from '../support/replication.js';
 
 /* The rules of deploy/prometheus, evaluated by promtool on the metrics of a real cluster. */

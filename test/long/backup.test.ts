@@ -7,7 +7,7 @@ import { employees, follow, waitForList } from '../support/changes.js';
 import { TestCluster, useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { employeesOn, waitForReplication } from '../support/replication.js';
-import { Writers } from '../support/writers.js';
+import { Writers } from '../support/load/writers.js';
 
 /* The procedure of docs/operations.md: a backup of one node, made while clients write, becomes a new cluster. */
 

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { useBrowser } from '../support/browser.js';
+import { useBrowser } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
-import { seeText } from '../support/editor-scenario.js';
+import { seeText } from '../support/browser/editor-scenario.js';
 import { startGateway, type TestGateway } from '../support/gateway.js';
-import { startPrefixProxy, type PrefixProxy } from '../support/prefix-proxy.js';
+import { startPrefixProxy, type PrefixProxy } from '../support/hosts/prefix-proxy.js';
 
 /*
  * The web UIs behind a proxy that serves the gateway as `/staff`. useBrowser fails for every file and request that is looked for

@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Place } from '../support/launched.js';
+import { Place } from '../support/processes/launched.js';
 
 let place: Place;
 beforeEach(async () => {

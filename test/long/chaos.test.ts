@@ -9,7 +9,7 @@ import { startPrivateCluster } from '../../tools/chaos/open-cluster.js';
 import { renderReport } from '../../tools/chaos/report.js';
 import { summarize } from '../../tools/chaos/results.js';
 import { runFaults } from '../../tools/chaos/run.js';
-import { Launched } from '../support/launched.js';
+import { Launched } from '../support/processes/launched.js';
 import { findTestTarantool } from '../support/tarantool.js';
 
 let directory: string;

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { savePicture, useBrowser } from '../support/browser.js';
+import { savePicture, useBrowser } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { leaderInDrawing, untilLoaded } from '../browser/console-page.js';

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { startGateway } from '../contract/http/gateway-under-test.js';
-import { useBrowser } from '../support/browser.js';
+import { useBrowser } from '../support/browser/browser.js';
 
 const open = useBrowser();
 

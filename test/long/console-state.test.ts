@@ -2,8 +2,8 @@ import type { Page } from 'playwright-core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-under-test.js';
-import { savePicture, useBrowser } from '../support/browser.js';
-import { FakeRecords } from '../support/fake-records.js';
+import { savePicture, useBrowser } from '../support/browser/browser.js';
+import { FakeRecords } from '../support/fakes/fake-records.js';
 import { declare } from '../support/spaces.js';
 import { addFilter, employeeRows, untilLoaded } from '../browser/console-page.js';
 

@@ -5,7 +5,7 @@ import { packageRoot } from '../../src/package-root.js';
 import { stateOf } from '../../tools/chaos/processes.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { TestCluster } from '../support/cluster.js';
-import { Launched, Place } from '../support/launched.js';
+import { Launched, Place } from '../support/processes/launched.js';
 
 let place: Place;
 beforeAll(async () => {

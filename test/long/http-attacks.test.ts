@@ -131,7 +131,7 @@ describe('bodies', () => {
 
 test('1,000 subscribers that read nothing cost memory once, not with every event', async () => {
   const query = 'subscription { leadershipChanged { sequence kind term leader { name uri version } } }';
-  const script = fileURLToPath(new URL('../support/stalled-subscribers.mjs', import.meta.url));
+  const script = fileURLToPath(new URL('../support/attacks/stalled-subscribers.mjs', import.meta.url));
   const subscribers = spawn(process.execPath, [script, gateway.socketUrl, query, '1000']);
   try {
     await once(subscribers.stdout, 'data');

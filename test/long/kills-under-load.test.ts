@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { useCluster } from '../support/cluster.js';
-import { Load } from '../support/load.js';
+import { Load } from '../support/load/load.js';
 import { expectNothingLost } from '../support/replication.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 

@@ -3,7 +3,7 @@ import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { waitForLinks } from '../support/replication.js';
-import { Writers } from '../support/writers.js';
+import { Writers } from '../support/load/writers.js';
 
 /* On Tarantool 3, followers build the index for longer than a leader may otherwise be without their acknowledgements. */
 

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
-import { Load } from '../support/load.js';
+import { Load } from '../support/load/load.js';
 import { expectNothingLost, waitForReplication } from '../support/replication.js';
 import { openTestReplicaSet } from '../support/replica-set.js';
 

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { packageRoot } from '../../src/package-root.js';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
-import { readDeployed } from '../support/deploy.js';
-import { Launched } from '../support/launched.js';
+import { readDeployed } from '../support/hosts/deploy.js';
+import { Launched } from '../support/processes/launched.js';
 import { findTestTarantool } from '../support/tarantool.js';
 
 /* A new user in a new folder: the steps of README.md, then those of docs/operations.md. Each test continues the one before. */

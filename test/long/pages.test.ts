@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { useCluster } from '../support/cluster.js';
-import { FakeRecords, type Filter } from '../support/fake-records.js';
+import { FakeRecords, type Filter } from '../support/fakes/fake-records.js';
 import { readRows } from '../support/reads.js';
 import { waitForReplication } from '../support/replication.js';
 import { spaces } from '../support/spaces.js';

@@ -9,10 +9,10 @@ import { Pipeline } from '../../src/graphql/pipeline.js';
 import { executePrepared } from '../../src/graphql/execute-prepared.js';
 import { fieldTypeOf, fieldTypes, typeNames } from '../../src/records/field-types.js';
 import type { Space, SpaceField } from '../../src/records/space.js';
-import { FakeRecords, type Row, type Value } from '../support/fake-records.js';
-import { FakeReplicaSet, unsharded } from '../support/fake-replica-set.js';
-import { identityWith } from '../support/identities.js';
-import { ManualClock } from '../support/manual-clock.js';
+import { FakeRecords, type Row, type Value } from '../support/fakes/fake-records.js';
+import { FakeReplicaSet, unsharded } from '../support/fakes/fake-replica-set.js';
+import { identityWith } from '../support/fakes/identities.js';
+import { ManualClock } from '../support/fakes/manual-clock.js';
 import { declare, spaces as shippedSpaces } from '../support/spaces.js';
 import { OperationGenerator, values, type GeneratedWrite, type Operation } from './generated-operations.js';
 

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { useCluster } from '../support/cluster.js';
-import { Load } from '../support/load.js';
-import { Register } from '../support/register.js';
+import { Load } from '../support/load/load.js';
+import { Register } from '../support/load/register.js';
 import { expectNothingLost, waitForReplication } from '../support/replication.js';
 
 /*

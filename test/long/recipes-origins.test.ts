@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-under-test.js';
-import { useBrowser, type Visit } from '../support/browser.js';
-import { freeOrigin, serveExamplePages } from '../support/example-pages.js';
+import { useBrowser, type Visit } from '../support/browser/browser.js';
+import { freeOrigin, serveExamplePages } from '../support/browser/example-pages.js';
 
 /* CORS and the development proxy of docs/clients.md, with the staff page. */
 

@@ -11,10 +11,10 @@ import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
 import { packageRoot } from '../../src/package-root.js';
 import { GraphQLClient } from '../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
-import { GatewayProcess } from '../support/gateway-process.js';
-import { Hosts } from '../support/hosts.js';
+import { GatewayProcess } from '../support/processes/gateway-process.js';
+import { Hosts } from '../support/hosts/hosts.js';
 import { findTestTarantool } from '../support/tarantool.js';
-import { Writers } from '../support/writers.js';
+import { Writers } from '../support/load/writers.js';
 
 /*
  * deploy/config.yaml as it is, with passwords from the environment: three nodes and two gateways on five hosts, between which

@@ -10,7 +10,7 @@ import {
 } from '../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
-import { GatewayProcess } from '../support/gateway-process.js';
+import { GatewayProcess } from '../support/processes/gateway-process.js';
 import { waitForLinks } from '../support/replication.js';
 import { Clients, selection } from './sharding-clients.js';
 import {

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { TarantoolNode } from '../../src/tarantool/node.js';
 import { useCluster } from '../support/cluster.js';
-import { Load } from '../support/load.js';
+import { Load } from '../support/load/load.js';
 import { type Seen, readSalary } from '../support/reads.js';
 import { waitForReplication } from '../support/replication.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';

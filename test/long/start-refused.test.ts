@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../src/package-root.js';
-import { Launched, Place } from '../support/launched.js';
+import { Launched, Place } from '../support/processes/launched.js';
 
 let place: Place;
 beforeEach(async () => {

@@ -6,8 +6,8 @@ import { type Adjust, writePrivateConfig } from '../../tools/testkit/private-con
 import { groupByShard, vshardEnvironment, withSharding } from '../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { withSettings } from '../support/cluster.js';
-import { editConfig, optionalText, outputAfter, spacesPath } from '../support/edited-project.js';
-import { type Launched, Place } from '../support/launched.js';
+import { editConfig, optionalText, outputAfter, spacesPath } from '../support/processes/edited-project.js';
+import { type Launched, Place } from '../support/processes/launched.js';
 import { findTestTarantool } from '../support/tarantool.js';
 
 const tarantool = await findTestTarantool();

@@ -6,7 +6,7 @@ import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { usesVshard } from '../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { adopt, ask, run } from '../support/adopted.js';
-import { GatewayProcess } from '../support/gateway-process.js';
+import { GatewayProcess } from '../support/processes/gateway-process.js';
 import { findTestTarantool } from '../support/tarantool.js';
 import { login, masters, names, VshardShop } from './vshard-shop.js';
 

@@ -5,8 +5,8 @@ import { readUsage } from '../../tools/bench/process-usage.js';
 import { packageRoot } from '../../src/package-root.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useCluster } from '../support/cluster.js';
-import { GatewayProcess } from '../support/gateway-process.js';
-import { Launched } from '../support/launched.js';
+import { GatewayProcess } from '../support/processes/gateway-process.js';
+import { Launched } from '../support/processes/launched.js';
 
 /*
  * One process sends many kinds of expensive and invalid requests at the same time, while an ordinary client uses another IP

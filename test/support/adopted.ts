@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../src/package-root.js';
-import { Launched } from './launched.js';
+import { Launched } from './processes/launched.js';
 
 const program = `${packageRoot}dist/bundled/employee-gateway.js`;
 

@@ -9,7 +9,7 @@ import {
 import type { Adjust } from '../../tools/testkit/private-config.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import type { TestCluster } from './cluster.js';
-import type { Writers } from './writers.js';
+import type { Writers } from './load/writers.js';
 
 export const employees: Selection = { one: 'employee', fields: 'id name position salary' };
 

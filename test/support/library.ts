@@ -1,4 +1,4 @@
-import { FakeRecords } from './fake-records.js';
+import { FakeRecords } from './fakes/fake-records.js';
 import { declare } from './spaces.js';
 
 /** Spaces of another program: text and composite keys, JSON and bytes, one that is read-only, and one that has only a key. */

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { PrivateCluster } from '../../tools/testkit/private-cluster.js';
-import type { Employee, Ledger } from './ledger.js';
+import type { Employee, Ledger } from './load/ledger.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 
 /** What a rejoined node needs at worst: several rounds of the nodes' own retries. */

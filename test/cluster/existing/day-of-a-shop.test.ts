@@ -6,8 +6,8 @@ import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { adopt, ask, run, withRelations } from '../../support/adopted.js';
 import { follow, summaryOf } from '../../support/changes.js';
-import { GatewayProcess } from '../../support/gateway-process.js';
-import type { Launched } from '../../support/launched.js';
+import { GatewayProcess } from '../../support/processes/gateway-process.js';
+import type { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import { names, Shop } from './shop.js';
 

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { parseDeclaration } from '../../../src/records/declaration.js';
 import { adopt, withRelations } from '../../support/adopted.js';
-import { RealTarantool } from '../../support/real-tarantool.js';
+import { RealTarantool } from '../../support/node/real-tarantool.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 const { engine } = await findTestTarantool();

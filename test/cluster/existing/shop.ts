@@ -6,8 +6,8 @@ import { parse, stringify } from 'yaml';
 import { type ConfigMap, mergeScopes } from '../../../src/config/scopes.js';
 import { evaluate } from '../../../src/local/node-console.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { hasIPv6 } from '../../support/ipv6.js';
-import { Launched } from '../../support/launched.js';
+import { hasIPv6 } from '../../support/hosts/ipv6.js';
+import { Launched } from '../../support/processes/launched.js';
 
 export const names = ['north', 'south', 'west'];
 

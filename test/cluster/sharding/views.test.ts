@@ -2,7 +2,7 @@ import { chmod } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { Launched } from '../../support/launched.js';
+import { Launched } from '../../support/processes/launched.js';
 import { useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 
 /* What operators see of two shards. The tests are steps of one story. */

@@ -5,7 +5,7 @@ import { packageRoot } from '../../../src/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { Launched } from '../../support/launched.js';
+import { Launched } from '../../support/processes/launched.js';
 
 /* Spaces that were created by hand, and are handed over with `existing: false`. */
 

@@ -4,7 +4,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { waitForLinks } from '../../support/replication.js';
-import { Writers } from '../../support/writers.js';
+import { Writers } from '../../support/load/writers.js';
 
 /* Indexes and a collation are added to a space with many rows, while clients write. With MVCC, each commit would abort them. */
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { StandingWallClock } from '../../support/manual-clock.js';
-import { TokenIssuer } from '../../support/token-issuer.js';
+import { StandingWallClock } from '../../support/fakes/manual-clock.js';
+import { TokenIssuer } from '../../support/fakes/token-issuer.js';
 import type { GatewayUnderTest } from '../http/gateway-under-test.js';
 import { openSocket } from '../http/raw-socket.js';
 import { entryPoints } from './entry-points.js';

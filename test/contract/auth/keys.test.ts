@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { ManualClock } from '../../support/manual-clock.js';
-import { createSigner, TokenIssuer, type TokenOptions } from '../../support/token-issuer.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
+import { createSigner, TokenIssuer, type TokenOptions } from '../../support/fakes/token-issuer.js';
 import type { GatewayUnderTest } from '../http/gateway-under-test.js';
 import { entryPoints, type Rejection } from './entry-points.js';
 import { startGatewayWithIdentities } from './gateway-with-identities.js';

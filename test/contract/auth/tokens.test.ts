@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createSigner, TokenIssuer, type TokenOptions } from '../../support/token-issuer.js';
+import { createSigner, TokenIssuer, type TokenOptions } from '../../support/fakes/token-issuer.js';
 import type { GatewayUnderTest } from '../http/gateway-under-test.js';
 import { overHttp, overLegacySocket, overSocket, overStream } from '../http/transports.js';
 import { entryPoints } from './entry-points.js';

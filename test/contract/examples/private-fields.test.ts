@@ -7,7 +7,7 @@ import { followEmployees } from '../../../examples/clients/live-list.js';
 import { createSocketClient } from '../../../examples/clients/socket.js';
 import { parseDeclaration } from '../../../src/records/declaration.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { identityWith } from '../../support/identities.js';
+import { identityWith } from '../../support/fakes/identities.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
 
 const fields = [

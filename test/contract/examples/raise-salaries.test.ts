@@ -4,7 +4,7 @@ import { RaiseSalaries } from '../../../examples/operations/raise-salaries.js';
 import { systemClock } from '../../../src/clock.js';
 import { createHttpServer, type HttpServer } from '../../../src/http/server.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
-import { unsharded } from '../../support/fake-replica-set.js';
+import { unsharded } from '../../support/fakes/fake-replica-set.js';
 import { useCluster } from '../../support/cluster.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';
 

@@ -12,8 +12,8 @@ import {
   type TokenSource,
 } from '../../../examples/clients/with-token.js';
 import { packageRoot } from '../../../src/package-root.js';
-import { StandingWallClock } from '../../support/manual-clock.js';
-import { TokenIssuer } from '../../support/token-issuer.js';
+import { StandingWallClock } from '../../support/fakes/manual-clock.js';
+import { TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { startGatewayWithIdentities } from '../auth/gateway-with-identities.js';
 import type { GatewayUnderTest } from '../http/gateway-under-test.js';
 

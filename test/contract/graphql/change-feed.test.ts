@@ -11,8 +11,8 @@ import {
 } from '../../../src/records/changes/position.js';
 import { findSpace } from '../../../src/records/space.js';
 import { NodeOutdatedError, OverloadedError } from '../../../src/replicaset/errors.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { declare, spaces } from '../../support/spaces.js';
 
 const space = findSpace('employees', spaces);

@@ -3,7 +3,7 @@ import type { ApolloServerPlugin } from '@apollo/server';
 import { ApolloServerPluginCacheControl } from '@apollo/server/plugin/cacheControl';
 import { GraphQLError } from 'graphql';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { withPermissions } from '../../support/identities.js';
+import { withPermissions } from '../../support/fakes/identities.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
 import type { Operation } from '../http/transports.js';
 

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { FakeRecords } from '../../support/fake-records.js';
-import { withPermissions } from '../../support/identities.js';
+import { FakeRecords } from '../../support/fakes/fake-records.js';
+import { withPermissions } from '../../support/fakes/identities.js';
 import { declare } from '../../support/spaces.js';
 import { startGateway } from '../http/gateway-under-test.js';
 import { transports } from '../http/transports.js';

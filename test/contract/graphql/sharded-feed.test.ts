@@ -10,8 +10,8 @@ import { ShardedFeed } from '../../../src/records/changes/sharded-feed.js';
 import { Row } from '../../../src/records/row.js';
 import { findSpace } from '../../../src/records/space.js';
 import { BucketRouter } from '../../../src/shards/bucket-router.js';
-import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { spaces } from '../../support/spaces.js';
 
 afterEach(() => void vi.useRealTimers());

@@ -1,4 +1,4 @@
-import { FakeRecords, type Row } from '../../support/fake-records.js';
+import { FakeRecords, type Row } from '../../support/fakes/fake-records.js';
 import { declare } from '../../support/spaces.js';
 
 /** Two spaces that refer to each other, one of them also to itself, with private fields. */

@@ -7,8 +7,8 @@ import type { HttpSettings } from '../../../src/http/settings.js';
 import type { OperationObserver } from '../../../src/observability/operation-observer.js';
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/server.js';
 import type { Space } from '../../../src/records/space.js';
-import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
-import type { FakeRecords, Row } from '../../support/fake-records.js';
+import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
+import type { FakeRecords, Row } from '../../support/fakes/fake-records.js';
 import { spaces } from '../../support/spaces.js';
 
 export interface GraphQLResponse {

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { UnauthenticatedError } from '../../../src/auth/errors.js';
 import { systemClock } from '../../../src/clock.js';
-import { withPermissions } from '../../support/identities.js';
+import { withPermissions } from '../../support/fakes/identities.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
 
 let gateway: GatewayUnderTest;

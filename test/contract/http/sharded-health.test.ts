@@ -2,7 +2,7 @@ import { fastify } from 'fastify';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import { addHealthRoutes } from '../../../src/http/health.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 
 const requestTimeoutMs = 60_000;
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
-import { NodeUnderTest } from '../../support/node-under-test.js';
-import { RealTarantool } from '../../support/real-tarantool.js';
+import { NodeUnderTest } from '../../support/node/node-under-test.js';
+import { RealTarantool } from '../../support/node/real-tarantool.js';
 
 /* A node that stops cancels its fibers, and exits when the last one has ended. */
 

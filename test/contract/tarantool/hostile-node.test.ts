@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
-import { FakeTarantool, frame, greeting, prefix, replyFrame } from '../../support/fake-tarantool.js';
-import type { FakePeer, FakeRequest } from '../../support/fake-tarantool.js';
-import { LeakDetector } from '../../support/leaks.js';
-import { NodeUnderTest } from '../../support/node-under-test.js';
-import { seed } from '../../support/seed.js';
+import { FakeTarantool, frame, greeting, prefix, replyFrame } from '../../support/fakes/fake-tarantool.js';
+import type { FakePeer, FakeRequest } from '../../support/fakes/fake-tarantool.js';
+import { LeakDetector } from '../../support/node/leaks.js';
+import { NodeUnderTest } from '../../support/node/node-under-test.js';
+import { seed } from '../../support/setup/seed.js';
 
 const leaks = new LeakDetector();
 let fake: FakeTarantool;

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import type { TarantoolNodeOptions } from '../../../src/tarantool/node.js';
-import { FakeTarantool, frame, greeting, prefix, replyFrame } from '../../support/fake-tarantool.js';
-import type { FakePeer, FakeRequest } from '../../support/fake-tarantool.js';
-import { LeakDetector } from '../../support/leaks.js';
-import { NodeUnderTest } from '../../support/node-under-test.js';
+import { FakeTarantool, frame, greeting, prefix, replyFrame } from '../../support/fakes/fake-tarantool.js';
+import type { FakePeer, FakeRequest } from '../../support/fakes/fake-tarantool.js';
+import { LeakDetector } from '../../support/node/leaks.js';
+import { NodeUnderTest } from '../../support/node/node-under-test.js';
 
 const leaks = new LeakDetector();
 let fake: FakeTarantool;

@@ -1,10 +1,10 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import type { TarantoolNodeOptions } from '../../../src/tarantool/node.js';
-import { LeakDetector } from '../../support/leaks.js';
-import { harnesses } from '../../support/node-harness.js';
-import type { NodeHarness } from '../../support/node-harness.js';
-import { NodeUnderTest } from '../../support/node-under-test.js';
+import { LeakDetector } from '../../support/node/leaks.js';
+import { harnesses } from '../../support/node/node-harness.js';
+import type { NodeHarness } from '../../support/node/node-harness.js';
+import { NodeUnderTest } from '../../support/node/node-under-test.js';
 
 const leaks = new LeakDetector();
 const open: NodeUnderTest[] = [];

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { LinkProxy, type LinkProxyOptions } from '../../../tools/testkit/link-proxy.js';
 import { resetSocket } from '../../../tools/testkit/reset-socket.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { LeakDetector } from '../../support/leaks.js';
+import { LeakDetector } from '../../support/node/leaks.js';
 
 /** Long enough on loopback for what is going to come at all. */
 const silenceMs = 100;

@@ -9,7 +9,13 @@ import { accessModeOf } from '../../../src/config/access-mode.js';
 import { healthPaths } from '../../../src/http/health.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
-import { deployed, readDeployed, readEnvironment, readYaml, settingNames } from '../../support/deploy.js';
+import {
+  deployed,
+  readDeployed,
+  readEnvironment,
+  readYaml,
+  settingNames,
+} from '../../support/hosts/deploy.js';
 
 const service = z.looseObject({
   image: z.string(),

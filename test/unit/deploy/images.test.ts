@@ -5,7 +5,7 @@ import { checkVersion } from '../../../src/cli/checks/cluster-checks.js';
 import { parseCommandLine } from '../../../src/cli/command-line.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
-import { readDeployed, settingNames } from '../../support/deploy.js';
+import { readDeployed, settingNames } from '../../support/hosts/deploy.js';
 
 interface Stage {
   readonly image: string;

@@ -6,7 +6,13 @@ import { accessModeOf } from '../../../src/config/access-mode.js';
 import { healthPaths } from '../../../src/http/health.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
-import { deployed, readDeployed, readEnvironment, readYaml, settingNames } from '../../support/deploy.js';
+import {
+  deployed,
+  readDeployed,
+  readEnvironment,
+  readYaml,
+  settingNames,
+} from '../../support/hosts/deploy.js';
 
 const labels = z.record(z.string(), z.string());
 const port = z.union([z.string(), z.number()]);

@@ -3,7 +3,7 @@ import { parseCommandLine } from '../../../src/cli/command-line.js';
 import { accessModeOf } from '../../../src/config/access-mode.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
-import { readDeployed, readEnvironment, readUnit, settingNames } from '../../support/deploy.js';
+import { readDeployed, readEnvironment, readUnit, settingNames } from '../../support/hosts/deploy.js';
 
 const gateway = (await readUnit('systemd/employee-gateway.service')).get('Service');
 const node = (await readUnit('systemd/employee-node@.service')).get('Service');

@@ -5,7 +5,7 @@ import type { Address } from '../../../src/address.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { deprecatedSettings } from '../../../src/deprecated-names.js';
 import { parseSettings } from '../../../src/config/settings.js';
-import { variableOf } from '../../support/deploy.js';
+import { variableOf } from '../../support/hosts/deploy.js';
 
 type Value = string | number | boolean | readonly string[] | ReadonlyMap<string, unknown> | Address | null;
 

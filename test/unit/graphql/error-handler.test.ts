@@ -6,7 +6,7 @@ import { Pipeline } from '../../../src/graphql/pipeline.js';
 import { executePrepared } from '../../../src/graphql/execute-prepared.js';
 import { createLog } from '../../../src/observability/log.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
-import { unsharded } from '../../support/fake-replica-set.js';
+import { unsharded } from '../../support/fakes/fake-replica-set.js';
 import { spaces } from '../../support/spaces.js';
 import { FakeCluster } from '../replicaset/fake-cluster.js';
 import { followerOf, leaderOf } from '../replicaset/notation.js';

@@ -7,7 +7,7 @@ import {
   createOperationAuthorizer,
 } from '../../../src/graphql/operation-authorization.js';
 import { validateFieldPermissions } from '../../../src/graphql/permission-table.js';
-import { identityWith } from '../../support/identities.js';
+import { identityWith } from '../../support/fakes/identities.js';
 import { declare, spaces } from '../../support/spaces.js';
 
 const schema = buildGatewaySchema(spaces, []);

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createLeadershipFeed, type LeadershipFeed } from '../../../src/leadership/feed.js';
 import type { LeadershipChange } from '../../../src/leadership/leadership.type.js';
-import { ChangingShards } from '../../support/changing-shards.js';
-import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { ChangingShards } from '../../support/fakes/changing-shards.js';
+import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 
 let clock: ManualClock;
 let replicaSet: FakeReplicaSet;

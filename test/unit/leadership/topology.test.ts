@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { nodeNamed, topologyOf } from '../../../src/leadership/topology.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 
 let replicaSet: FakeReplicaSet;
 beforeEach(() => {

@@ -12,9 +12,9 @@ import { packageRoot } from '../../../src/package-root.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import type { FinishedCall } from '../../../src/observability/cluster-source.js';
 import { clusterSourceOf } from '../../../src/shards/cluster-source.js';
-import { ChangingShards } from '../../support/changing-shards.js';
-import { readDeployed, readYaml } from '../../support/deploy.js';
-import { FakeReplicaSet, unsharded } from '../../support/fake-replica-set.js';
+import { ChangingShards } from '../../support/fakes/changing-shards.js';
+import { readDeployed, readYaml } from '../../support/hosts/deploy.js';
+import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
 
 let now = 0;
 const clock = { now: () => now, date: () => new Date(now) };

@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import { Batcher, type Operation, type ReadCall, type PendingRead } from '../../../src/records/batcher.js';
 import type { ReadMode } from '../../../src/records/read-mode.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { leaderMode, nodeMode, replicaMode } from '../../support/read-modes.js';
 
 let replicaSet: FakeReplicaSet;

@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/page.js';
 import { RecordReader } from '../../../src/records/reader.js';
-import { compareValues, FakeRecords, type Row } from '../../support/fake-records.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { compareValues, FakeRecords, type Row } from '../../support/fakes/fake-records.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { leaderMode } from '../../support/read-modes.js';
 import { spaceWith } from './declared.js';
 

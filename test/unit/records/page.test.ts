@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/page.js';
 import { RecordReader } from '../../../src/records/reader.js';
-import { FakeRecords } from '../../support/fake-records.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeRecords } from '../../support/fakes/fake-records.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { leaderMode } from '../../support/read-modes.js';
 import { spaceWith } from './declared.js';
 

@@ -4,9 +4,9 @@ import type { RowFilter } from '../../../src/records/filter.js';
 import { RecordReader, type Scan } from '../../../src/records/reader.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import { FakeRecords } from '../../support/fake-records.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeRecords } from '../../support/fakes/fake-records.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { leaderMode, nodeMode, replicaMode } from '../../support/read-modes.js';
 import { spaceWith } from './declared.js';
 

@@ -5,9 +5,9 @@ import { findSpace } from '../../../src/records/space.js';
 import { RecordWriter, type NewRow } from '../../../src/records/writer.js';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import { FakeRecords } from '../../support/fake-records.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeRecords } from '../../support/fakes/fake-records.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { declare } from '../../support/spaces.js';
 
 const id = { name: 'id', type: 'unsigned' };

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import type { ReadTarget } from '../../../src/replicaset/replica-set.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import { seed as firstSeed } from '../../support/seed.js';
+import { seed as firstSeed } from '../../support/setup/seed.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { FakeCluster } from './fake-cluster.js';
 import { type FakeCall, type FakeConnection, statusReply } from './fake-node.js';

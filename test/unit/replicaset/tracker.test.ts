@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ReplicaSetTracker } from '../../../src/replicaset/tracker.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { MemoryLog } from './memory-log.js';
 import { describeEvent, describeView, parseNews } from './notation.js';
 

@@ -9,8 +9,8 @@ import {
 import { checkTransfer, LeadershipTransfer } from '../../../src/replicaset/transfer.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 
 const [leader, to, third] = ['instance001', 'instance002', 'instance003'];
 const timeoutMs = 5_000;

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { checkDecodedSize } from '../../../src/tarantool/decoded-size.js';
 import { readHeader } from '../../../src/tarantool/frame-header.js';
 import { decodeReply, encodeCall, syncOf } from '../../../src/tarantool/iproto.js';
-import { replyFrame } from '../../support/fake-tarantool.js';
-import { decode, encode } from '../../support/msgpack.js';
+import { replyFrame } from '../../support/fakes/fake-tarantool.js';
+import { decode, encode } from '../../support/fakes/msgpack.js';
 
 /* The codec, checked against that of the tests, which follows the specification and not speed. */
 

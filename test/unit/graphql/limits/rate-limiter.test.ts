@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { RateLimiter } from '../../../../src/graphql/limits/rate-limiter.js';
-import { ManualClock } from '../../../support/manual-clock.js';
+import { ManualClock } from '../../../support/fakes/manual-clock.js';
 
 const take = (limiter: RateLimiter, subject: string, times: number) =>
   Array.from({ length: times }, () => limiter.take(subject));

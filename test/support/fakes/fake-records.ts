@@ -1,0 +1,412 @@
+import { collatedSearch, compareCollated, exactSearch } from '../../../src/records/collation.js';
+import type { Conditions, RowFilter } from '../../../src/records/filter.js';
+import { formatId, type Id } from '../../../src/records/ids.js';
+import { uniqueKeysOf, type Space, type SpaceField } from '../../../src/records/space.js';
+import type { Reply } from '../../../src/tarantool/reply.js';
+import { FakeChangeLog } from './fake-change-log.js';
+
+/*
+ * What the Lua functions `records.*` of cluster/ promise, over rows in memory: the same arguments, the same replies. Written for plainness,
+ * to be compared with.
+ */
+
+export type Value = string | number | boolean | null;
+export type Row = readonly Value[];
+type Key = readonly Value[];
+export type Filter = RowFilter;
+
+interface Scan {
+  readonly space: string;
+  readonly filter: Filter;
+  readonly after: Key | null;
+}
+
+interface PageRequest extends Scan {
+  readonly order: string;
+  readonly then?: readonly string[];
+  readonly then_by?: readonly { readonly field: string; readonly descending: boolean }[];
+  readonly descending: boolean;
+  readonly before?: Key | null;
+  readonly limit: number;
+}
+
+interface Write {
+  readonly space: string;
+  readonly operation: 'add' | 'update' | 'remove' | 'update_many' | 'remove_many' | 'batch';
+  readonly arguments: {
+    readonly rows?: readonly (readonly Value[])[];
+    readonly id?: Id;
+    readonly changes?: Readonly<Record<string, Value>>;
+    readonly expected?: Readonly<Record<string, Value>>;
+    readonly items?: readonly Write['arguments'][];
+    readonly writes?: readonly Write[];
+  };
+}
+
+interface WriteRequest extends Write {
+  readonly request_id: string;
+  readonly deadline: number;
+  readonly repeatable_by?: string;
+  readonly identity?: string;
+}
+
+/** As Tarantool orders values: null first, strings by their collation or their bytes. Great integers and decimals are text. */
+export function compareValues(a: Value, b: Value, field?: SpaceField): number {
+  const type = field?.type;
+  if (a === null || b === null) return Number(a !== null) - Number(b !== null);
+  if (type === 'unsigned' || type === 'integer') return Number(BigInt(a) - BigInt(b));
+  if (type === 'decimal' || typeof a !== 'string') return Number(a) - Number(b);
+  if (field?.collation) return compareCollated(a, String(b));
+  return Buffer.compare(Buffer.from(a), Buffer.from(String(b)));
+}
+
+const searchOf = ({ collation }: SpaceField) => (collation === null ? exactSearch : collatedSearch);
+
+/** A test of a value that is not null. */
+const predicates: Readonly<Record<string, (value: Value, wanted: Value, field: SpaceField) => boolean>> = {
+  eq: (value, wanted, field) => compareValues(value, wanted, field) === 0,
+  starts_with: (value, wanted, field) => searchOf(field).startsWith(String(wanted))(String(value)),
+  contains: (value, wanted, field) => searchOf(field).contains(String(wanted))(String(value)),
+  gt: (value, wanted, field) => compareValues(value, wanted, field) > 0,
+  gte: (value, wanted, field) => compareValues(value, wanted, field) >= 0,
+  lt: (value, wanted, field) => compareValues(value, wanted, field) < 0,
+  lte: (value, wanted, field) => compareValues(value, wanted, field) <= 0,
+};
+
+function passes(value: Value, test: string, wanted: Value | readonly Value[], field: SpaceField): boolean {
+  if (test === 'is_null') return (value === null) === wanted;
+  if (test === 'ne') return !passes(value, 'eq', wanted, field);
+  if (value === null) return false;
+  if (typeof wanted === 'object' && wanted !== null)
+    return wanted.some((each) => passes(value, 'eq', each, field));
+  const predicate = predicates[test];
+  if (predicate === undefined) throw new Error(`No test is named ${test}`);
+  return predicate(value, wanted, field);
+}
+
+const valueOf = (row: readonly Value[], field: SpaceField): Value => row[field.index] ?? field.default;
+
+/** The key of a row in `FakeSpace.rows`. */
+const slotOf = (id: Id): number | string => (typeof id === 'number' ? id : formatId(id));
+
+/** The rows of one space. */
+class FakeSpace {
+  readonly space: Space;
+  readonly rows = new Map<number | string, Row>();
+  readonly log = new FakeChangeLog();
+  /** The last one that was generated. */
+  lastId = 0;
+
+  constructor(space: Space) {
+    this.space = space;
+  }
+
+  fieldOf(name: string): SpaceField {
+    const field = this.space.fields.find((each) => each.name === name);
+    if (field === undefined) throw new Error(`${this.space.name} has no field ${name}`);
+    return field;
+  }
+
+  idOf(row: Row): Id {
+    const { key } = this.space;
+    return key.length === 1 ? valueOf(row, key[0]) : key.map((field) => valueOf(row, field));
+  }
+
+  put(row: Row): void {
+    this.rows.set(slotOf(this.idOf(row)), row);
+  }
+
+  matches(row: Row, filter: Filter): boolean {
+    return Object.entries<Conditions>(filter).every(([name, tests]) => {
+      if (name.startsWith('$')) return true;
+      const field = this.fieldOf(name);
+      return Object.entries(tests).every(([test, wanted]) =>
+        passes(valueOf(row, field), test, wanted, field),
+      );
+    });
+  }
+
+  has(row: Row, expected: Readonly<Record<string, Value>>): boolean {
+    return Object.entries(expected).every(([name, value]) => {
+      const field = this.fieldOf(name);
+      return compareValues(valueOf(row, field), value, { ...field, collation: null }) === 0;
+    });
+  }
+
+  nextId(): number {
+    do this.lastId += 1;
+    while (this.rows.has(this.lastId));
+    return this.lastId;
+  }
+}
+
+export class FakeRecords {
+  /** How many rows one call examines before it says where it stopped. */
+  examinedPerCall = 500;
+  readonly #spaces: ReadonlyMap<string, FakeSpace>;
+  readonly #requests = new Map<string, { readonly fingerprint: string; readonly reply: Reply }>();
+
+  constructor(spaces: readonly Space[], rows: Readonly<Record<string, readonly Row[]>> = {}) {
+    this.#spaces = new Map(spaces.map((space) => [space.name, new FakeSpace(space)]));
+    for (const [name, own] of Object.entries(rows)) {
+      for (const row of own) this.space(name).put(row);
+    }
+  }
+
+  space(name: string): FakeSpace {
+    const space = this.#spaces.get(name);
+    if (space === undefined) throw new Error(`No space is named ${name}`);
+    return space;
+  }
+
+  matches(name: string, row: Row, filter: Filter): boolean {
+    const { $and = [], $or = [{}], $not, $related = [] } = filter;
+    const own = this.space(name);
+    const holds = (part: Filter): boolean => Object.keys(part).length === 0 || this.matches(name, row, part);
+    const hasRelated = $related.every(({ space, by, is_list: isList, filter: inner }) => {
+      const other = this.space(space);
+      const isRelated = (each: Row): boolean =>
+        isList
+          ? valueOf(each, other.fieldOf(by)) === own.idOf(row)
+          : valueOf(row, own.fieldOf(by)) === other.idOf(each);
+      return [...other.rows.values()].some((each) => isRelated(each) && this.matches(space, each, inner));
+    });
+    return (
+      own.matches(row, filter) && $and.every(holds) && $or.some(holds) && !($not && holds($not)) && hasRelated
+    );
+  }
+
+  call(fn: string, argument: unknown, wallClockMs: number): Reply {
+    // As after a journey over the wire: no undefined, no references that are shared.
+    const request = JSON.parse(JSON.stringify(argument));
+    switch (fn) {
+      case 'records.get':
+        return this.#get(request);
+      case 'records.pages':
+        return this.#pages(request);
+      case 'records.count':
+        return this.#count(request);
+      case 'records.write':
+        return this.#write(request, wallClockMs);
+      default:
+        throw new Error(`No function is named ${fn}`);
+    }
+  }
+
+  #get({ space, ids }: { readonly space: string; readonly ids: readonly Id[] }): Reply {
+    if (ids.length > 500) throw new Error('At most 500 ids per call');
+    const { rows } = this.space(space);
+    return { status: 'ok', rows: ids.map(slotOf).flatMap((id) => (rows.has(id) ? [rows.get(id)] : [])) };
+  }
+
+  /** One page for each request, or for as many of the first as one call may examine rows for. */
+  #pages(requests: readonly PageRequest[]): Reply {
+    const pages: object[] = [];
+    let examined = 0;
+    for (const request of requests) {
+      const { space, filter, limit } = request;
+      if (limit < 1) throw new Error('A limit is from 1 on');
+      const rows: Row[] = [];
+      const scannedTo = this.#scan(request, (row) => {
+        examined += 1;
+        if (this.matches(space, row, filter)) rows.push(row);
+        return rows.length >= limit;
+      });
+      pages.push({ rows, scanned_to: scannedTo });
+      if (examined >= this.examinedPerCall) break;
+    }
+    const positions = Object.fromEntries(
+      requests.map(({ space }) => [space, this.space(space).log.position]),
+    );
+    return { status: 'ok', pages, positions };
+  }
+
+  #count({ space, filter, after }: Scan): Reply {
+    let count = 0;
+    const scannedTo = this.#scan(
+      { space, after, order: this.space(space).space.key[0].name, descending: false },
+      (row) => {
+        if (this.matches(space, row, filter)) count += 1;
+        return false;
+      },
+    );
+    return { status: 'ok', count, scanned_to: scannedTo };
+  }
+
+  /** Returns the place of the last row that was examined; null if there are no more. */
+  #scan(
+    {
+      space,
+      order,
+      then = [],
+      then_by: thenBy = [],
+      descending,
+      after,
+      before = null,
+    }: Omit<PageRequest, 'filter' | 'limit'>,
+    isEnough: (row: Row) => boolean,
+  ): Key | null {
+    const own = this.space(space);
+    const { key } = own.space;
+    const named = [order, ...then, ...thenBy.map(({ field }) => field)].map((name) => own.fieldOf(name));
+    const parts: readonly SpaceField[] =
+      order === key[0].name && thenBy.length === 0 ? key : [...named, ...key];
+    const signOf = (i: number): number => ((thenBy[i - 1]?.descending ?? descending) ? -1 : 1);
+    const keyOf = (row: Row): Key =>
+      parts.map((field, i) => (thenBy[i - 1] ? valueOf(row, field) : (row[field.index] ?? null)));
+    const compare = (a: Key, b: Key): number =>
+      parts.reduce(
+        (found, field, i) => found || signOf(i) * compareValues(a[i] ?? null, b[i] ?? null, field),
+        0,
+      );
+    const rows = [...own.rows.values()]
+      .toSorted((a, b) => compare(keyOf(a), keyOf(b)))
+      .filter((row) => after === null || compare(keyOf(row), after) > 0)
+      .filter((row) => before === null || compare(keyOf(row), before) < 0);
+    for (const [index, row] of rows.entries()) {
+      if (isEnough(row) || index + 1 >= this.examinedPerCall) return keyOf(row);
+    }
+    return null;
+  }
+
+  #write(request: WriteRequest, wallClockMs: number): Reply {
+    if (!Number.isInteger(request.deadline)) throw new Error('A deadline is whole milliseconds');
+    if (wallClockMs > request.deadline) throw new Error('The write came after its deadline');
+    const { space, operation, identity, repeatable_by: repeatableBy } = request;
+    const fingerprint = JSON.stringify([space, operation, identity ?? request.arguments, repeatableBy]);
+    const known = this.#requests.get(request.request_id);
+    if (known !== undefined) {
+      return known.fingerprint === fingerprint
+        ? known.reply
+        : { status: 'rejected', code: 'IDEMPOTENCY_KEY_REUSED' };
+    }
+    const before = [...this.#spaces.values()].map(({ rows, log }) => ({ rows, log, copy: new Map(rows) }));
+    const reply: Reply = { ...this.#apply(request), applied_at: Math.floor(wallClockMs) };
+    if (reply.status === 'rejected') {
+      for (const { rows, copy } of before) {
+        rows.clear();
+        for (const [id, row] of copy) rows.set(id, row);
+      }
+    }
+    for (const { rows, log, copy } of before) {
+      for (const [id, row] of copy) if (!rows.has(id)) log.append(row, null);
+      for (const [id, row] of rows) if (copy.get(id) !== row) log.append(copy.get(id) ?? null, row);
+    }
+    this.#requests.set(request.request_id, { fingerprint, reply });
+    return reply;
+  }
+
+  #apply(write: Write): Reply {
+    switch (write.operation) {
+      case 'add':
+        return this.#add(write);
+      case 'update':
+        return this.#update(write);
+      case 'remove':
+        return this.#remove(write);
+      case 'update_many':
+        return this.#each(write, 'update');
+      case 'remove_many':
+        return this.#each(write, 'remove');
+      case 'batch':
+        return this.#batch(write);
+      default:
+        return write.operation satisfies never;
+    }
+  }
+
+  #add({ space, arguments: { rows = [] } }: Write): Reply {
+    const own = this.space(space);
+    const added: Row[] = [];
+    for (const [place, given] of rows.entries()) {
+      const row = own.space.fields.map(
+        (field) => valueOf(given, field) ?? (field.isKey ? own.nextId() : null),
+      );
+      const id = own.idOf(row);
+      if (own.rows.has(slotOf(id))) return rejected(own.space, 'EXISTS', { id, place });
+      const conflict = this.#conflictOf(own, row);
+      if (conflict !== null) return { ...conflict, place };
+      own.put(row);
+      added.push(row);
+    }
+    return { status: 'ok', rows: added };
+  }
+
+  #update({ space, arguments: { id = 0, changes = {}, expected = {} } }: Write): Reply {
+    const own = this.space(space);
+    const row = own.rows.get(slotOf(id));
+    if (row === undefined) return rejected(own.space, 'NOT_FOUND', { id });
+    if (!own.has(row, expected)) return rejected(own.space, 'CHANGED', { id });
+    const updated = own.space.fields.map((field) => {
+      const change = changes[field.name];
+      return change === undefined ? valueOf(row, field) : change;
+    });
+    const conflict = this.#conflictOf(own, updated);
+    if (conflict !== null) return conflict;
+    own.put(updated);
+    return { status: 'ok', rows: [updated] };
+  }
+
+  #remove({ space, arguments: { id = 0, expected = {} } }: Write): Reply {
+    const own = this.space(space);
+    const isUsed = own.space.referrers.some(({ space: name, field }) =>
+      [...this.space(name).rows.values()].some(
+        (row) => row[field.index] === id && (name !== space || own.idOf(row) !== id),
+      ),
+    );
+    if (isUsed) return rejected(own.space, 'IN_USE', { id });
+    const row = own.rows.get(slotOf(id));
+    if (row === undefined) return rejected(own.space, 'NOT_FOUND', { id });
+    if (!own.has(row, expected)) return rejected(own.space, 'CHANGED', { id });
+    own.rows.delete(slotOf(id));
+    return { status: 'ok', rows: [row] };
+  }
+
+  #each({ space, arguments: { items = [] } }: Write, operation: 'update' | 'remove'): Reply {
+    const writes = items.map((item) => ({ space, operation, arguments: item }));
+    const reply = this.#batch({ space, operation: 'batch', arguments: { writes } });
+    return reply.status === 'ok' ? { ...reply, rows: Object(reply['rows']).flat() } : reply;
+  }
+
+  #batch({ arguments: { writes = [] } }: Write): Reply {
+    const rows: unknown[] = [];
+    for (const [place, write] of writes.entries()) {
+      const reply = this.#apply(write);
+      if (reply.status !== 'ok') return { ...reply, place };
+      rows.push(reply['rows']);
+    }
+    return { status: 'ok', rows };
+  }
+
+  /** A value that another row has, where it must be unique; or a reference to nothing. */
+  #conflictOf(own: FakeSpace, row: Row): Reply | null {
+    const { space, rows } = own;
+    const itself = rows.get(slotOf(own.idOf(row)));
+    for (const key of uniqueKeysOf(space)) {
+      const isEqual = (each: Row) =>
+        key.every(
+          (field) =>
+            row[field.index] != null && compareValues(valueOf(each, field), valueOf(row, field), field) === 0,
+        );
+      const other = [...rows.values()].find((each) => each !== itself && isEqual(each));
+      const field = key.length === 1 ? key[0].name : key.map(({ name }) => name);
+      if (other !== undefined) return rejected(space, 'EXISTS', { id: own.idOf(other), field });
+    }
+    for (const field of space.fields) {
+      const value = row[field.index] ?? null;
+      if (value === null || field.references === null) continue;
+      const target = this.space(field.references);
+      const isItself = target.space === space && value === own.idOf(row);
+      if (!isItself && !target.rows.has(slotOf(value))) {
+        return rejected(target.space, 'NOT_FOUND', { id: value, field: field.name });
+      }
+    }
+    return null;
+  }
+}
+
+const rejected = ({ names }: Space, reason: string, details: Readonly<Record<string, unknown>>): Reply => ({
+  status: 'rejected',
+  code: `${names.code}_${reason}`,
+  ...details,
+});
