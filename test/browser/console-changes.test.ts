@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { savePicture, useBrowser, type VisitOptions } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
-import { untilFeed, untilLoaded } from './console-page.js';
+import { untilFeed, untilLoaded } from '../support/browser/console-page.js';
 
 /* Another program writes to Tarantool while the console is open. */
 

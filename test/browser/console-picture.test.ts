@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
-import { untilLoaded } from './console-page.js';
+import { untilLoaded } from '../support/browser/console-page.js';
 
 /** Limit for the picture in README.md. */
 const maxBytes = 170 * 1024;

@@ -3,7 +3,7 @@ import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { useBrowser } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { startGateway } from '../support/gateway.js';
-import { leaderInDrawing, untilFeed, untilLoaded } from './console-page.js';
+import { leaderInDrawing, untilFeed, untilLoaded } from '../support/browser/console-page.js';
 
 const cluster = useCluster();
 const open = useBrowser();

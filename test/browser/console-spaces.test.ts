@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
-import { addFilter, badRequest } from './console-page.js';
+import { addFilter, badRequest } from '../support/browser/console-page.js';
 
 /* A declaration with two spaces: employees refer to departments. */
 

@@ -3,7 +3,7 @@ import { type GatewayUnderTest, startGateway } from '../contract/http/gateway-un
 import { savePicture, useBrowser } from '../support/browser/browser.js';
 import { FakeRecords } from '../support/fakes/fake-records.js';
 import { declare } from '../support/spaces.js';
-import { addFilter, badRequest } from './console-page.js';
+import { addFilter, badRequest } from '../support/browser/console-page.js';
 
 /* What is typed into the form of a row is what is stored, and what was not edited stays. */
 

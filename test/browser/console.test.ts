@@ -4,7 +4,13 @@ import { type VisitOptions, useBrowser } from '../support/browser/browser.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
-import { badRequest, employeeRows, leaderInDrawing, untilFeed, untilLoaded } from './console-page.js';
+import {
+  badRequest,
+  employeeRows,
+  leaderInDrawing,
+  untilFeed,
+  untilLoaded,
+} from '../support/browser/console-page.js';
 
 const cluster = useCluster();
 const open = useBrowser();

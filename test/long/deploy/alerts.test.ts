@@ -1,0 +1,192 @@
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { findFreePorts } from '../../../tools/testkit/free-ports.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { useCluster } from '../../support/cluster.js';
+import { deployed } from '../../support/hosts/deploy.js';
+import { GatewayProcess } from '../../support/processes/gateway-process.js';
+import { Launched } from '../../support/processes/launched.js';
+import { waitForLinks } from '../../support/replication.js';
+
+/* The rules of deploy/prometheus, evaluated by promtool on the metrics of a real cluster. */
+
+/** A text is a series in the notation of promtool. */
+type Samples = Readonly<Record<string, number | string>>;
+type Alert = {
+  readonly alertname: string;
+  readonly node?: string;
+  readonly peer?: string;
+  readonly shard?: string;
+};
+
+const cluster = useCluster({ links: 'proxied' });
+let gateway: GatewayProcess;
+let metricsAddress = '';
+let [leader, follower, other] = ['', '', ''];
+let healthy: Samples;
+
+beforeAll(async () => {
+  metricsAddress = `127.0.0.1:${(await findFreePorts(1))[0]}`;
+  gateway = await GatewayProcess.start(cluster().gatewayDefinition.path, { METRICS_ADDRESS: metricsAddress });
+});
+beforeEach(async () => {
+  await waitForLinks(cluster());
+  leader = await cluster().waitForLeader();
+  [follower = '', other = ''] = cluster().names.filter((name) => name !== leader);
+  healthy = await scrapeWhen({ nodes: 3, links: 6 });
+});
+afterEach(async () => {
+  const { names, running, links } = cluster();
+  links.healAll();
+  for (const name of running) cluster().thaw(name);
+  await cluster().restart(...names.filter((name) => !running.includes(name)));
+});
+afterAll(() => gateway.end('SIGKILL'));
+
+/** The gateway's own metrics, once they show a leader, and this many reachable nodes and working links. */
+function scrapeWhen({ nodes, links }: { nodes: number; links: number }): Promise<Samples> {
+  const scrape = async () => {
+    const text = await (await fetch(`http://${metricsAddress}/metrics`)).text();
+    const count = (name: string) => text.match(new RegExp(`^employee_gateway_${name}{.*} 1$`, 'gm'))?.length;
+    expect(['node_is_leader', 'node_reachable', 'replication_up'].map(count)).toEqual([1, nodes, links]);
+    return Object.fromEntries(
+      [...text.matchAll(/^employee_gateway_(.+) (\S+)$/gm)].map(([, series = '', value]) => [
+        series,
+        Number(value),
+      ]),
+    );
+  };
+  return waitFor('the metrics show the state', scrape, { timeoutMs: 30_000 });
+}
+
+/** Exactly these alerts fire if the gateways report the samples for ten minutes. */
+async function expectAlerts(gateways: readonly Samples[], alerts: readonly Alert[]): Promise<void> {
+  const series = gateways.flatMap((samples, index) =>
+    Object.entries(samples).map(([key, value]) => {
+      const [name, labels = '}'] = key.split('{');
+      return {
+        series: `employee_gateway_${name}{instance="gateway${index}",${labels}`,
+        values: typeof value === 'string' ? value : `${value.toFixed(6)}+0x10`,
+      };
+    }),
+  );
+  const expected = alerts.map((alert) => Object.entries(alert).map(([name, value]) => `${name}="${value}"`));
+  const query = {
+    expr: 'count by (alertname, shard, node, peer) (ALERTS{alertstate="firing"})',
+    eval_time: '10m',
+    exp_samples: expected.map((labels) => ({ labels: `{${labels.join()}}`, value: 1 })),
+  };
+  const tests = [{ interval: '1m', input_series: series, promql_expr_test: [query] }];
+  const path = join(cluster().directory, 'alerts.json');
+  await writeFile(path, JSON.stringify({ rule_files: [deployed('prometheus/alerts.yaml')], tests }));
+  const { stdout } = await promisify(execFile)('promtool', ['test', 'rules', path]);
+  expect(stdout).toContain('SUCCESS');
+}
+
+/** The nodes that errors of `check` are about. */
+async function blamedByCheck(): Promise<readonly string[]> {
+  const check = new Launched([process.execPath, 'dist/bundled/employee-gateway.js', 'check'], {
+    CLUSTER_CONFIG: cluster().gatewayDefinition.path,
+  });
+  await check.exit();
+  return [...new Set(check.output.match(/(?<=^error +\S+ +)instance\d+/gm))];
+}
+
+test('a healthy cluster has no alert', () => expectAlerts([healthy], []));
+
+test.each([
+  ['kill', 'follower'],
+  ['freeze', 'follower'],
+  ['kill', 'leader'],
+] as const)('after a %s of a %s, only that node is reported', async (fault, role) => {
+  const node = { leader, follower }[role];
+  await cluster()[fault](node);
+  await expectAlerts([await scrapeWhen({ nodes: 2, links: 2 })], [{ alertname: 'NodeUnreachable', node }]);
+  expect(await blamedByCheck()).toEqual([node]);
+});
+
+test('a follower that is cut off from its peers is reported, and they are not', async () => {
+  await Promise.all([leader, other].map((peer) => cluster().links.partition(follower, peer)));
+  await expectAlerts(
+    [await scrapeWhen({ nodes: 3, links: 2 })],
+    [{ alertname: 'ReplicationStopped', node: follower, peer: leader }],
+  );
+  expect(await blamedByCheck()).toEqual([follower]);
+});
+
+test('a partition between followers is reported as a fault of the links', async () => {
+  await cluster().links.partition(follower, other);
+  await expectAlerts(
+    [await scrapeWhen({ nodes: 3, links: 4 })],
+    [
+      { alertname: 'ReplicationLinkDown', node: follower, peer: other },
+      { alertname: 'ReplicationLinkDown', node: other, peer: follower },
+    ],
+  );
+});
+
+test('a node that only one gateway cannot reach is reported as a fault of that gateway', async () => {
+  await cluster().links.partition('gateway', follower);
+  await expectAlerts(
+    [healthy, await scrapeWhen({ nodes: 2, links: 4 })],
+    [{ alertname: 'GatewayCannotReachNode', node: follower }],
+  );
+});
+
+test('a lag is reported, unless the clock of the leader explains it', async () => {
+  const lagging = { ...healthy, [`replication_lag_seconds{node="${follower}",peer="${leader}"}`]: 60 };
+  await expectAlerts([lagging], [{ alertname: 'ReplicationLags', node: follower, peer: leader }]);
+  const skewed = { ...lagging, [`node_clock_skew_seconds{node="${leader}"}`]: -60 };
+  await expectAlerts([skewed], [{ alertname: 'ClockSkew', node: leader }]);
+});
+
+test('a fiber that has failed is reported', () => {
+  const series = `node_fiber_failures_total{node="${follower}"}`;
+  expect(healthy[series]).toBe(0);
+  return expectAlerts(
+    [{ ...healthy, [series]: '0x4 1x5' }],
+    [{ alertname: 'NodeFiberFailed', node: follower }],
+  );
+});
+
+const twoShards: Samples = {
+  'node_is_leader{shard="a",node="a1"}': 1,
+  'node_is_leader{shard="b",node="b1"}': 1,
+  'buckets{shard="b",state="active"}': 15,
+};
+
+test.each<[string, Samples, Alert[]]>([
+  ['a healthy cluster', {}, []],
+  [
+    'one without a leader',
+    { 'node_is_leader{shard="b",node="b1"}': 0, buckets_missing: 15 },
+    [{ alertname: 'NoLeader', shard: 'b' }],
+  ],
+  ['missing buckets', { buckets_missing: 2 }, [{ alertname: 'BucketsMissing' }]],
+  ['duplicated buckets', { buckets_duplicated: 2 }, [{ alertname: 'BucketsDuplicated' }]],
+  ['a move that does not begin', { buckets_to_move: 5 }, [{ alertname: 'BucketMoveStuck' }]],
+  [
+    'a move that does not end',
+    { 'buckets{shard="b",state="sending"}': 1 },
+    [{ alertname: 'BucketMoveStuck' }],
+  ],
+  [
+    'a move with progress',
+    {
+      'buckets{shard="b",state="active"}': '0+1x10',
+      buckets_to_move: 5,
+      buckets_missing: 1,
+      buckets_duplicated: 1,
+    },
+    [],
+  ],
+])('alerts with shards: %s', (_, samples, alerts) => expectAlerts([{ ...twoShards, ...samples }], alerts));
+
+test('a gateway that cannot reach the leader of one shard is reported', () =>
+  expectAlerts(
+    [twoShards, { ...twoShards, 'node_is_leader{shard="b",node="b1"}': 0 }],
+    [{ alertname: 'GatewayCannotReachLeader', shard: 'b' }],
+  ));

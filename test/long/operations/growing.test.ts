@@ -1,0 +1,126 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { useCluster } from '../../support/cluster.js';
+import { GatewayProcess } from '../../support/processes/gateway-process.js';
+import { waitForLinks, waitForReplication } from '../../support/replication.js';
+import { Writers } from '../../support/load/writers.js';
+
+/* The procedure of docs/operations.md: from three nodes to five and back, while clients write. */
+
+const cluster = useCluster();
+let gateway: GatewayProcess;
+let client: GraphQLClient;
+
+beforeAll(async () => {
+  gateway = await GatewayProcess.start(cluster().definition.path);
+  client = new GraphQLClient(gateway.url);
+});
+afterAll(() => gateway?.end('SIGKILL'));
+
+interface Topology {
+  readonly quorum: number;
+  readonly nodes: readonly { readonly name: string; readonly reachable: boolean }[];
+}
+
+async function topology(): Promise<Topology> {
+  const answer = await client.ask({ query: '{ topology { quorum nodes { name reachable } } }' });
+  return Object(answer).data.topology;
+}
+
+const reload = "require('config'):reload()";
+
+/** Adds a node to config.yaml, starts it, and reloads the file on the others. */
+async function grow(name: string): Promise<void> {
+  const others = cluster().names;
+  await cluster().addNodes([name]);
+  await cluster().restart(name);
+  const hasJoined = async () => {
+    // On Tarantool 3 a join fails if rows wait for their quorum at its end. docs/operations.md: remove the data and restart.
+    if (cluster().process(name).hasExited()) {
+      await cluster().wipe(name);
+      await cluster().restart(name);
+    }
+    return (await cluster().status(name)).role === 'follower';
+  };
+  await waitFor(`${name} has joined`, hasJoined, { timeoutMs: 60_000 });
+  for (const other of others) await cluster().evaluate(other, reload);
+  await waitForLinks(cluster());
+}
+
+/** Stops a follower, removes it from config.yaml and `_cluster`, and reloads the file on the others. */
+async function shrinkBy(name: string): Promise<void> {
+  const id = await cluster().evaluate(name, 'return box.info.id');
+  await cluster().kill(name, 'SIGTERM');
+  await cluster().removeNodes([name]);
+  for (const other of cluster().names) await cluster().evaluate(other, reload);
+  await cluster().evaluate(await cluster().waitForLeader(), 'box.space._cluster:delete(...)', id);
+  await waitForLinks(cluster());
+}
+
+test('the gateway detects two added nodes without a restart, and no request fails', async () => {
+  const writers = new Writers('While it grows', [gateway.url]);
+  await writers.waitForProgress();
+  for (const [name, quorum] of [
+    ['instance004', 3],
+    ['instance005', 3],
+  ] as const) {
+    await grow(name);
+    const seen = await waitFor(`${name} is seen`, async () => {
+      const now = await topology();
+      return now.nodes.some((node) => node.name === name && node.reachable) ? now : null;
+    });
+    expect(seen).toMatchObject({ quorum, nodes: cluster().names.map((each) => ({ name: each })) });
+    await writers.waitForProgress();
+  }
+  await writers.stop();
+  await waitForReplication(cluster());
+  await writers.expectAllThere(cluster().names, gateway.url);
+});
+
+test('the quorum is three of five: two nodes can die, including the leader', async () => {
+  const writers = new Writers('When two are dead', [gateway.url]);
+  await writers.waitForProgress();
+  const leader = await cluster().waitForLeader();
+  const [other = ''] = cluster().names.filter((name) => name !== leader);
+  await Promise.all([leader, other].map((name) => cluster().kill(name)));
+  await writers.waitForProgress();
+  await cluster().restart(leader, other);
+  await writers.waitForProgress();
+  await writers.stop();
+  await waitForReplication(cluster());
+  await writers.expectAllThere(cluster().names, gateway.url);
+});
+
+test('after two nodes are removed, the quorum is two of three: the leader can die', async () => {
+  const writers = new Writers('While it shrinks', [gateway.url]);
+  await writers.waitForProgress();
+  for (const left of [4, 3]) {
+    const leader = await cluster().waitForLeader();
+    await shrinkBy(cluster().names.find((name) => name !== leader) ?? '');
+    gateway.signal('SIGHUP');
+    await writers.waitForProgress();
+    await waitFor(`${left} are seen`, async () => (await topology()).nodes.length === left);
+  }
+  expect(await topology()).toMatchObject({ quorum: 2 });
+  const last = await cluster().waitForLeader();
+  await cluster().kill(last);
+  await writers.waitForProgress();
+  await cluster().restart(last);
+  await writers.stop();
+  await waitForReplication(cluster());
+  await writers.expectAllThere(cluster().names, gateway.url);
+});
+
+test('an invalid config.yaml is logged and changes nothing', async () => {
+  const { path } = cluster().definition;
+  const right = await readFile(path, 'utf8');
+  await writeFile(path, `${right}\nlisten: *:3302\n`);
+  gateway.signal('SIGHUP');
+  await gateway.waitForOutput(/unknown alias.*The node list stays unchanged/);
+  expect((await topology()).nodes).toHaveLength(3);
+  await writeFile(path, right);
+  gateway.signal('SIGHUP');
+  await gateway.waitForOutput(/is valid again/);
+});

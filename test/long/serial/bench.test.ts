@@ -1,0 +1,67 @@
+import { readdir } from 'node:fs/promises';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { Place } from '../../support/processes/launched.js';
+
+let place: Place;
+beforeEach(async () => {
+  place = await Place.create();
+});
+afterEach(() => place.leave());
+
+/** TMPDIR, so that the test notices files that are left behind. */
+const bench = (...args: readonly string[]) =>
+  place.run('tools/bench/main.js', { TMPDIR: place.directory }, args);
+
+test('npm run bench gets correct responses from every server under every workload', async () => {
+  const run = bench('--quick', '--rounds', '1', '--seconds', '0.05');
+  expect(await run.exit(), run.output).toBe(0);
+  expect(run.output).toMatch(
+    /Requests have the headers of Apollo Client 4, urql 6, graphql-request 7, fetch/,
+  );
+  const tables = run.output.split('\n\n').filter((block) => block.includes('requests/s'));
+  const names = tables.map((table) =>
+    table
+      .trim()
+      .split('\n')
+      .map((line) => line.split(/ {2,}/)[0]),
+  );
+  const targets = ['mercurius+jit', 'this gateway', 'Apollo Server'];
+  const workloads = [
+    'point read',
+    'list of 20',
+    'list of 200',
+    'different lists',
+    '100 aliases',
+    'mutation',
+    '90 % reads',
+  ];
+  expect(names).toEqual(workloads.map((workload) => [workload, ...targets]));
+  expect(run.output).toMatch(/: point read \d+\.\d\d, .*\. [\d,]+ responses, all correct\n$/);
+  expect((await readdir(place.directory)).filter((name) => name.startsWith('bench-'))).toEqual([]);
+});
+
+test('npm run bench -- --changes reports the cost for writes, the latency and the fan-out', async () => {
+  const run = bench('--changes', '--subscribers', '20', '--rounds', '1', '--seconds', '0.05');
+  expect(await run.exit(), run.output).toBe(0);
+  for (const variant of ['changes: false', 'full log', 'full log, 1 subscriber'])
+    expect(run.output).toMatch(
+      new RegExp(String.raw`^${variant} +[\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+$`, 'm'),
+    );
+  expect(run.output).toMatch(/50 changes: p50 [\d.]+ ms, p99 [\d.]+ ms/);
+  expect(run.output).toMatch(/^1 +\d+ ms .+ [\d.]+\n20 +\d+ ms .+ [\d.]+$/m);
+});
+
+test('npm run bench -- --filters gets rows with indexes, and refusals without them', async () => {
+  const run = bench('--filters', '--rounds', '1');
+  expect(await run.exit(), run.output).toBe(0);
+  for (const name of ['search in two fields, 10 rows', 'thenBy, 100,000 rows'])
+    expect(run.output).toMatch(
+      new RegExp(String.raw`^${name}( +[\d.]+ ms){2}( +refused, [\d.]+ ms){2}$`, 'm'),
+    );
+});
+
+test('npm run bench -- --shards reports the CPU time of each leader', async () => {
+  const run = bench('--shards', '--rounds', '1', '--seconds', '0.05');
+  expect(await run.exit(), run.output).toBe(0);
+  expect(run.output.match(/^two shards .+ [\d,]+ \+ [\d,]+ +[\d,]+$/gm)).toHaveLength(3);
+});

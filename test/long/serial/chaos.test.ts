@@ -1,0 +1,73 @@
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { packageRoot } from '../../../src/package-root.js';
+import { plain } from '../../../src/terminal.js';
+import { evaluate } from '../../../tools/chaos/evaluation.js';
+import { startPrivateCluster } from '../../../tools/chaos/open-cluster.js';
+import { renderReport } from '../../../tools/chaos/report.js';
+import { summarize } from '../../../tools/chaos/results.js';
+import { runFaults } from '../../../tools/chaos/run.js';
+import { Launched } from '../../support/processes/launched.js';
+import { findTestTarantool } from '../../support/tarantool.js';
+
+let directory: string;
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'chaos-test-'));
+});
+afterEach(() => rm(directory, { recursive: true, force: true }));
+
+test('30 s of kills, freezes, partitions and lost replies: every check passes', async () => {
+  const kinds = ['kill', 'freeze', 'partition', 'reset'] as const;
+  const tarantool = await findTestTarantool();
+  const run = await runFaults({
+    plan: { mode: 'chaos', seed: 5, durationMs: 30_000, kinds, busyProcesses: 0 },
+    target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
+    directory,
+    signal: new AbortController().signal,
+  });
+  const checks = evaluate(run);
+  const report = renderReport(run, summarize(run, checks), checks, plain);
+  expect(
+    checks.filter(({ problems }) => problems.length > 0),
+    report,
+  ).toEqual([]);
+  // The checks would also pass if nothing had happened.
+  expect(new Set(run.faults.map(({ planned }) => planned.kind))).toEqual(new Set(kinds));
+  expect(run.elections).toBeGreaterThan(1);
+  expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
+  expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);
+  const filtered = run.feed?.lists.find(({ name }) => name === 'filtered subscriber');
+  expect(filtered?.subscriber.changes.map(({ kind }) => kind)).toContain('REMOVED');
+  expect([...run.api.responses.byCode.keys()]).toEqual(
+    expect.arrayContaining(['DEPARTMENT_IN_USE', 'DEPARTMENT_NOT_FOUND']),
+  );
+});
+
+const launch = (...args: readonly string[]): Launched =>
+  new Launched([process.execPath, join(packageRoot, 'dist/tools/chaos/main.js'), ...args], {
+    ...process.env,
+    TMPDIR: directory,
+  });
+
+describe('npm run chaos', () => {
+  test('reports all invalid arguments, starts nothing, and exits with 2', async () => {
+    const launched = launch('--minutes', '-1', '--faults', 'kill,fire');
+    expect(await launched.exit()).toBe(2);
+    expect(launched.output).toContain('--minutes is "-1"');
+    expect(launched.output).toContain('--faults has "fire"');
+    expect(await readdir(directory)).toEqual([]);
+  });
+
+  test('runs the checks when it is interrupted, and removes its files', async () => {
+    const launched = launch('--minutes', '10', '--seed', '1', '--faults', 'reset');
+    await launched.waitForOutput(/[1-9]\d* operations/);
+    launched.signal('SIGINT');
+    expect(await launched.exit(), launched.output).toBe(0);
+    expect(launched.output).toMatch(
+      /^Passed: \d+ faults?, .+; \d+ writes acknowledged, 0 lost, 0 duplicated, 0 requests failed$/m,
+    );
+    expect(await readdir(directory)).toEqual([]);
+  });
+});
