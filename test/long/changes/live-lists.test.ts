@@ -1,0 +1,120 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { WebSocket } from 'ws';
+import { createApolloClient } from '../../../examples/clients/apollo.js';
+import { request } from '../../../examples/clients/fetch.js';
+import { list, liveEmployees } from '../../../examples/clients/live-list-apollo.js';
+import { followEmployees } from '../../../examples/clients/live-list.js';
+import { createSocketClient } from '../../../examples/clients/socket.js';
+import { findFreePorts } from '../../../tools/testkit/free-ports.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { useCluster } from '../../support/cluster.js';
+import { startGateway } from '../../support/gateway.js';
+import { waitForReplication } from '../../support/replication.js';
+
+// Node 20 has none, and Apollo Client needs it for the errors of a subscription.
+vi.stubGlobal('WebSocket', WebSocket);
+
+const cluster = useCluster();
+const onLeader = async (chunk: string) => cluster().evaluate(await cluster().waitForLeader(), chunk);
+const addThreePages = `box.atomic(function()
+  for id = 1, 250 do box.space.employees:replace({id, 'Person', 'Worker', 1}) end
+end)`;
+
+type Rows = readonly { readonly id: string; readonly name: string }[];
+
+/** A socket, the cursors of the events that it has received, and the copy of a recipe. */
+function connect(url: string) {
+  const socket = createSocketClient(url.replace('http', 'ws'));
+  const cursors: string[] = [];
+  socket.on('message', (message) => {
+    const cursor = Object(message).payload?.data?.change.cursor;
+    if (cursor !== undefined) cursors.push(cursor);
+  });
+  const copy = new Set<string>();
+  const show = (rows: Rows) => {
+    copy.clear();
+    for (const { id, name } of rows) copy.add(`${id} ${name}`);
+    expect(copy.size).toBe(rows.length);
+  };
+  return { socket, cursors, copy, show };
+}
+
+function startRecipes(url: string) {
+  const [plain, cached] = [connect(url), connect(url)];
+  const following = followEmployees(url, plain.socket, plain.show);
+  const apollo = createApolloClient(url, cached.socket);
+  const subscription = liveEmployees(apollo).subscribe();
+  apollo.watchQuery({ query: list, fetchPolicy: 'cache-only' }).subscribe((result) => {
+    if (result.dataState === 'complete') cached.show(result.data.page.edges.map(({ node }) => node));
+  });
+  onTestFinished(async () => {
+    subscription.unsubscribe();
+    apollo.stop();
+    await Promise.all([plain.socket.dispose(), cached.socket.dispose(), following]);
+  });
+  return [plain, cached];
+}
+
+let step = 1_000;
+
+/** Adds, changes and removes rows until the work is done. */
+async function writeDuring(url: string, work: Promise<void>): Promise<void> {
+  const done = new AbortController();
+  async function write(): Promise<void> {
+    while (!done.signal.aborted) {
+      step += 1;
+      const query = `mutation {
+        addEmployee(input: {id: ${step}, name: "New", position: "Worker", salary: 1}) { bookmark }
+        updateEmployee(input: {id: ${1 + ((step * 37) % 250)}, name: "Step ${step}"}) { bookmark }
+        removeEmployee(input: {id: ${step}}) @skip(if: ${step % 3 === 0}) { bookmark }
+      }`;
+      await request(url, { query });
+    }
+  }
+  await Promise.all([write(), work.finally(() => done.abort())]);
+}
+
+test('the live lists of docs/clients.md equal the database after failovers, a gateway restart and an expired cursor', async () => {
+  const environment = { PORT: String((await findFreePorts(1))[0]) };
+  let gateway = await startGateway(cluster(), environment);
+  onTestFinished(() => gateway.stop());
+  const url = `${gateway.url}/graphql`;
+  await onLeader(addThreePages);
+  const clients = startRecipes(url);
+
+  async function waitForEvents(): Promise<void> {
+    for (const { cursors } of clients) {
+      const enough = cursors.length + 10;
+      await waitFor('events arrive', () => cursors.length >= enough);
+    }
+  }
+  async function survive(fault: () => Promise<unknown>): Promise<void> {
+    await writeDuring(url, fault().then(waitForEvents));
+    const stored = await onLeader(
+      `return box.space.employees:pairs():map(function(row) return row[1] .. ' ' .. row[2] end):totable()`,
+    );
+    for (const { copy, cursors } of clients) {
+      await vi.waitFor(() => expect(copy).toEqual(new Set(Object(stored))), 20_000);
+      expect(new Set(cursors).size, 'events without their repetitions').toBe(cursors.length);
+    }
+  }
+  async function killLeader(): Promise<void> {
+    await waitForReplication(cluster());
+    const leader = await cluster().waitForLeader();
+    await survive(() => cluster().kill(leader));
+    await cluster().restart(leader);
+  }
+
+  // The pages are loaded while rows change.
+  await survive(async () => {});
+  await killLeader();
+  await survive(async () => {
+    await gateway.stop();
+    await onLeader(`box.space.employees:insert({500, 'Without a gateway', 'Worker', 1})`);
+    gateway = await startGateway(cluster(), environment);
+  });
+  // No event reports the rows that a truncation removes: it expires all cursors.
+  await onLeader(`box.space.employees:truncate() ${addThreePages}`);
+  await survive(async () => {});
+  await killLeader();
+});

@@ -1,0 +1,51 @@
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { Place } from '../../support/processes/launched.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+
+let place: Place;
+beforeEach(async () => {
+  place = await Place.create();
+});
+afterEach(() => place.leave());
+
+const readiness = async () =>
+  (await fetch(`${place.url}/readyz`, { headers: { connection: 'close' } })).status;
+
+describe('npm run gateway', () => {
+  test('waits for nodes that start later', async () => {
+    const gateway = place.run('bundled/employee-gateway.js', {}, ['serve']);
+    await gateway.waitForOutput(/Listening on/);
+    await gateway.waitForOutput(/instance003 is unreachable/);
+    expect(await readiness()).toBe(503);
+    const nodes = place.run('src/cli/cluster.js');
+    await nodes.waitForOutput(/Ctrl-C stops/);
+    await waitFor('the gateway is ready', async () => (await readiness()) === 200);
+    expect(await place.query('{ employees(first: 1) { nodes { name } } }')).toEqual({
+      employees: { nodes: [{ name: 'John Doe' }] },
+    });
+    // Logged once, not at each attempt.
+    expect(gateway.output.match(/instance003 is unreachable/g)).toHaveLength(1);
+    gateway.signal('SIGTERM');
+    expect(await gateway.exit()).toBe(0);
+    expect(await place.nodeProcesses()).toHaveLength(3);
+  });
+
+  test('exits if the nodes reject its login, with a message that does not contain the password', async () => {
+    const nodes = place.run('src/cli/cluster.js');
+    await nodes.waitForOutput(/Ctrl-C stops/);
+    const gateway = place.run('bundled/employee-gateway.js', { TARANTOOL_PASSWORD: 'hidden' }, ['serve']);
+    expect(await gateway.exit()).toBe(1);
+    expect(gateway.output).toMatch(
+      /The nodes reject user "gateway": password refused: .*TARANTOOL_PASSWORD to its password/,
+    );
+    expect(gateway.output).not.toContain('hidden');
+  });
+
+  test('exits if its port is in use', async () => {
+    const first = place.run('bundled/employee-gateway.js', {}, ['serve']);
+    await first.waitForOutput(/Listening on/);
+    const second = place.run('bundled/employee-gateway.js', {}, ['serve']);
+    expect(await second.exit()).toBe(1);
+    expect(second.output).toMatch(/Cannot listen on .*set PORT to another/);
+  });
+});

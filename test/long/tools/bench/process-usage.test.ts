@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { parseUsage, readUsage } from '../../../../tools/bench/process-usage.js';
+
+test('CPU time is the user and system time, whatever the name of the program', () => {
+  const stat = '77 (node) x (y)) S 1 77 77 0 -1 4194560 0 0 0 0 150 25 0 0 20 0 11 0 900 1000 200';
+  expect(parseUsage(stat, 'Name:\tnode\nVmRSS:\t    2048 kB\n')).toEqual({
+    cpuMs: 1_750,
+    residentBytes: 2 * 2 ** 20,
+  });
+});
+
+test('the usage of this process can be read', async () => {
+  const { cpuMs, residentBytes } = await readUsage(process.pid);
+  expect(cpuMs).toBeGreaterThan(0);
+  expect(residentBytes).toBeGreaterThan(2 ** 20);
+});

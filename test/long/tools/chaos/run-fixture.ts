@@ -1,0 +1,134 @@
+import type { Outcome } from '../../../../tools/testkit/history.js';
+import { EmployeesApi, type StoredReferences } from '../../../../tools/testkit/employees-api.js';
+import { GraphQLClient } from '../../../../tools/testkit/graphql-client.js';
+import { History } from '../../../../tools/testkit/history.js';
+import type { ReceivedEvent } from '../../../../tools/chaos/check-subscribers.js';
+import { Batches } from '../../../../tools/chaos/clients/batches.js';
+import type { Action } from '../../../../tools/chaos/clients/client-context.js';
+import { Registers } from '../../../../tools/chaos/clients/registers.js';
+import { SubscriptionRecorder } from '../../../../tools/chaos/clients/subscription-recorder.js';
+import { Writers } from '../../../../tools/chaos/clients/writers.js';
+import type { InjectedFault } from '../../../../tools/chaos/injector.js';
+import type { Run } from '../../../../tools/chaos/run.js';
+import type { PlannedFault } from '../../../../tools/chaos/schedule.js';
+
+export function injected(
+  injectedAt: number,
+  planned: Partial<PlannedFault> = {},
+  changes: Partial<InjectedFault> = {},
+): InjectedFault {
+  const kill = {
+    number: 1,
+    at: 0,
+    kind: 'kill',
+    durationMs: 0,
+    victim: 'leader',
+    link: null,
+    amount: 0,
+  } as const;
+  return {
+    planned: { ...kill, ...planned },
+    target: 'a',
+    leader: 'a',
+    injectedAt,
+    reelectedAt: null,
+    recoveredAt: null,
+    ...changes,
+  };
+}
+
+export interface FixtureOptions {
+  readonly adds?: Readonly<Record<string, Outcome>>;
+  /** Names on each node. */
+  readonly rows?: Readonly<Record<string, readonly string[]>>;
+  readonly references?: ReadonlyMap<string, StoredReferences>;
+  /** Codes of responses that are not ok. */
+  readonly errors?: readonly string[];
+}
+
+const ok: Outcome = { kind: 'ok', value: 1 };
+
+/** A drill: `a` is killed at 10,000 ms and `b` elected 14 ms later. Everything is as it must be, unless the options differ. */
+export async function createRun(options: FixtureOptions = {}, changes: Partial<Run> = {}): Promise<Run> {
+  const { adds = { one: ok, two: ok }, errors = [] } = options;
+  const rows = options.rows ?? { a: Object.keys(adds), b: Object.keys(adds), c: Object.keys(adds) };
+  const client = new GraphQLClient('http://127.0.0.1:1');
+  client.ask = async () => {
+    const code = errors[requests++];
+    return code === undefined
+      ? { kind: 'data', data: { result: null } }
+      : { kind: 'refused', code, problems: [] };
+  };
+  let requests = 0;
+  const api = new EmployeesApi(client, 10_000);
+  for (const _ of errors) await api.remove(1, 'key');
+
+  const history = new History<Action>(() => 1);
+  for (const [name, outcome] of Object.entries(adds))
+    history.begin('writer', { workload: 'add', name })(outcome);
+  const context = { api, history, random: () => 0, signal: AbortSignal.abort() };
+  const subscriber = new SubscriptionRecorder('subscriber', client);
+  const events: readonly ReceivedEvent[] = [
+    { at: 8_900, sequence: 1, kind: 'CURRENT', term: 6, leader: 'a' },
+    { at: 10_001, sequence: 2, kind: 'LOST', term: 6, leader: null },
+    { at: 10_014, sequence: 3, kind: 'ELECTED', term: 7, leader: 'b' },
+  ];
+  subscriber.subscriptions.push([...events]);
+  const none = {
+    refused: 0,
+    waitingBytes: 0,
+    buffered: 0,
+    drained: 0,
+    expired: 0,
+    cancelled: 0,
+    aborted: 0,
+    waiting: 0,
+  };
+  return {
+    mode: 'drill',
+    clusterName: 'replicaset001',
+    engine: 'Tarantool 3.3.0',
+    faults: [injected(10_000, {}, { reelectedAt: 10_014, recoveredAt: 11_000 })],
+    events: [{ at: 11_800, what: 'all nodes replicate', severity: 'good' }],
+    problems: [],
+    degradedView: null,
+    history,
+    clients: {
+      writers: new Writers(context),
+      registers: new Registers(context),
+      batches: new Batches(context),
+      counterId: 1,
+      subscribers: [subscriber],
+      finished: Promise.resolve(),
+      waitForWrites: async () => true,
+      unsubscribe: async () => undefined,
+    },
+    api,
+    endedAt: 12_800,
+    requestTimeoutMs: 10_000,
+    finalState: {
+      kind: 'read',
+      rows: new Map(
+        Object.entries(rows).map(([node, names]) => [
+          node,
+          names.map((name, id) => ({ id, name, position: 'Added', salary: 1 })),
+        ]),
+      ),
+      references: options.references ?? new Map(),
+      topology: { leader: 'b', term: 7, unreachable: [] },
+      healthyAfterMs: 800,
+      problems: [],
+    },
+    counts: {
+      requests: { refused: 0, accepted: 2, completed: 2, failed: 0, expired: 0, cancelled: 0, inFlight: 0 },
+      buffer: none,
+    },
+    feed: null,
+    elections: 1,
+    brokenRequests: [],
+    deaths: [],
+    logErrors: { lines: [], repairs: 0 },
+    remainingRows: 0,
+    ...changes,
+  };
+}
