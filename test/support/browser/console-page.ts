@@ -37,3 +37,16 @@ export async function addFilter(page: Page, field: string, operator: string): Pr
   await condition.getByLabel('Operator').selectOption({ label: operator });
   return condition.getByLabel(`${field} ${operator}`);
 }
+
+/** Waits until the drawing has a leader and the table is loaded. */
+export async function untilDrawnAndLoaded(page: Page): Promise<void> {
+  await page.locator('.drawing .node.leader').waitFor();
+  await untilLoaded(page);
+}
+
+export const dialog = (page: Page): Locator => page.locator('dialog');
+
+/** Types into the fields of the open form, by their names. */
+export async function fillIn(page: Page, texts: Readonly<Record<string, string>>): Promise<void> {
+  for (const [field, text] of Object.entries(texts)) await page.locator(`dialog [name=${field}]`).fill(text);
+}
