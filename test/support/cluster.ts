@@ -9,8 +9,6 @@ import { findTestTarantool } from './tarantool.js';
 export interface ClusterOptions extends Pick<PrivateClusterOptions, 'names' | 'adjust' | 'links'> {
   /** The errors in the logs of the nodes that the test provokes. */
   readonly expectedErrors?: RegExp;
-  /** True if the test leaves nodes that run, but cannot serve. */
-  readonly endsBroken?: boolean;
 }
 
 const withFinalChecks = async (options: ClusterOptions): Promise<PrivateClusterOptions> => ({
@@ -18,7 +16,7 @@ const withFinalChecks = async (options: ClusterOptions): Promise<PrivateClusterO
   tarantool: await findTestTarantool(),
   beforeStop: async (cluster) => {
     await expectCleanLogs(cluster, options.expectedErrors);
-    if (options.endsBroken !== true) await expectRequestsToWork(cluster);
+    await expectRequestsToWork(cluster);
   },
 });
 
