@@ -3,58 +3,66 @@ import { defineConfig } from 'vitest/config';
 // type-graphql is CommonJS and would load a second copy of graphql: one name, one file.
 const alias = [{ find: /^graphql$/, replacement: 'graphql/index.js' }];
 
-// Installs Tarantool as `npm start` does.
+// Once per run. They install a missing program as `npm start` does, or build the project with its pages.
 const tarantool = 'test/support/setup/tarantool-setup.ts';
-
-// Also builds the project with its pages.
-const withTarantool = [tarantool, 'test/support/setup/build-setup.ts'];
-
-// Has HAProxy installed in the same way.
-const withHAProxy = [...withTarantool, 'test/support/setup/haproxy-setup.ts'];
-
-// Has a browser installed where it can be.
+const haproxy = 'test/support/setup/haproxy-setup.ts';
 const browser = 'test/support/setup/browser-setup.ts';
+const build = 'test/support/setup/build-setup.ts';
 
-/**
- * One project per kind of test: the kind decides how long a test may take and how many files run side by side. The files of a
- * worker share its process, so that their imports are loaded once. The kinds run one after another.
- */
+/** Stages run one after another. The projects of a stage share its workers, and start in the order of their names. */
+const stages = {
+  // Three keep two cores busy while tests wait for nodes. The short unit tests come last, and fill the gaps.
+  quick: { maxWorkers: 3, sequence: { groupOrder: 1 } },
+  // Most of these keep a core busy, and a starved node starts elections.
+  long: { maxWorkers: 2, sequence: { groupOrder: 2 } },
+  serial: { maxWorkers: 1, sequence: { groupOrder: 3 } },
+};
+
+interface Kind {
+  readonly stage: keyof typeof stages;
+  readonly timeoutMs: number;
+  readonly globalSetup?: string[];
+  /** Below `test`. Default: the name of the project. */
+  readonly folder?: string;
+  readonly exclude?: string[];
+}
+
+/** One project per kind of test. The files of a worker share its process, so that their imports are loaded once. */
 const project = (
   name: string,
-  options: { order: number; timeoutMs: number; workers: number; globalSetup?: string[] },
+  { stage, timeoutMs, globalSetup = [], folder = name, exclude = [] }: Kind,
 ) => ({
   resolve: { alias },
   test: {
     name,
-    globalSetup: options.globalSetup ?? [],
+    globalSetup,
     setupFiles: ['test/support/setup/seed.ts'],
-    include: [`test/${name}/**/*.test.ts`],
-    testTimeout: options.timeoutMs,
-    hookTimeout: options.timeoutMs,
+    include: [`test/${folder}/**/*.test.ts`],
+    exclude,
+    testTimeout: timeoutMs,
+    hookTimeout: timeoutMs,
     pool: 'forks' as const,
-    maxWorkers: options.workers,
     isolate: false,
-    sequence: { groupOrder: options.order },
+    ...stages[stage],
   },
 });
 
+const long = { timeoutMs: 300_000, globalSetup: [tarantool, build, haproxy, browser] };
+
 export default defineConfig({
   test: {
+    // Otherwise each project compiles the sources again.
+    experimental: { fsModuleCache: true, fsModuleCachePath: 'dist/.test-modules' },
     projects: [
-      project('unit', { order: 1, timeoutMs: 5_000, workers: 2 }),
-      project('contract', { order: 2, timeoutMs: 30_000, workers: 2, globalSetup: withTarantool }),
+      project('browser', { stage: 'quick', timeoutMs: 120_000, globalSetup: [tarantool, build, browser] }),
+      project('cluster', { stage: 'quick', timeoutMs: 120_000, globalSetup: [tarantool, build] }),
       // What released versions promised.
-      project('compatibility', { order: 3, timeoutMs: 60_000, workers: 2, globalSetup: [tarantool] }),
-      // Mostly wait for elections.
-      project('cluster', { order: 4, timeoutMs: 120_000, workers: 3, globalSetup: withHAProxy }),
-      project('browser', {
-        order: 5,
-        timeoutMs: 120_000,
-        workers: 2,
-        globalSetup: [...withTarantool, browser],
-      }),
-      // Only in `npm run test:all`. They keep both cores busy.
-      project('long', { order: 6, timeoutMs: 300_000, workers: 1, globalSetup: [...withHAProxy, browser] }),
+      project('compatibility', { stage: 'quick', timeoutMs: 60_000, globalSetup: [tarantool] }),
+      project('contract', { stage: 'quick', timeoutMs: 30_000, globalSetup: [tarantool] }),
+      project('unit', { stage: 'quick', timeoutMs: 5_000 }),
+      // Only in `npm run test:all`.
+      project('long', { ...long, stage: 'long', exclude: ['test/long/serial/**'] }),
+      project('long-serial', { ...long, stage: 'serial', folder: 'long/serial' }),
     ],
   },
 });

@@ -5,7 +5,8 @@ import { packageRoot } from '../../../src/package-root.js';
 /** Builds the project and its pages for the tests that run it as a process: once per run, since test files run side by side. */
 export async function setup(): Promise<void> {
   if (process.env['IS_BUILT_FOR_TESTS'] !== undefined) return;
-  for (const script of ['build', 'pages']) {
+  // `pages` compiles first.
+  for (const script of ['pages', 'bundle']) {
     await promisify(execFile)('npm', ['run', script], { cwd: packageRoot });
   }
   process.env['IS_BUILT_FOR_TESTS'] = 'yes';

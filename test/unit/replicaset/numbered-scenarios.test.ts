@@ -5,7 +5,7 @@ import { packageRoot } from '../../../src/package-root.js';
 
 /*
  * The rules of leader tracking (T1 to T9) and the failover scenarios (S01 to S40) that this project was specified
- * with. Most are tables in this folder; those that need real nodes are in test/cluster.
+ * with. Most are tables in this folder; those that need real nodes are in test/cluster and test/long.
  */
 test('every rule and every scenario has a test with its number', async () => {
   const files = await readdir(join(packageRoot, 'test'), { recursive: true });
