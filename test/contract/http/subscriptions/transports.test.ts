@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { HttpSettings } from '../../../../src/http/settings.js';
 import { CancelledError } from '../../../../src/replicaset/errors.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
@@ -96,25 +96,39 @@ interface Results {
   readonly others: Readonly<Record<string, readonly Result[]>>;
 }
 
-/** What one operation gives through every transport, each time on the same employees. */
-async function resultsOf(
-  { query, variables, operationName }: Operation,
-  settings: Partial<HttpSettings> = {},
-): Promise<Results> {
-  const results: Record<string, readonly Result[]> = {};
-  for (const { name, open } of transports) {
-    await using fresh = await startGateway({ rows: [[1, 'John Doe', 'Manager', 5000]], settings });
-    const transport = open(fresh);
-    results[name] = await transport.run({
-      query,
-      ...(variables && { variables }),
-      ...(operationName !== undefined && { operationName }),
-    });
-    transport.dispose();
-  }
-  const { http = [], ...others } = results;
-  return { http, others };
+/**
+ * Returns a function that runs an operation over every transport. Each transport has its own gateway, so that none finds the
+ * document in a cache, or the rows changed by another.
+ */
+function useGateways(settings: Partial<HttpSettings>): (operation: Operation) => Promise<Results> {
+  let gateways: readonly (readonly [(typeof transports)[number], GatewayUnderTest])[] = [];
+  beforeAll(async () => {
+    gateways = await Promise.all(
+      transports.map(
+        async (kind) =>
+          [kind, await startGateway({ rows: [[1, 'John Doe', 'Manager', 5000]], settings })] as const,
+      ),
+    );
+  });
+  afterAll(() => Promise.all(gateways.map(([, own]) => own.stop())));
+  return async ({ query, variables, operationName }) => {
+    const results: Record<string, readonly Result[]> = {};
+    for (const [{ name, open }, own] of gateways) {
+      const transport = open(own);
+      results[name] = await transport.run({
+        query,
+        ...(variables && { variables }),
+        ...(operationName !== undefined && { operationName }),
+      });
+      transport.dispose();
+    }
+    const { http = [], ...others } = results;
+    return { http, others };
+  };
 }
+
+const resultsOf = useGateways({});
+const resultsWithoutIntrospection = useGateways({ introspection: false });
 
 test.each(table)('every transport has the same result: $query $operationName $variables', async (row) => {
   const { http, others } = await resultsOf(row);
@@ -150,7 +164,7 @@ test.each(transports)(
 
 test('no schema is shown on any transport where introspection is off', async () => {
   const query = '{ __schema { queryType { name } } }';
-  const { http, others } = await resultsOf({ query }, { introspection: false });
+  const { http, others } = await resultsWithoutIntrospection({ query });
   const refused = code('GRAPHQL_VALIDATION_FAILED');
   expect(http).toMatchObject([{ errors: [refused, refused] }]);
   expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http, oneStream: http });
@@ -172,7 +186,7 @@ test('no error suggests names of the schema where introspection is off', async (
   for (const operation of misspelt) {
     const { http: open } = await resultsOf(operation);
     expect(JSON.stringify(open)).toContain('Did you mean');
-    const { http, others } = await resultsOf(operation, { introspection: false });
+    const { http, others } = await resultsWithoutIntrospection(operation);
     expect(JSON.stringify(http)).toContain('errors');
     expect(JSON.stringify(http)).not.toMatch(/Did you mean|SALARY|employees|\bname\b/);
     expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http, oneStream: http });
