@@ -11,11 +11,13 @@ const build = 'test/support/setup/build-setup.ts';
 
 /** Stages run one after another. The projects of a stage share its workers, and start in the order of their names. */
 const stages = {
-  // Three keep two cores busy while tests wait for nodes. The short unit tests come last, and fill the gaps.
-  quick: { maxWorkers: 3, sequence: { groupOrder: 1 } },
+  // These only compute, and have a short time limit: one for each core.
+  unit: { maxWorkers: 2, sequence: { groupOrder: 1 } },
+  // Three keep two cores busy while tests wait for nodes. The short files of `contract` come last, and fill the gaps.
+  main: { maxWorkers: 3, sequence: { groupOrder: 2 } },
   // Most of these keep a core busy, and a starved node starts elections.
-  long: { maxWorkers: 2, sequence: { groupOrder: 2 } },
-  serial: { maxWorkers: 1, sequence: { groupOrder: 3 } },
+  long: { maxWorkers: 2, sequence: { groupOrder: 3 } },
+  serial: { maxWorkers: 1, sequence: { groupOrder: 4 } },
 };
 
 interface Kind {
@@ -54,12 +56,12 @@ export default defineConfig({
     // Otherwise each project compiles the sources again.
     experimental: { fsModuleCache: true, fsModuleCachePath: 'dist/.test-modules' },
     projects: [
-      project('browser', { stage: 'quick', timeoutMs: 120_000, globalSetup: [tarantool, build, browser] }),
-      project('cluster', { stage: 'quick', timeoutMs: 120_000, globalSetup: [tarantool, build] }),
+      project('unit', { stage: 'unit', timeoutMs: 5_000 }),
+      project('browser', { stage: 'main', timeoutMs: 120_000, globalSetup: [tarantool, build, browser] }),
+      project('cluster', { stage: 'main', timeoutMs: 120_000, globalSetup: [tarantool, build] }),
       // What released versions promised.
-      project('compatibility', { stage: 'quick', timeoutMs: 60_000, globalSetup: [tarantool] }),
-      project('contract', { stage: 'quick', timeoutMs: 30_000, globalSetup: [tarantool] }),
-      project('unit', { stage: 'quick', timeoutMs: 5_000 }),
+      project('compatibility', { stage: 'main', timeoutMs: 60_000, globalSetup: [tarantool] }),
+      project('contract', { stage: 'main', timeoutMs: 30_000, globalSetup: [tarantool] }),
       // Only in `npm run test:all`.
       project('long', { ...long, stage: 'long', exclude: ['test/long/serial/**'] }),
       project('long-serial', { ...long, stage: 'serial', folder: 'long/serial' }),
