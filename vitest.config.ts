@@ -3,58 +3,68 @@ import { defineConfig } from 'vitest/config';
 // type-graphql is CommonJS and would load a second copy of graphql: one name, one file.
 const alias = [{ find: /^graphql$/, replacement: 'graphql/index.js' }];
 
-// Installs Tarantool as `npm start` does.
-const tarantool = 'test/support/tarantool-setup.ts';
+// Once per run. They install a missing program as `npm start` does, or build the project with its pages.
+const tarantool = 'test/support/setup/tarantool-setup.ts';
+const haproxy = 'test/support/setup/haproxy-setup.ts';
+const browser = 'test/support/setup/browser-setup.ts';
+const build = 'test/support/setup/build-setup.ts';
 
-// Also builds the project with its pages.
-const withTarantool = [tarantool, 'test/support/build-setup.ts'];
+/** Stages run one after another. The projects of a stage share its workers, and start in the order of their names. */
+const stages = {
+  // These only compute, and have a short time limit: one for each core.
+  unit: { maxWorkers: 2, sequence: { groupOrder: 1 } },
+  // Three keep two cores busy while tests wait for nodes. The short files of `contract` come last, and fill the gaps.
+  main: { maxWorkers: 3, sequence: { groupOrder: 2 } },
+  // Most of these keep a core busy, and a starved node starts elections.
+  long: { maxWorkers: 2, sequence: { groupOrder: 3 } },
+  serial: { maxWorkers: 1, sequence: { groupOrder: 4 } },
+};
 
-// Has HAProxy installed in the same way.
-const withHAProxy = [...withTarantool, 'test/support/haproxy-setup.ts'];
+interface Kind {
+  readonly stage: keyof typeof stages;
+  readonly timeoutMs: number;
+  readonly globalSetup?: string[];
+  /** Below `test`. Default: the name of the project. */
+  readonly folder?: string;
+  readonly exclude?: string[];
+}
 
-// Has a browser installed where it can be.
-const browser = 'test/support/browser-setup.ts';
-
-/**
- * One project per kind of test: the kind decides how long a test may take and how many files run side by side. The files of a
- * worker share its process, so that their imports are loaded once. The kinds run one after another.
- */
+/** One project per kind of test. The files of a worker share its process, so that their imports are loaded once. */
 const project = (
   name: string,
-  options: { order: number; timeoutMs: number; workers: number; globalSetup?: string[] },
+  { stage, timeoutMs, globalSetup = [], folder = name, exclude = [] }: Kind,
 ) => ({
   resolve: { alias },
   test: {
     name,
-    globalSetup: options.globalSetup ?? [],
-    setupFiles: ['test/support/seed.ts'],
-    include: [`test/${name}/**/*.test.ts`],
-    testTimeout: options.timeoutMs,
-    hookTimeout: options.timeoutMs,
+    globalSetup,
+    setupFiles: ['test/support/setup/seed.ts'],
+    include: [`test/${folder}/**/*.test.ts`],
+    exclude,
+    testTimeout: timeoutMs,
+    hookTimeout: timeoutMs,
     pool: 'forks' as const,
-    maxWorkers: options.workers,
     isolate: false,
-    sequence: { groupOrder: options.order },
+    ...stages[stage],
   },
 });
 
+const long = { timeoutMs: 300_000, globalSetup: [tarantool, build, haproxy, browser] };
+
 export default defineConfig({
   test: {
+    // Otherwise each project compiles the sources again.
+    experimental: { fsModuleCache: true, fsModuleCachePath: 'dist/.test-modules' },
     projects: [
-      project('unit', { order: 1, timeoutMs: 5_000, workers: 2 }),
-      project('contract', { order: 2, timeoutMs: 30_000, workers: 2, globalSetup: withTarantool }),
+      project('unit', { stage: 'unit', timeoutMs: 5_000 }),
+      project('browser', { stage: 'main', timeoutMs: 120_000, globalSetup: [tarantool, build, browser] }),
+      project('cluster', { stage: 'main', timeoutMs: 120_000, globalSetup: [tarantool, build] }),
       // What released versions promised.
-      project('compatibility', { order: 3, timeoutMs: 60_000, workers: 2, globalSetup: [tarantool] }),
-      // Mostly wait for elections.
-      project('cluster', { order: 4, timeoutMs: 120_000, workers: 3, globalSetup: withHAProxy }),
-      project('browser', {
-        order: 5,
-        timeoutMs: 120_000,
-        workers: 2,
-        globalSetup: [...withTarantool, browser],
-      }),
-      // Only in `npm run test:all`. They keep both cores busy.
-      project('long', { order: 6, timeoutMs: 300_000, workers: 1, globalSetup: [...withHAProxy, browser] }),
+      project('compatibility', { stage: 'main', timeoutMs: 60_000, globalSetup: [tarantool] }),
+      project('contract', { stage: 'main', timeoutMs: 30_000, globalSetup: [tarantool] }),
+      // Only in `npm run test:all`.
+      project('long', { ...long, stage: 'long', exclude: ['test/long/serial/**'] }),
+      project('long-serial', { ...long, stage: 'serial', folder: 'long/serial' }),
     ],
   },
 });

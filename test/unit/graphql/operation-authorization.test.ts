@@ -5,9 +5,9 @@ import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import {
   createMaxRequiredPermissions,
   createOperationAuthorizer,
-} from '../../../src/graphql/authorization/operation-authorization.js';
-import { fieldPermissionsOf } from '../../../src/graphql/authorization/permission-table.js';
-import { identityWith } from '../../support/identities.js';
+} from '../../../src/graphql/operation-authorization.js';
+import { validateFieldPermissions } from '../../../src/graphql/permission-table.js';
+import { identityWith } from '../../support/fakes/identities.js';
 import { declare, spaces } from '../../support/spaces.js';
 
 const schema = buildGatewaySchema(spaces, []);

@@ -6,9 +6,9 @@ import { firstRows, rowById, type Read } from '../../../src/records/query/read.j
 import type { Store } from '../../../src/records/store/store.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import { FakeRecords } from '../../support/fake-records.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeRecords } from '../../support/fakes/fake-records.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { leaderMode, nodeMode, replicaMode } from '../../support/read-modes.js';
 import { storesOn } from '../../support/store.js';
 import { spaceWith } from './declared.js';

@@ -11,9 +11,9 @@ import type { FieldValues, Origin, Step, Write, Written } from '../../../src/rec
 import { createWriter } from '../../../src/records/store/writer.js';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import { FakeRecords } from '../../support/fake-records.js';
-import { FakeReplicaSet } from '../../support/fake-replica-set.js';
-import { ManualClock } from '../../support/manual-clock.js';
+import { FakeRecords } from '../../support/fakes/fake-records.js';
+import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { declare } from '../../support/spaces.js';
 
 const id = { name: 'id', type: 'unsigned' };
