@@ -1,3 +1,5 @@
+import { request } from 'node:http';
+import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { startGateway } from '../../support/gateway.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -33,6 +35,16 @@ beforeAll(async () => {
 });
 afterAll(() => tokens.close());
 
+/** With `fetch`, the table takes a tenth more CPU time. */
+function post(url: string, token: string, body: object): Promise<unknown> {
+  const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` };
+  return new Promise((resolve, reject) => {
+    request(`${url}/graphql`, { method: 'POST', headers }, (reply) => resolve(json(reply)))
+      .on('error', reject)
+      .end(JSON.stringify(body));
+  });
+}
+
 describe.each(kinds)('$name', ({ traits, start }) => {
   const running: { stop(): Promise<void> }[] = [];
   const keep: Keep = (each) => {
@@ -59,12 +71,7 @@ describe.each(kinds)('$name', ({ traits, start }) => {
     (permissions?: readonly string[]): Send =>
     async (query, variables) => {
       const token = permissions === undefined ? tokenForAll : await tokenFor(permissions);
-      const result = await fetch(`${url}/graphql`, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
-        body: JSON.stringify({ query, variables }),
-      });
-      return response.parse(await result.json());
+      return response.parse(await post(url, token, { query, variables }));
     };
 
   for (const subject of subjects) {

@@ -36,15 +36,14 @@ function expectErrors({ errors }: Response, wanted: Answer['errors'] = []): void
 }
 
 const page = z.object({
-  totalCount: z.number(),
   nodes: z.array(z.object({ id: z.string() })),
   pageInfo: z.object({ hasMore: z.boolean(), next: z.string().nullable() }),
 });
 
 const pageSize = 3;
-const directions = [
-  { size: 'first', bound: 'after', info: 'hasMore: hasNextPage next: endCursor' },
-  { size: 'last', bound: 'before', info: 'hasMore: hasPreviousPage next: startCursor' },
+const ends = [
+  { end: 'first', bound: 'after', info: 'hasMore: hasNextPage next: endCursor' },
+  { end: 'last', bound: 'before', info: 'hasMore: hasPreviousPage next: startCursor' },
 ] as const;
 
 /** The value of `orderBy` for parts such as `YEAR DESC`. */
@@ -54,33 +53,53 @@ function orderOf([first, ...rest]: readonly string[]): string {
   return `{ field: ${field}, direction: ${direction}, thenBy: ${orderOf(rest)} }`;
 }
 
-/** Reads all pages of a list from each end. */
-async function expectPages(list: { name: string; args: string }, wanted: Answer, send: Send): Promise<void> {
-  for (const { size, bound, info } of directions) {
-    const query = `query ($next: String) { page: ${list.name}(${size}: ${pageSize}, ${bound}: $next, ${list.args}) {
-      totalCount nodes { id } pageInfo { ${info} } } }`;
-    const rest = [...(wanted.ids ?? [])];
-    let next: string | null = null;
-    do {
-      const result = await send(query, { next });
-      expectErrors(result, wanted.errors);
-      if (wanted.errors !== undefined) break;
-      const { totalCount, nodes, pageInfo } = page.parse(result.data?.['page']);
-      expect({ ids: nodes.map(({ id }) => id), totalCount, hasMore: pageInfo.hasMore }, query).toEqual({
-        ids: rest.splice(size === 'first' ? 0 : -pageSize, pageSize),
-        totalCount: wanted.ids?.length,
-        hasMore: rest.length > 0,
-      });
-      next = pageInfo.next;
-    } while (rest.length > 0);
-  }
+/** A list in one order, read from one end. */
+interface Scan {
+  /** Of its field and its variable, such as `last_YEAR_DESC`. */
+  readonly alias: string;
+  readonly field: string;
+  readonly end: 'first' | 'last';
+  /** The ids that are still to come. */
+  readonly rest: string[];
 }
 
-async function expectList(list: string, { orderedBy, ...wanted }: Answer, send: Send): Promise<void> {
+function scansOf(list: string, { ids, orderedBy }: Answer): readonly Scan[] {
   const [, name = list, args = ''] = /^(\w+)\((.*)\)$/s.exec(list) ?? [];
-  if (orderedBy === undefined || wanted.ids !== undefined) await expectPages({ name, args }, wanted, send);
-  for (const [order, ids] of Object.entries(orderedBy ?? {}))
-    await expectPages({ name, args: `${args} orderBy: ${orderOf(order.split(', '))}` }, { ids }, send);
+  return Object.entries({ ...(ids && { '': ids }), ...orderedBy }).flatMap(([order, all]) =>
+    ends.map(({ end, bound, info }) => {
+      const alias = `${end}_${order.replaceAll(/\W+/g, '_')}`;
+      const orderBy = order && `orderBy: ${orderOf(order.split(', '))}`;
+      const field = `${name}(${end}: ${pageSize}, ${bound}: $${alias}, ${args} ${orderBy})`;
+      return { alias, field: `${field} { nodes { id } pageInfo { ${info} } }`, end, rest: [...all] };
+    }),
+  );
+}
+
+/** Checks and consumes the next page of a scan. Returns its cursor. */
+function expectPage({ alias, end, rest }: Scan, { data }: Response): string | null {
+  const { nodes, pageInfo } = page.parse(data?.[alias]);
+  expect({ ids: nodes.map(({ id }) => id), hasMore: pageInfo.hasMore }, alias).toEqual({
+    ids: rest.splice(end === 'first' ? 0 : -pageSize, pageSize),
+    hasMore: rest.length > 0,
+  });
+  return pageInfo.next;
+}
+
+/** Each request has the count, and the next page of every scan. */
+async function expectList(list: string, wanted: Answer, send: Send): Promise<void> {
+  if (wanted.errors !== undefined)
+    return expectErrors(await send(`{ ${list} { nodes { id } } }`, {}), wanted.errors);
+  const scans = scansOf(list, wanted);
+  const totalCount = scans[0]?.rest.length;
+  const query = `query (${scans.map(({ alias }) => `$${alias}: String`).join()}) {
+    count: ${list} { totalCount } ${scans.map(({ alias, field }) => `${alias}: ${field}`).join()} }`;
+  let cursors = {};
+  do {
+    const result = await send(query, cursors);
+    expectErrors(result);
+    expect(result.data?.['count']).toEqual({ totalCount });
+    cursors = Object.fromEntries(scans.map((scan) => [scan.alias, expectPage(scan, result)]));
+  } while (scans.some(({ rest }) => rest.length > 0));
 }
 
 const refusalsOfGateway = new Set(['GRAPHQL_VALIDATION_FAILED', 'BAD_USER_INPUT', 'FORBIDDEN']);
