@@ -95,7 +95,9 @@ for name, declared in pairs(given.spaces) do
             row[#declared.fields] = bucket
         end
         if given.buckets == nil or box.space._bucket:get(bucket) ~= nil then
-            space:insert(tuple_of(declared.fields, row))
+            -- Twice: len() of vinyl counts writes, which a count must not take for rows.
+            space:replace(tuple_of(declared.fields, row))
+            space:replace(tuple_of(declared.fields, row))
         end
     end
 end

@@ -126,6 +126,10 @@ cases:
   an index over several fields orders ties by its later fields:
     list: members
     orderedBy: { TEAM: [7, 4, 5, 2, 3, 1, 6], TEAM DESC: [6, 1, 3, 2, 5, 4, 7] }
+  such an order is filtered by its fields:
+    - { list: 'members(filter: { team: { in: ["b", "a"] } })', orderedBy: { TEAM: [5, 2, 3, 1, 6] } }
+    - list: 'members(filter: { team: { eq: "b" }, rank: { gt: -1 } })'
+      orderedBy: { TEAM: [1, 6], RANK DESC: [6, 1] }
   texts are ordered by their UTF-8 bytes:
     list: codes
     orderedBy: { TEXT: [5, 2, 6, 3, 4, 1] }

@@ -101,11 +101,12 @@ cases:
       ids: [a]
       except: *needsRole
   the list of a relation takes a filter by a relation:
-    request: '{ team(id: "a") { players(filter: { coach: { rank: { ne: 3 } } }) { totalCount nodes { id } } } }'
-    data: { team: { players: { totalCount: 1, nodes: [{ id: '4' }] } } }
+    request: '{ teams(first: 2) { nodes { players(filter: { coach: { rank: { ne: 3 } } }) { totalCount } } } }'
+    data: { teams: { nodes: [{ players: { totalCount: 1 } }, { players: { totalCount: 0 } }] } }
     except:
       plain-unsharded:
-        { data: { team: { players: null } }, errors: [{ code: NOT_AVAILABLE, path: [team, players] }] }
+        data: { teams: { nodes: [{ players: null }, { players: null }] } }
+        errors: [{ code: NOT_AVAILABLE }, { code: NOT_AVAILABLE }]
   a relation that has only null is ignored:
     list: 'players(filter: { rank: { eq: 1 }, team: { floor: { eq: null } } })'
     ids: [2, 5]

@@ -19,10 +19,10 @@ end
 space('authors', {{'id', 'unsigned'}, {'fullName', 'string'}},
     {{}, {parts = {{2, 'string', collation = 'unicode_ci'}}}}, {{0, 'bo'}, {1, 'Al'}, {2, 'BO'}, {3, 'Cy'}})
 local books = space('books',
-    {{'id', 'unsigned'}, {'author_id', 'unsigned'}, {'shelf', 'string', is_nullable = true}, {'state', 'string'}, {'year', 'integer'}, {'note', 'string'}},
+    {{'id', 'unsigned'}, {'author_id', 'unsigned'}, {'shelf', 'string', is_nullable = true}, {'state', 'string'}, {'year', 'integer'}},
     {{}, {parts = {'author_id'}}, {parts = {'shelf'}}, {parts = {'state', 'year'}}})
 for id = 1, 150 do
-    books:insert({id, id % 3, id % 4 == 0 and box.NULL or 's' .. id % 11, id % 2 == 0 and 'in' or 'out', id % 7 - 3, 'n'})
+    books:insert({id, id % 3, id % 4 == 0 and box.NULL or 's' .. id % 11, id % 2 == 0 and 'in' or 'out', id % 7 - 3})
 end
 local members = space('members', {{'id', 'unsigned'}, {'card', 'string', is_nullable = true}, {'branch', 'string', is_nullable = true}},
     {{}, {parts = {'card'}, unique = true}, {parts = {'branch'}}})

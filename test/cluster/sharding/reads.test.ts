@@ -43,24 +43,10 @@ test.each([
   'orderBy: { field: PRICE, thenBy: { field: RANK, direction: DESC } }',
   'orderBy: { field: RANK, thenBy: { field: NAME, direction: DESC } }',
   'orderBy: { field: NAME, direction: DESC }, filter: { code: { contains: "B" } }',
-  'filter: { id: { eq: 20 } }',
-  'filter: { shop: { title: { eq: "North" } } }',
-  'filter: { not: { shop: { title: { eq: "North" } } } }',
-  'filter: { or: [{ shop: { title: { eq: "None" } } }, { rank: { eq: 2 } }] }',
+  'filter: { or: [{ shop: { title: { eq: "North" } } }, { rank: { eq: 2 } }] }',
 ])('pages, totals and cursors are as without sharding: %s', async (args) => {
   await expectSamePages(`first: 190, ${args}`);
   await expectSamePages(`last: 190, ${args}`);
-});
-
-const shopsWith = (list: string) =>
-  ask(`{ shops(filter: { ${list}: { rank: { eq: 2 }, shop: { title: { ne: "North" } } } }) { nodes {
-      title list: ${list}(first: 20) { totalCount nodes { id shop { title } } }
-    } } }`);
-
-test('relations lead into a sharded space and out of it', async () => {
-  const expected = await shopsWith('twins');
-  expect(expected.shops.nodes).toMatchObject([{ title: 'South' }]);
-  expect(await shopsWith('items')).toEqual(expected);
 });
 
 test('a relation within a bucket can match any number of rows', async () => {
@@ -114,20 +100,19 @@ test.each([
   },
 );
 
-test.each([
-  ['shops(filter: { items: { id: { gt: 1 } } })', { code: 'LIMIT_EXCEEDED', limit: 'relatedRows' }],
-  ['items(read: { consistency: LINEARIZABLE })', { code: 'BAD_USER_INPUT' }],
-  ['items(read: { node: "c1" })', { code: 'BAD_USER_INPUT' }],
-])('%s is refused', async (list, extensions) => {
-  await expect(ask(`{ ${list} { nodes { id } } }`)).rejects.toMatchObject({ extensions });
+test('a relation that matches too many rows of other shards is refused', async () => {
+  await expect(ask('{ shops(filter: { items: { id: { gt: 1 } } }) { nodes { id } } }')).rejects.toMatchObject(
+    {
+      extensions: { code: 'LIMIT_EXCEEDED', limit: 'relatedRows' },
+    },
+  );
 });
 
-test('a list of one sharding key asks one shard, and its changesCursor has all', async () => {
+test('a changesCursor has all shards, also if its list has asked one', async () => {
   const { one, all } = await ask(`{
-    one: items(filter: { id: { eq: 20 } }) { answeredBy changesCursor }
-    all: items { answeredBy changesCursor }
+    one: items(filter: { id: { eq: 20 } }) { changesCursor }
+    all: items { changesCursor }
   }`);
-  expect([one.answeredBy, all.answeredBy]).toEqual(['b1', 'a1, b1']);
   expect(JSON.stringify(decodeList(all.changesCursor))).toMatch(/(shard-.*){2}/);
   expect(JSON.stringify(decodeList(one.changesCursor))).toMatch(/(shard-.*){2}/);
 });

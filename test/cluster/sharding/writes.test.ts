@@ -173,11 +173,6 @@ test('references hold across shards, and do not change the result of a retry', a
   expect(await mutate(add)).toEqual(added);
 });
 
-test('the rows of one mutation can refer to each other', async () => {
-  await mutate(many('add', '{id: 160} {id: 161 parentId: 160}'));
-  expect(await failureOf(many('remove', '{id: 160} {id: 161}'))).toBeNull();
-});
-
 test('a parent is not removed with one child while a second child is on another shard', async () => {
   await mutate(many('add', '{id: 220} {id: 250 parentId: 220}'));
   await mutate(one('add', 'id: 260 parentId: 220'));

@@ -1,11 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { run } from '../../support/adopted.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { Launched } from '../../support/launched.js';
 
 /* Spaces that were created by hand, and are handed over with `existing: false`. */
 
@@ -124,12 +123,9 @@ test('a space that differs from its declaration is reported with both sides', as
   const log = await readFile(join(cluster().dataDirectory(leader), 'node.log'), 'utf8');
   for (const difference of differences) expect(log).toContain(`roles_cfg["roles.records"].${difference}`);
 
-  const check = new Launched(
-    [process.execPath, join(packageRoot, 'dist/src/cli/employee-gateway.js'), 'check', '--json'],
-    { CLUSTER_CONFIG: cluster().definition.path },
-  );
-  expect(await check.exit()).toBe(1);
-  const { findings } = JSON.parse(check.output);
+  const { code, output } = await run(['check', '--json'], { CLUSTER_CONFIG: cluster().definition.path });
+  expect(code).toBe(1);
+  const { findings } = JSON.parse(output);
   expect(findings.filter(({ item }: { item: string }) => item === 'schema')).toMatchObject(
     differences.map((text) => ({ level: 'error', text })),
   );

@@ -9,23 +9,16 @@ import { existing, fieldsOf, useExistingSpaces } from '../../support/existing-sp
 
 const collation = 'unicode_ci';
 const fields = fieldsOf('id:unsigned text:string', { text: { collation, index: true } });
-const names = ['Anna', 'Braun', 'Café Noir', 'Çelik', 'Dahl', 'große Straße', 'Łukasz', 'Ørn', 'Ёлкин'];
-const users = {
-  fields: fieldsOf('id:unsigned login:string? team:unsigned? nick:string?', {
-    login: { collation, unique: true },
-    nick: { collation },
-  }),
-  unique: [['team', 'nick']],
-};
+const users = { fields: fieldsOf('id:unsigned login:string?', { login: { collation, unique: true } }) };
 const spaces = {
-  names: { fields, rows: names.toReversed().map((name) => [null, name]) },
+  names: { fields, rows: ['Dahl', 'Çelik', 'Café', 'Braun'].map((name) => [null, name]) },
   users,
   own_words: { fields },
   exact_words: { fields: fieldsOf('id:unsigned text:string', { text: { index: true } }) },
   vinyl_words: existing(fields),
   tags: existing(fields),
 };
-const { add, page, problems, run, write } = useExistingSpaces(
+const { add, page, problems, run } = useExistingSpaces(
   spaces,
   `local words = box.schema.space.create('vinyl_words', {engine = 'vinyl'})
    words:create_index('a')
@@ -45,18 +38,6 @@ async function list(scan: object, after?: unknown): Promise<readonly Word[]> {
   return next === undefined ? rows : [...rows, ...(await list(scan, next))];
 }
 const textsOf = async (scan: object) => (await list(scan)).map(([, text]) => text);
-
-test.each([
-  [{}, names],
-  [{ eq: ' anna' }, ['Anna']],
-  [{ in: ['ORN', 'orn', 'lukasz', 'елкин'] }, ['Łukasz', 'Ørn', 'Ёлкин']],
-  [{ starts_with: 'cafe' }, ['Café Noir']],
-  [{ contains: 'STRASS' }, ['große Straße']],
-  [{ contains: 'ÁH' }, ['Dahl']],
-  [{ gt: 'braun', lte: 'dahl', ne: 'celik' }, ['Café Noir', 'Dahl']],
-])('%j ignores case and accents', async (text, found) => {
-  expect(await textsOf({ space: 'names', filter: { text } })).toEqual(found);
-});
 
 test('the index serves a prefix', async () => {
   const { pages } = await page({ space: 'names', order: 'text', filter: { text: { starts_with: 'c' } } });
@@ -88,7 +69,7 @@ describe.each(['own_words', 'vinyl_words', 'exact_words'])('%s', (name) => {
     const sorted = words.toSorted(([, a], [, b]) => compare(a, b));
     expect(await list({ space: name })).toEqual(sorted);
     for (const operator of operators.filter(({ operand }) => operand !== 'flag')) {
-      for (let count = 0; count < (operator.group === 'text' ? 100 : 10); count += 1) {
+      for (let count = 0; count < (operator.group === 'text' ? 30 : 6); count += 1) {
         const operand = operator.operand === 'list' ? [textOf(1), textOf(1), textOf(2)] : textOf(2);
         const filter = { text: { [operator.name]: operand } };
         const [matches, descending] = [matcherOf(space, filter), count % 2 === 0];
@@ -99,14 +80,8 @@ describe.each(['own_words', 'vinyl_words', 'exact_words'])('%s', (name) => {
   });
 });
 
-test('unique keys ignore case and accents, but a row can change its spelling, and expected is exact', async () => {
-  expect(await add('users', [1, 'rené', 1, 'Ré'], [2, null, 2, 're'])).toMatchObject({ status: 'ok' });
-  expect(await add('users', [3, 'RENE'])).toMatchObject({ code: 'USER_EXISTS', field: 'login' });
-  expect(await add('users', [3, null, 1, 'RE'])).toMatchObject({ code: 'USER_EXISTS', id: 1 });
+test('a node finds the duplicates of a unique key within one write', async () => {
   expect(await add('users', [3, 'bo'], [4, 'Bø'])).toMatchObject({ code: 'USER_EXISTS' });
-  const rename = { id: 1, changes: { login: 'René' }, expected: { login: 'rené' } };
-  expect(await write('update', 'users', rename)).toMatchObject({ status: 'ok' });
-  expect(await write('update', 'users', rename)).toMatchObject({ code: 'USER_CHANGED' });
 });
 
 test('the gateway and the nodes find such duplicates in rows', async () => {

@@ -559,7 +559,7 @@ describe('the node and the gateway report all problems of a declaration, with th
 
 describe('with an invalid declaration, a command exits and lists all problems', () => {
   const name = 'instance001';
-  const command = join(packageRoot, 'dist/src/cli/employee-gateway.js');
+  const command = join(packageRoot, 'dist/bundled/employee-gateway.js');
   let dataDir: string;
   let configPath: string;
 

@@ -42,7 +42,7 @@ const createJobs = `
   box.schema.space.create('jobs'):create_index('id', {type = 'hash'})
   for id, status in ipairs({'OPEN', 7}) do box.space.jobs:insert({id, status}) end`;
 
-const cluster = useCluster({ adjust: declare('LOST') });
+const cluster = useCluster({ names: ['instance001'], adjust: declare('LOST') });
 let older: TestGateway;
 let gateway: TestGateway;
 
@@ -50,8 +50,6 @@ beforeAll(async () => {
   older = await startGateway(cluster());
   await older.ask('{ tasks { totalCount } }');
   await cluster().evaluate(await cluster().waitForLeader(), createJobs);
-  // When this write is acknowledged, a majority also has the jobs.
-  await older.ask('mutation { updateTask(input: { id: 1, status: OPEN }) { bookmark } }');
   await cluster().reconfigure(declare('DONE'));
   await cluster().killAll('SIGTERM');
   await cluster().restart(...cluster().names);

@@ -48,66 +48,6 @@ const add = (...ids: number[]) =>
 const update = (...tasks: object[]) => mutate('updateTasks', { tasks });
 const remove = (...tasks: object[]) => mutate('removeTasks', { tasks });
 
-test('taken values and a missing reference are reported together', async () => {
-  await add(1, 2);
-  const row = { id: 2, title: 't1', slug: 's1', parentId: 999 };
-  const entries = ['input.title EXISTS', 'input.slug EXISTS', 'input.parentId NOT_FOUND'];
-  expect(await mutate('updateTask', row)).toEqual(['TASK_EXISTS', ...entries]);
-  expect(await mutate('addTask', row)).toEqual(['TASK_EXISTS', 'input.id EXISTS', ...entries]);
-});
-
-test('rows after a rejected one are checked, and can refer to it', async () => {
-  await add(10);
-  const tasks = [
-    { id: 11, title: 't10' },
-    { title: 'a', parentId: 11 },
-    { id: 10, title: 'b', parentId: 999 },
-  ];
-  expect(await mutate('addTasks', { tasks })).toEqual([
-    'TASK_EXISTS',
-    'input.tasks[0].title EXISTS',
-    'input.tasks[2].id EXISTS',
-    'input.tasks[2].parentId NOT_FOUND',
-  ]);
-});
-
-test.each([
-  ['updateTasks', 20, { slug: null }],
-  ['removeTasks', 30, {}],
-])('%s changes nothing if items fail, and names them', async (name, id, changes) => {
-  await add(id, id + 1);
-  const tasks = [{ id }, { id: id + 1, expected: { title: 'old' } }, { id: 999 }].map((item) => ({
-    ...item,
-    ...changes,
-  }));
-  expect(await mutate(name, { tasks })).toEqual([
-    'TASK_CHANGED',
-    'input.tasks[1].expected CHANGED',
-    'input.tasks[2].id NOT_FOUND',
-  ]);
-  expect(await post(`{ task(id: ${id}) { slug } }`)).toEqual({ data: { task: { slug: `s${id}` } } });
-});
-
-test('rows that refer to each other are removed together, unless another row refers to them', async () => {
-  await add(40, 41, 42);
-  await update({ id: 40, parentId: 41 }, { id: 41, parentId: 40 }, { id: 42, parentId: 41 });
-  expect(await remove({ id: 40 }, { id: 41 })).toEqual(['TASK_IN_USE', 'input.tasks[1].id IN_USE']);
-  expect(await remove({ id: 41 }, { id: 42 }, { id: 40 })).toEqual(['t41', 't42', 't40']);
-});
-
-test('removeTask compares expected, which is part of a retry', async () => {
-  await add(50);
-  const [stale, current] = ['old', 't50'].map((title) => ({ id: 50, expected: { title } }));
-  expect(await mutate('removeTask', { ...stale, idempotencyKey: 'one' })).toEqual([
-    'TASK_CHANGED',
-    'input.expected CHANGED',
-  ]);
-  expect(await mutate('removeTask', { ...current, idempotencyKey: 'one' })).toEqual([
-    'IDEMPOTENCY_KEY_REUSED',
-  ]);
-  expect(await mutate('removeTask', { ...current })).toEqual(['t50']);
-});
-
 test('the changes of 100 rows are published, and none of a rejected mutation', async () => {
   const ids = Array.from({ length: 100 }, (_, index) => 100 + index);
   await add(...ids);

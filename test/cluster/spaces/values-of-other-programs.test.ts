@@ -9,6 +9,7 @@ const { engine } = await findTestTarantool();
 const hasTimes = engine === 'tarantool3';
 
 const cluster = useCluster({
+  names: ['instance001'],
   adjust: (config) => {
     Object(config['roles_cfg'])['roles.records'].spaces.notes = {
       fields: [

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { isDeepStrictEqual, promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
@@ -181,17 +181,22 @@ describe('texts have the same stored form on nodes and gateways', () => {
     results = await onNode(given.map((value): Case => ['string', value]));
   });
 
+  /** One `expect` for each of so many texts would take seconds. */
+  const failing = (holds: (value: string, result: readonly unknown[]) => boolean) =>
+    given.filter((value, index) => !holds(value, results[index] ?? [])).map((value) => escape(value));
+
   test('which is NFC, without spaces at the ends', () => {
-    const different = given.filter((value, index) => results[index]?.[0] !== normalText(value));
-    expect(different.map((value) => escape(value))).toEqual([]);
-    for (const value of given) expect(normalText(value)).toBe(normalText(value).normalize('NFC').trim());
+    expect(failing((value, [stored]) => stored === normalText(value))).toEqual([]);
+    expect(failing((value) => normalText(value) === normalText(value).normalize('NFC').trim())).toEqual([]);
   });
 
   test('a look-up has the text as it was sent, the stored form, and NFD', () => {
-    for (const [index, value] of given.entries()) {
-      const forms = new Set([value, normalText(value), normalText(value).normalize('NFD')]);
-      expect(new Set([results[index]?.[2]].flat()), escape(value)).toEqual(forms);
-    }
+    const hasForms = (value: string, [, , forms]: readonly unknown[]) =>
+      isDeepStrictEqual(
+        new Set([forms].flat()),
+        new Set([value, normalText(value), normalText(value).normalize('NFD')]),
+      );
+    expect(failing(hasForms)).toEqual([]);
   });
 });
 

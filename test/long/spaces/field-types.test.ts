@@ -139,6 +139,7 @@ const fixtures: readonly Fixture[] = [
 ];
 
 const cluster = useCluster({
+  names: ['instance001'],
   adjust: (config) => {
     const { spaces } = Object(config['roles_cfg'])['roles.records'];
     for (const { name, type, limits } of fixtures) {

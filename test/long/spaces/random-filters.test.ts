@@ -15,6 +15,7 @@ type Seat = (typeof seats)[number];
 
 const number = (name: string, keys = {}) => ({ name, type: 'unsigned', ...keys });
 const cluster = useCluster({
+  names: ['instance001'],
   adjust: (config) =>
     void Object.assign(Object(config['roles_cfg'])['roles.records'].spaces, {
       teams: {
@@ -141,11 +142,6 @@ test('pages have each matching row once, in the order, from either end', async (
     }),
     { numRuns: 60 },
   );
-});
-
-test('the list of a relation takes a filter by a relation', async () => {
-  const data = await ask('{ teams { nodes { seats(filter: {team: {floor: {ne: 1}}}) { totalCount } } } }');
-  expect(data.teams.nodes).toEqual([6, 0, 6, 0].map((totalCount) => ({ seats: { totalCount } })));
 });
 
 test('the nodes accept the largest filter of the gateway', async () => {

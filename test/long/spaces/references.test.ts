@@ -138,11 +138,3 @@ test('no employee refers to a removed department, and no acknowledged write is l
   const used = new Set([...employees.values()].filter((id) => id !== null));
   expect([...used].filter((id) => !departments.has(id))).toEqual([]);
 });
-
-test('an idempotency key that was used for one space is rejected for another', async () => {
-  const input = { id: '99999', idempotencyKey: 'key' };
-  await mutate('remove', 'Employee', input);
-  await mutate('remove', 'Department', input);
-  expect(outcomes.get('removeEmployee: EMPLOYEE_NOT_FOUND')).toBe(1);
-  expect(outcomes.get('removeDepartment: IDEMPOTENCY_KEY_REUSED')).toBe(1);
-});

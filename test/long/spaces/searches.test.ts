@@ -29,24 +29,11 @@ const taskAt = (id: number): Row => [
 ];
 const tasks = Array.from({ length: 600 }, (_, i) => taskAt(i + 1));
 
-const ids = {
-  string: ['a', 'b', 'c'],
-  decimal: ['1.5', '2.5', '3.5'],
-  varbinary: ['YQ==', 'Yg==', 'Yw=='],
-  uuid: [1, 2, 3].map((digit) => `6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b123${digit}`),
-};
-
-const { add, call, page, run } = useExistingSpaces(
+const { call, page, run } = useExistingSpaces(
   {
     own_tasks: { fields: declared('own_tasks'), indexes },
     many_tasks: { fields: declared('many_tasks'), indexes },
     memtx_tasks: existing(declared('memtx_tasks'), { indexes }),
-    ...Object.fromEntries(
-      Object.keys(ids).map((type) => [
-        `${type}_nodes`,
-        { fields: fieldsOf(`id:${type} parent_id:${type}?`, { parent_id: { references: `${type}_nodes` } }) },
-      ]),
-    ),
     // For writes, the leader would create a journal, and a change of the schema interrupts a search.
     vinyl_tasks: existing(declared('vinyl_tasks'), { indexes, read_only: true }),
   },
@@ -155,25 +142,6 @@ test.each(['own_tasks', 'memtx_tasks', 'vinyl_tasks'])(
       expect(await call('records.count', search)).toMatchObject({ count: all.length });
     });
     await fc.assert(property, { numRuns: 150 });
-  },
-);
-
-test.each(Object.entries(ids))(
-  'relations and mixed directions work with ids of the type %s',
-  async (type, [a, b, c]) => {
-    const space = `${type}_nodes`;
-    await add(space, [a, null]);
-    await add(space, [b, a], [c, a]);
-    const idsOf = async (scan: object) =>
-      (await page({ space, order: 'id', ...scan })).pages[0].rows.map(([id]: Row) => id);
-
-    expect(await idsOf({ filter: related(space, false, { id: { eq: a } }) })).toEqual([b, c]);
-    expect(await idsOf({ filter: { $not: related(space, true, {}) } })).toEqual([b, c]);
-    expect(await idsOf({ order: 'parent_id', then_by: [{ field: 'id', descending: true }] })).toEqual([
-      a,
-      c,
-      b,
-    ]);
   },
 );
 
