@@ -53,7 +53,7 @@ local function create(name, declared)
         space:create_index(table.concat(names, '_'), options)
     end
     local first = declared.fields[1]
-    index(declared.key or {first.name}, {sequence = declared.key == nil and first.type == 'unsigned' and not first.max or nil})
+    index(declared.key or {first.name}, {sequence = declared.key == nil and first.type == 'unsigned' or nil})
     for _, field in ipairs(declared.fields) do
         if field.index or field.unique or field.references or field.name == 'bucket_id' then
             index({field.name}, {unique = field.unique == true})

@@ -191,12 +191,11 @@ describe('texts have the same stored form on nodes and gateways', () => {
   });
 
   test('a look-up has the text as it was sent, the stored form, and NFD', () => {
-    const hasForms = (value: string, [, , forms]: readonly unknown[]) =>
-      isDeepStrictEqual(
-        new Set([forms].flat()),
-        new Set([value, normalText(value), normalText(value).normalize('NFD')]),
-      );
-    expect(failing(hasForms)).toEqual([]);
+    const different = failing((value, [, , forms]) => {
+      const wanted = new Set([value, normalText(value), normalText(value).normalize('NFD')]);
+      return isDeepStrictEqual(new Set([forms].flat()), wanted);
+    });
+    expect(different).toEqual([]);
   });
 });
 
