@@ -142,7 +142,7 @@ function usersOf(instances: readonly Instance[]): ReadonlyMap<string, string | n
 /** Tarantool's defaults for `replication.timeout` and `replication.election_timeout`, in seconds. */
 const defaultTimeout = 1;
 const defaultElectionTimeout = 5;
-/** The default in records/outcomes.lua, in seconds. */
+/** The default in storage/outcomes.lua, in seconds. */
 const defaultIdempotencyTtl = 600;
 
 /**

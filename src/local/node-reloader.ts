@@ -135,7 +135,7 @@ function withoutRoleSettings(scope: unknown): unknown {
   return Object.fromEntries(others.map(([key, value]) => [key, withoutRoleSettings(value)]));
 }
 
-/** As `format_of` in records/layout.lua, with the unique keys, the sharding key and the values of enums. */
+/** As `format_of` in catalog/layout.lua, with the unique keys, the sharding key and the values of enums. */
 const formatOf = (space: Space) => ({
   name: space.name,
   is_existing: space.isExisting,

@@ -187,7 +187,7 @@ function writesOf(space: Space, queue: (values: Input, parse: () => Step) => voi
 }
 
 function newIdOf(space: Space): number | string {
-  // From 2^52 on: the nodes never generate these ids (records/ids.lua).
+  // From 2^52 on: the nodes never generate these ids (write/ids.lua).
   if (hasSerialIds(space)) return randomInt(2 ** 26, 2 ** 27) * 2 ** 26 + randomInt(2 ** 26);
   if (space.key.length === 1 && space.key[0].type === 'uuid') return randomUUID();
   // A large number would move the sequence of an existing space.

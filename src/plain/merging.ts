@@ -1,4 +1,4 @@
-/* What the gateway needs to merge the pages of several shards, as in sharding/merging.lua. */
+/* What the gateway needs to merge the pages of several shards, as in read/merging.lua. */
 import type { Scan } from '../records/protocol/reads.js';
 import type { Key } from '../records/query/order.js';
 import { namedFieldsOf, orderedRangesOf, orderFieldsOf, positionOf } from './lists.js';

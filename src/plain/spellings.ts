@@ -1,4 +1,4 @@
-/* The spellings of a text that a filter finds, and an index keeps apart. records/spellings.lua does the same with the role. */
+/* The spellings of a text that a filter finds, and an index keeps apart. read/spellings.lua does the same with the role. */
 import type { SpaceField } from '../records/model/space.js';
 import { combined, type Conditions, type RowFilter } from '../records/query/filter.js';
 import {

@@ -8,7 +8,7 @@ import { bucketIn } from './buckets.js';
 import { addRole, isAtLeast, type NodeInfo, Refusal, type Session, TooLarge } from './session.js';
 import type { Table } from './table.js';
 
-/** As for the role (records/query.lua): the rows and bytes of one reply, and the rows of one linearizable list. */
+/** As for the role (read/query.lua): the rows and bytes of one reply, and the rows of one linearizable list. */
 const maxBatchRows = 500;
 const batchBytes = 2 ** 20;
 const maxExamined = 10_000;

@@ -1,4 +1,4 @@
-/* An index that begins with a time is in order only within each of three spans: records/time_hints.lua has the reasons. */
+/* An index that begins with a time is in order only within each of three spans: catalog/time_hints.lua has the reasons. */
 import { timeBytes } from '../tarantool/extensions.js';
 import type { StoredIndex } from './catalog.js';
 import { compareFields, type Part } from './order.js';

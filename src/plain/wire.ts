@@ -1,4 +1,4 @@
-/* Converts between the fields of tuples and the values that the role of the nodes would send and accept (records/types.lua). */
+/* Converts between the fields of tuples and the values that the role of the nodes would send and accept (values/types.lua). */
 import { parseJson } from '../json.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { keyOfValue } from '../records/model/values.js';

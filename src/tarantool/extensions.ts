@@ -4,7 +4,7 @@ import { packer, unpacker } from './iproto.js';
 
 type ExtensionType = 'decimal' | 'uuid' | 'datetime';
 
-/** A value with the text that records/types.lua sends for it. */
+/** A value with the text that values/types.lua sends for it. */
 export class Extension {
   readonly type: ExtensionType;
   readonly text: string;

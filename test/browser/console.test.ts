@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useBrowser } from '../support/browser/browser.js';
+import { dialog, fillIn, leaderInDrawing, untilDrawnAndLoaded } from '../support/browser/console-page.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
-import { waitFor } from '../../tools/testkit/wait-for.js';
-import { dialog, fillIn, leaderInDrawing, untilDrawnAndLoaded } from '../support/browser/console-page.js';
 
 const cluster = useCluster();
 const open = useBrowser();

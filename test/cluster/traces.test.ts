@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { useCluster } from '../support/cluster.js';
-import { startGateway, type TestGateway } from '../support/gateway.js';
-import { TraceCollector } from '../support/fakes/trace-collector.js';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
+import { useCluster } from '../support/cluster.js';
+import { TraceCollector } from '../support/fakes/trace-collector.js';
+import { startGateway, type TestGateway } from '../support/gateway.js';
 
 const cluster = useCluster();
 let collector: TraceCollector;

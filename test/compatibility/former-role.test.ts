@@ -11,7 +11,7 @@ const deprecatedRoleSettings: Readonly<Record<string, string>> = {
   keep_outcomes_at_most: 'idempotency_max_records',
 };
 
-/** Functions of the nodes, which the privileges in `config.yaml` can name: cluster/.../records/version_0_2.lua. */
+/** Functions of the nodes, which the privileges in `config.yaml` can name: cluster/.../compat/version_0_2.lua. */
 const deprecatedFunctions: Readonly<Record<string, string>> = {
   'employees.get': 'records.get',
   'employees.page': 'records.pages',

@@ -40,7 +40,7 @@ export function useExistingSpaces(spaces: object, create: string) {
   const calls = callsTo(cluster, () => 'instance001');
   beforeAll(async () => {
     await waitFor('the leader has made its spaces', () =>
-      calls.run(`return require('records.schema').is_ensured()`),
+      calls.run(`return require('records.schema.schema').is_ensured()`),
     );
     await calls.run(create);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { PrivateCluster } from '../../tools/testkit/private-cluster.js';
-import type { Employee, Ledger } from './load/ledger.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
+import type { Employee, Ledger } from './load/ledger.js';
 
 /** What a rejoined node needs at worst: several rounds of the nodes' own retries. */
 const timeoutMs = 30_000;

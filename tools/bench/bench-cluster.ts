@@ -158,7 +158,7 @@ const sharded =
 
 async function fill(cluster: PrivateCluster, leader: string): Promise<void> {
   // The schema and the two sample employees are created after the election.
-  const isReady = `return require('records.schema').is_ensured()`;
+  const isReady = `return require('records.schema.schema').is_ensured()`;
   await waitFor('the schema is created', () => cluster.evaluate(leader, isReady));
   const removals = [1, 2].map((id) => ({ operation: 'remove', arguments: { id } }));
   const additions = Array.from({ length: employeeCount / rowsPerWrite }, (_, index) => {

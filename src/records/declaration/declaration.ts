@@ -17,7 +17,7 @@ import { nameEnums } from './declared-values.js';
 import { checkFirstRows } from './first-rows.js';
 
 /*
- * The spaces that config.yaml declares. The nodes read the same declaration (records/declaration.lua) and report the same
+ * The spaces that config.yaml declares. The nodes read the same declaration (declaration/declaration.lua) and report the same
  * problems; a test compares the two.
  */
 

@@ -2,7 +2,7 @@ import { fixedNamesOf, Names, namesOfScalar, pascalCase } from '../model/names.j
 import { isId, type Fields, type Space, type SpaceField } from '../model/space.js';
 import { nameOfValue } from '../values/enum-type.js';
 
-/* The `values` of a field in a declaration. The nodes check them in records/declared_values.lua. */
+/* The `values` of a field in a declaration. The nodes check them in declaration/declared_values.lua. */
 
 /** Enough for all countries or currencies. */
 const maxValues = 500;

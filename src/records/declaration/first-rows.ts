@@ -3,7 +3,7 @@ import { keyMakerOf } from '../model/values.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { Report } from './declared-entries.js';
 
-/* Checks the first rows of a space for duplicates. The nodes do the same in records/first_rows.lua. */
+/* Checks the first rows of a space for duplicates. The nodes do the same in declaration/first_rows.lua. */
 
 /** Has null in place of each invalid row. */
 export type FirstRows = readonly (readonly StoredValue[] | null)[];

@@ -2,7 +2,7 @@ import { fieldScalars, fieldTypes, type TypeName } from '../values/field-types.j
 import { jsonScalar } from '../values/json.js';
 import { base64Scalar } from '../values/scalars.js';
 
-/* Derives the GraphQL names of declared spaces. The nodes check them in records/names.lua. */
+/* Derives the GraphQL names of declared spaces. The nodes check them in declaration/names.lua. */
 
 /** `userID`, `User_Id` and `USER_ID` -> `user_id`. All GraphQL names derive from this form. */
 export const snakeCase = (name: string): string => name.replace(/([a-z]\d*)([A-Z])/g, '$1_$2').toLowerCase();

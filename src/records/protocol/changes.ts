@@ -17,7 +17,7 @@ import { parsePosition, type Position } from '../query/position.js';
 import type { Target } from './reads.js';
 import { list, parseFields } from './replies.js';
 
-/* The change log of a space, which `records.get` also serves: changes/read.lua. */
+/* The change log of a space, which `records.get` also serves: read/changes.lua. */
 
 /** An entry of the change log. Without a row or a link, it is a reset: the space has changed in a way that is not recorded. */
 export interface Entry extends Position {

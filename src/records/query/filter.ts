@@ -81,7 +81,7 @@ export function needsBudget({ fields }: Space, filter: RowFilter): boolean {
   });
 }
 
-/** Makes a function that tells whether a row matches, as records/filter.lua does. @throws TypeError for a relation */
+/** Makes a function that tells whether a row matches, as read/filter.lua does. @throws TypeError for a relation */
 export function matcherOf(space: Space, filter: RowFilter): (row: Row) => boolean {
   const { $and = [], $or, $not, $related } = filter;
   if ($related !== undefined) throw new TypeError('A filter that needs other rows');

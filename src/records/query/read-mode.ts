@@ -9,7 +9,7 @@ export interface ReadOptions {
   readonly bookmark?: string | null;
 }
 
-/** What a node checks before it replies: see records/consistency.lua. */
+/** What a node checks before it replies: see read/consistency.lua. */
 export type Assurance = 'leader' | 'linearizable' | 'any';
 
 /** Which node serves a read, and how fresh it must be. */

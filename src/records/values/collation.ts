@@ -2,7 +2,7 @@ import type { TextSearch } from './stored-value.js';
 
 /*
  * How texts are compared and searched: by their bytes, or by the collation `unicode_ci`, which ignores case and accents.
- * Tarantool and Node.js both take that from ICU. The nodes have the same rules in records/collation.lua.
+ * Tarantool and Node.js both take that from ICU. The nodes have the same rules in values/collation.lua.
  */
 
 /** The order of UTF-8, which differs from that of JavaScript beyond U+FFFF. */

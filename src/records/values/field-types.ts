@@ -10,7 +10,7 @@ import { base64Scalar, isAcceptedBy, isBase64 } from './scalars.js';
 import type { Limits } from './stored-value.js';
 import { textType, textTypeOf, verbatimText } from './text-type.js';
 
-/* The field types. A new one is an entry in `fieldTypes`, and one in records/types.lua for the nodes. */
+/* The field types. A new one is an entry in `fieldTypes`, and one in values/types.lua for the nodes. */
 
 /** Its values travel as JSON text. */
 function jsonType(noun: string, example: string, has: (value: unknown) => boolean): FieldType {

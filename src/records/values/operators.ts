@@ -2,7 +2,7 @@ import { exactSearch } from './collation.js';
 import type { Comparison, TextSearch } from './stored-value.js';
 import { formsOfPart } from './texts.js';
 
-/* The filter operators. A new one is an entry here, and one in records/conditions.lua for the nodes. */
+/* The filter operators. A new one is an entry here, and one in read/conditions.lua for the nodes. */
 
 /** A field type names the groups that it supports. Nullable fields also have `null`. */
 export type OperatorGroup = 'equality' | 'list' | 'null' | 'range' | 'text';

@@ -1,7 +1,7 @@
 import type { Limits } from './stored-value.js';
 
 /*
- * Texts are stored in one form: Unicode NFC, with \n as line break, and trimmed. The nodes normalize them (records/texts.lua), so
+ * Texts are stored in one form: Unicode NFC, with \n as line break, and trimmed. The nodes normalize them (values/texts.lua), so
  * that gateways of all versions send the same request for a retry. The gateway only checks the normalized text.
  */
 

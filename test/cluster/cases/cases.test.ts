@@ -1,9 +1,9 @@
 import { request } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, test } from 'vitest';
+import { audience, issuer, TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { startGateway } from '../../support/gateway.js';
 import { findTestTarantool } from '../../support/tarantool.js';
-import { audience, issuer, TokenIssuer } from '../../support/token-issuer.js';
 import { type Keep, kinds } from './kinds.js';
 import { response, runCase, type Send } from './steps.js';
 import { readSubjects, spacesOf, type Subject } from './table.js';

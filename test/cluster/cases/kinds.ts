@@ -3,7 +3,7 @@ import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { groupByShard, startShardNodes, withSharding } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
-import { RealTarantool } from '../../support/real-tarantool.js';
+import { RealTarantool } from '../../support/node/real-tarantool.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
 import type { Field, Space, Spaces, Trait } from './table.js';
 

@@ -73,7 +73,7 @@ test('a space without a sharding key is followed on its shard', async () => {
 test('a node refuses a gateway that does not know the sharding', async () => {
   const reply = await cluster().evaluate(
     'shard-a',
-    "return require('changes.read')({space = 'notes', changes = {}})",
+    "return require('records.read.changes')({space = 'notes', changes = {}})",
   );
   expect(reply).toMatchObject({ status: 'rejected', code: 'NOT_AVAILABLE' });
 });

@@ -1,9 +1,9 @@
 import { afterAll, assert, beforeAll, expect, test } from 'vitest';
-import { fieldTypeOf, type TypeName, typeNames } from '../../../src/records/values/field-types.js';
-import { matcherOf, operatorsOf } from '../../../src/records/query/filter.js';
-import { parseFilter } from '../../../src/records/query/parse-filter.js';
 import { Row } from '../../../src/records/model/row.js';
 import type { SpaceField } from '../../../src/records/model/space.js';
+import { matcherOf, operatorsOf } from '../../../src/records/query/filter.js';
+import { parseFilter } from '../../../src/records/query/parse-filter.js';
+import { fieldTypeOf, type TypeName, typeNames } from '../../../src/records/values/field-types.js';
 import type { List } from '../../../tools/testkit/check-changes.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { follow, waitForList } from '../../support/changes.js';

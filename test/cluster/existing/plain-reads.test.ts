@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { evaluate } from '../../../src/local/node-console.js';
 import { adopt, ask, run, withRelations } from '../../support/adopted.js';
-import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { RealTarantool } from '../../support/node/real-tarantool.js';
+import { GatewayProcess } from '../../support/processes/gateway-process.js';
 
 const folder = await mkdtemp(join(tmpdir(), 'library-'));
 const login = { user: 'reader', password: 'reader-secret' };

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { randomUUID } from 'node:crypto';
-import { encodeBookmark } from '../../../src/records/bookmark.js';
+import { encodeBookmark } from '../../../src/records/query/bookmark.js';
 import type { TarantoolNode } from '../../../src/tarantool/node.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 import { type NodeReadOptions, readSalary } from '../../support/reads.js';
 import { stopReplication, waitForReplication } from '../../support/replication.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { write, writeRequest } from '../../support/writes.js';
 
 const timeoutMs = 10_000;

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { NodeStatus } from '../../../src/tarantool/node-status.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
 import { readRows } from '../../support/reads.js';
 import { employeesOn, expectNothingLost, waitForReplication } from '../../support/replication.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { add, write, writeRequest } from '../../support/writes.js';
 
 const cluster = useCluster();

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
 import { expectNothingLost, waitForReplication } from '../../support/replication.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 
 const cluster = useCluster();
 

@@ -208,7 +208,7 @@ test('a write to vinyl stays unknown while its bucket moves, and is then found i
     'shard-a',
     `box.space['records.bucket_requests']:on_replace(function(_, row)
       if row ~= nil then
-        require('sharding.buckets').hold = function() return false end
+        require('records.catalog.buckets').hold = function() return false end
         error('injected')
       end
     end)`,

@@ -1,9 +1,9 @@
 import { assert, beforeAll, describe, expect, test } from 'vitest';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
-import { fieldTypeOf } from '../../../src/records/values/field-types.js';
-import { matcherOf } from '../../../src/records/query/filter.js';
-import { operators } from '../../../src/records/values/operators.js';
 import { Row } from '../../../src/records/model/row.js';
+import { matcherOf } from '../../../src/records/query/filter.js';
+import { fieldTypeOf } from '../../../src/records/values/field-types.js';
+import { operators } from '../../../src/records/values/operators.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { existing, fieldsOf, useExistingSpaces } from '../../support/existing-spaces.js';
 
@@ -88,7 +88,7 @@ test('the gateway and the nodes find such duplicates in rows', async () => {
   const given = { users: { ...users, rows: ['b', 'é', 'a', 'E'].map((login) => [null, login]) } };
   const found = ['spaces.users.rows[3][1]: rows[1] has this value already'];
   expect(parseDeclaration(given).problems).toEqual(found);
-  const parse = `return require('records.problems').texts((select(2, require('records.declaration').parse(...))))`;
+  const parse = `return require('records.declaration.problems').texts((select(2, require('records.declaration.declaration').parse(...))))`;
   expect(await run(parse, given)).toEqual(found);
 });
 

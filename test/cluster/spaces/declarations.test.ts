@@ -512,11 +512,11 @@ const declarations: readonly Story[] = [
 
 /** Prints the problems of each declaration. */
 const script = `
-  local declaration = require('records.declaration')
+  local declaration = require('records.declaration.declaration')
   local problems = {}
   for i, text in ipairs(require('json').decode(os.getenv('DECLARATIONS'))) do
       local _, mistakes = declaration.parse(require('yaml').decode(text))
-      problems[i] = setmetatable(require('records.problems').texts(mistakes), {__serialize = 'seq'})
+      problems[i] = setmetatable(require('records.declaration.problems').texts(mistakes), {__serialize = 'seq'})
   end
   print(require('json').encode(problems))
   os.exit()

@@ -140,7 +140,9 @@ test('a node starts with an invalid declaration and serves the rest; a reload ca
   const { add, edit, problems, run } = await startNode(
     withSettings({ spaces: { rooms, notes: spaces.notes } }),
   );
-  await waitFor('the leader has made its spaces', () => run(`return require('records.schema').is_ensured()`));
+  await waitFor('the leader has made its spaces', () =>
+    run(`return require('records.schema.schema').is_ensured()`),
+  );
   const message = 'spaces.rooms.fields[1].type: must be string, not text';
   expect(await problems()).toEqual([message]);
   await expect(add('rooms', [1, 'Blue'])).rejects.toMatchObject({ message });

@@ -9,7 +9,7 @@ import { findTestTarantool } from '../../support/tarantool.js';
 const names = [...singulars.map(([name]) => name), ...likeVersion0_3];
 
 const script = `
-  local names, singulars = require('records.names'), {}
+  local names, singulars = require('records.declaration.names'), {}
   for i, name in ipairs(require('json').decode(os.getenv('NAMES'))) do
       singulars[i] = names.singular(name)
   end

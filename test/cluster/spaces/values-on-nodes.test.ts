@@ -6,21 +6,21 @@ import { isDeepStrictEqual, promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
-import { isExactNumber } from '../../../src/records/values/exact-number.js';
+import { hasType, keyOfValue, toNormal, toStored } from '../../../src/records/model/values.js';
 import { dateTime } from '../../../src/records/values/date-time.js';
+import { isExactNumber } from '../../../src/records/values/exact-number.js';
 import type { TypeName } from '../../../src/records/values/field-types.js';
 import { normalText } from '../../../src/records/values/texts.js';
-import { hasType, keyOfValue, toNormal, toStored } from '../../../src/records/model/values.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import { fieldWith } from '../../unit/records/declared.js';
 
-/* The gateway and records/types.lua, with generated values: what goes in comes out equal. */
+/* The gateway and values/types.lua, with generated values: what goes in comes out equal. */
 
 const { path, engine } = await findTestTarantool();
 
 /** Reads [type, value] pairs; writes for each [is valid, text for the gateway], and for texts [stored form, key, forms]. */
 const script = `
-  local json, types, texts = require('json'), require('records.types'), require('records.texts')
+  local json, types, texts = require('json'), require('records.values.types'), require('records.values.texts')
   local results = {}
   for i, case in ipairs(json.decode(io.open(os.getenv('CASES')):read('*a'))) do
       local name, value = case[1], case[2]

@@ -1,7 +1,7 @@
 import { createAuthenticator } from '../../../src/auth/create-authenticator.js';
 import { systemClock, type Clock } from '../../../src/clock.js';
-import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
+import { packageRoot } from '../../../src/package-root.js';
 import { audience, issuer } from '../../support/fakes/token-issuer.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
 

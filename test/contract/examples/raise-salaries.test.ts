@@ -4,8 +4,8 @@ import { RaiseSalaries } from '../../../examples/operations/raise-salaries.js';
 import { systemClock } from '../../../src/clock.js';
 import { createHttpServer, type HttpServer } from '../../../src/http/server.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
-import { unsharded } from '../../support/fakes/fake-replica-set.js';
 import { useCluster } from '../../support/cluster.js';
+import { unsharded } from '../../support/fakes/fake-replica-set.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';
 
 // One node is enough: it stores the outcomes. The clerks may not read every field, so only they themselves can repeat their mutations.

@@ -2,14 +2,14 @@ import * as fc from 'fast-check';
 import { assertObjectType, validateSchema } from 'graphql';
 import { beforeEach, expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { ChangeFeed } from '../../../src/records/store/changes/feed.js';
+import { findSpace } from '../../../src/records/model/space.js';
 import {
   CursorExpiredError,
   decodeChangesCursor,
   encodeChangesCursor,
   type Position,
 } from '../../../src/records/query/position.js';
-import { findSpace } from '../../../src/records/model/space.js';
+import { ChangeFeed } from '../../../src/records/store/changes/feed.js';
 import { NodeOutdatedError, OverloadedError } from '../../../src/replicaset/errors.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';

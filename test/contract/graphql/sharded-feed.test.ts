@@ -1,4 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { Row } from '../../../src/records/model/row.js';
+import { findSpace } from '../../../src/records/model/space.js';
 import {
   beginning,
   CursorExpiredError,
@@ -7,8 +9,6 @@ import {
 } from '../../../src/records/query/position.js';
 import { changeOf } from '../../../src/records/store/changes/row-change.js';
 import { ShardedFeed } from '../../../src/records/store/changes/sharded-feed.js';
-import { Row } from '../../../src/records/model/row.js';
-import { findSpace } from '../../../src/records/model/space.js';
 import { BucketRouter } from '../../../src/shards/bucket-router.js';
 import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';

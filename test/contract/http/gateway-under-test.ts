@@ -3,12 +3,12 @@ import { pino } from 'pino';
 import type { Authenticator } from '../../../src/auth/identity.js';
 import { systemClock, type Clock } from '../../../src/clock.js';
 import type { LocalNodeControl } from '../../../src/http/local-nodes.js';
+import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/server.js';
 import type { HttpSettings } from '../../../src/http/settings.js';
 import type { OperationObserver } from '../../../src/observability/operation-observer.js';
-import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/server.js';
-import type { Space } from '../../../src/records/space.js';
-import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
+import type { Space } from '../../../src/records/model/space.js';
 import type { FakeRecords, Row } from '../../support/fakes/fake-records.js';
+import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
 import { spaces } from '../../support/spaces.js';
 
 export interface GraphQLResponse {

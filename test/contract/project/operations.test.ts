@@ -5,8 +5,8 @@ import { systemClock } from '../../../src/clock.js';
 import { DisposeStack } from '../../../src/dispose-stack.js';
 import { createHttpServer } from '../../../src/http/server.js';
 import { loadOperations } from '../../../src/operations/load.js';
-import { unsharded } from '../../support/fakes/fake-replica-set.js';
 import { useCluster } from '../../support/cluster.js';
+import { unsharded } from '../../support/fakes/fake-replica-set.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';
 
 const cluster = useCluster({

@@ -4,9 +4,9 @@ import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { employees, follow, onLeader, summaryOf, writesOf } from '../../support/changes.js';
 import { useCluster } from '../../support/cluster.js';
+import { Writers } from '../../support/load/writers.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { waitForLinks } from '../../support/replication.js';
-import { Writers } from '../../support/load/writers.js';
 
 const cluster = useCluster({ links: 'proxied' });
 let first: GatewayProcess;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Place } from '../../support/processes/launched.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { Place } from '../../support/processes/launched.js';
 
 let place: Place;
 beforeEach(async () => {

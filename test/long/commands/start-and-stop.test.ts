@@ -2,10 +2,10 @@ import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { hasIPv6 } from '../../support/hosts/ipv6.js';
 import { Place } from '../../support/processes/launched.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 
 let place: Place;
 beforeEach(async () => {

@@ -1,9 +1,9 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { savePicture, useBrowser, type VisitOptions } from '../../support/browser/browser.js';
+import { untilFeed, untilLoaded } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { untilFeed, untilLoaded } from '../../support/browser/console-page.js';
 
 /* Another program writes to Tarantool while the console is open. */
 

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { addFilter, badRequest, untilFeed } from '../../support/browser/console-page.js';
 import { useBrowser, type VisitOptions } from '../../support/browser/browser.js';
+import { addFilter, badRequest, untilFeed } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 

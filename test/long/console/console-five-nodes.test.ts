@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser } from '../../support/browser/browser.js';
+import { leaderInDrawing, untilLoaded } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { leaderInDrawing, untilLoaded } from '../../support/browser/console-page.js';
 
 const names = ['alpha', 'beta', 'gamma', 'delta', 'epsilon'];
 const cluster = useCluster({ names });

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { untilFeed } from '../../support/browser/console-page.js';
 import { startGateway as startOnFakeNodes } from '../../contract/http/gateway-under-test.js';
 import { useBrowser } from '../../support/browser/browser.js';
+import { untilFeed } from '../../support/browser/console-page.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
 

@@ -1,9 +1,9 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
+import { employeeRows, leaderInDrawing, untilLoaded } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { employeeRows, leaderInDrawing, untilLoaded } from '../../support/browser/console-page.js';
 
 /* Keyboard only: these tests never use click, fill or focus. */
 

@@ -2,9 +2,9 @@ import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
+import { untilLoaded } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { untilLoaded } from '../../support/browser/console-page.js';
 
 /** Limit for the picture in README.md. */
 const maxBytes = 170 * 1024;

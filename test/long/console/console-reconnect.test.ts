@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { useBrowser } from '../../support/browser/browser.js';
+import { leaderInDrawing, untilFeed, untilLoaded } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
-import { leaderInDrawing, untilFeed, untilLoaded } from '../../support/browser/console-page.js';
 
 const cluster = useCluster();
 const open = useBrowser();

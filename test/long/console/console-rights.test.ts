@@ -2,8 +2,8 @@ import { afterEach, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { useBrowser } from '../../support/browser/browser.js';
-import { withPermissions } from '../../support/fakes/identities.js';
 import { employeeRows, untilLoaded } from '../../support/browser/console-page.js';
+import { withPermissions } from '../../support/fakes/identities.js';
 
 let gateway: GatewayUnderTest;
 afterEach(() => gateway.stop());

@@ -1,8 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { type VisitOptions, useBrowser } from '../../support/browser/browser.js';
-import { useCluster } from '../../support/cluster.js';
-import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { type VisitOptions, useBrowser } from '../../support/browser/browser.js';
 import {
   badRequest,
   dialog,
@@ -13,6 +11,8 @@ import {
   untilFeed,
   untilLoaded,
 } from '../../support/browser/console-page.js';
+import { useCluster } from '../../support/cluster.js';
+import { type TestGateway, startGateway } from '../../support/gateway.js';
 
 const cluster = useCluster();
 const open = useBrowser();

@@ -3,9 +3,9 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { savePicture, useBrowser } from '../../support/browser/browser.js';
+import { addFilter, employeeRows, untilLoaded } from '../../support/browser/console-page.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { declare } from '../../support/spaces.js';
-import { addFilter, employeeRows, untilLoaded } from '../../support/browser/console-page.js';
 
 /* The address has what a user has chosen, and drafts have what was typed. */
 

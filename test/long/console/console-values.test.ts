@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { savePicture, useBrowser } from '../../support/browser/browser.js';
+import { addFilter, badRequest } from '../../support/browser/console-page.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { declare } from '../../support/spaces.js';
-import { addFilter, badRequest } from '../../support/browser/console-page.js';
 
 /* What is typed into the form of a row is what is stored, and what was not edited stays. */
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { useCluster } from '../../support/cluster.js';
-import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { HAProxy } from '../../support/hosts/haproxy.js';
+import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { waitForReplication } from '../../support/replication.js';
 
 /* Which gateways the shipped configuration of HAProxy uses. Only the links of gateway1 can be cut. */

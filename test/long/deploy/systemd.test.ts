@@ -9,12 +9,12 @@ import { packageRoot } from '../../../src/package-root.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { entryPoints } from '../../contract/auth/entry-points.js';
+import { issuer, TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { readDeployed } from '../../support/hosts/deploy.js';
 import { HAProxy } from '../../support/hosts/haproxy.js';
-import { Launched } from '../../support/processes/launched.js';
 import { SystemdHost } from '../../support/hosts/systemd-host.js';
+import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
-import { issuer, TokenIssuer } from '../../support/fakes/token-issuer.js';
 
 /* Three nodes and a gateway, installed from the files of deploy/ as docs/operations.md describes. */
 

@@ -2,8 +2,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { useCluster } from '../../support/cluster.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
 import { expectNothingLost, waitForLinks, waitForReplication } from '../../support/replication.js';
 

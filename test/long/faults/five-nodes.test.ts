@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { employeesOn, waitForReplication } from '../../support/replication.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 
 const names = ['alpha', 'beta', 'gamma', 'delta', 'epsilon'];
 const cluster = useCluster({ names });

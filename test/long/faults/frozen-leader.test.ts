@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { systemClock } from '../../../src/clock.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import type { TarantoolNode } from '../../../src/tarantool/node.js';
-import { systemClock } from '../../../src/clock.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
 import { employeesOn, expectNothingLost } from '../../support/replication.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { writeRequest } from '../../support/writes.js';
 
 const cluster = useCluster();

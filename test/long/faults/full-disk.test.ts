@@ -1,9 +1,9 @@
 import { afterEach, expect, test } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { fillDisk, freeDisk } from '../../support/hosts/full-disk.js';
 import { Load } from '../../support/load/load.js';
 import { expectNothingLost, waitForReplication } from '../../support/replication.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 
 const cluster = useCluster();
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
 import { expectNothingLost } from '../../support/replication.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 
 const cluster = useCluster();
 

@@ -1,10 +1,10 @@
 import { afterEach, expect, test } from 'vitest';
 import type { TarantoolNode } from '../../../src/tarantool/node.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
 import { type Seen, readSalary } from '../../support/reads.js';
 import { waitForReplication } from '../../support/replication.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { add, write, writeRequest } from '../../support/writes.js';
 
 const cluster = useCluster();

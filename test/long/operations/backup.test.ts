@@ -1,13 +1,13 @@
 import { copyFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 import type { List } from '../../../tools/testkit/check-changes.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { employees, follow, waitForList } from '../../support/changes.js';
 import { TestCluster, useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { employeesOn, waitForReplication } from '../../support/replication.js';
 import { Writers } from '../../support/load/writers.js';
+import { employeesOn, waitForReplication } from '../../support/replication.js';
 
 /* The procedure of docs/operations.md: a backup of one node, made while clients write, becomes a new cluster. */
 

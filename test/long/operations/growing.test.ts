@@ -3,9 +3,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
+import { Writers } from '../../support/load/writers.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { waitForLinks, waitForReplication } from '../../support/replication.js';
-import { Writers } from '../../support/load/writers.js';
 
 /* The procedure of docs/operations.md: from three nodes to five and back, while clients write. */
 

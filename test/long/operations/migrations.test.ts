@@ -5,9 +5,9 @@ import { ownApplication } from '../../../src/local/node-command.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
+import { Writers } from '../../support/load/writers.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { waitForLinks, waitForReplication } from '../../support/replication.js';
-import { Writers } from '../../support/load/writers.js';
 
 /* A migration in a later version of cluster/, while two gateways of this version write. */
 

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
+import { Writers } from '../../support/load/writers.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { Launched } from '../../support/processes/launched.js';
-import { Writers } from '../../support/load/writers.js';
 
 /* The steps of "Passwords" in docs/operations.md. The gateway is never restarted. */
 

@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { useCluster } from '../../support/cluster.js';
+import { Writers } from '../../support/load/writers.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { waitForLinks, waitForReplication } from '../../support/replication.js';
-import { Writers } from '../../support/load/writers.js';
 
 /* The zero-downtime changes of docs/operations.md, on real processes, while clients write. */
 

@@ -3,9 +3,9 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { useBrowser } from '../../support/browser/browser.js';
+import { untilLoaded } from '../../support/browser/console-page.js';
 import { seeText } from '../../support/browser/editor-scenario.js';
 import { type PrefixProxy, startPrefixProxy } from '../../support/hosts/prefix-proxy.js';
-import { untilLoaded } from '../../support/browser/console-page.js';
 
 /* Subscriptions reach one gateway, and all other requests one whose clock is ten minutes ahead. The browser is years late. */
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
-import { useCluster } from '../../support/cluster.js';
 import { seeText } from '../../support/browser/editor-scenario.js';
+import { useCluster } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 import { startPrefixProxy, type PrefixProxy } from '../../support/hosts/prefix-proxy.js';
 

@@ -5,9 +5,9 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startGatewayWithIdentities } from '../../contract/auth/gateway-with-identities.js';
 import type { GatewayUnderTest } from '../../contract/http/gateway-under-test.js';
 import { useBrowser } from '../../support/browser/browser.js';
+import { employeeRows, untilLoaded } from '../../support/browser/console-page.js';
 import { seeText } from '../../support/browser/editor-scenario.js';
 import { TokenIssuer } from '../../support/fakes/token-issuer.js';
-import { employeeRows, untilLoaded } from '../../support/browser/console-page.js';
 
 /* The browser UIs of a gateway that requires tokens. */
 

@@ -1,11 +1,11 @@
 import type { Route } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
-import { useBrowser, type VisitOptions } from '../../support/browser/browser.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { useCluster } from '../../support/cluster.js';
+import { useBrowser, type VisitOptions } from '../../support/browser/browser.js';
 import { watchLeaderDie } from '../../support/browser/editor-scenario.js';
 import { asGraphiql } from '../../support/browser/graphiql.js';
+import { useCluster } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 
 /* The bundled GraphiQL. useBrowser checks for script errors and requests to other origins. */

@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useBrowser, type Visit } from '../../support/browser/browser.js';
-import { useCluster } from '../../support/cluster.js';
 import {
   followLink,
   listAndAdd,
@@ -9,6 +8,7 @@ import {
   watchLeaderDie,
   type Editor,
 } from '../../support/browser/editor-scenario.js';
+import { useCluster } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 
 /* The bundled GraphQL Playground. useBrowser checks for requests to other origins. */

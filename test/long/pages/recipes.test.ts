@@ -2,8 +2,8 @@ import type { Locator, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { savePicture, useBrowser } from '../../support/browser/browser.js';
-import { useCluster } from '../../support/cluster.js';
 import { freeOrigin, serveExamplePages } from '../../support/browser/example-pages.js';
+import { useCluster } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 
 /* The React recipes and the staff page of docs/clients.md, with the default config.yaml. */

@@ -2,8 +2,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
-import { declareBooks, optionalText } from '../../support/processes/edited-project.js';
 import { seeText } from '../../support/browser/editor-scenario.js';
+import { declareBooks, optionalText } from '../../support/processes/edited-project.js';
 import { Place } from '../../support/processes/launched.js';
 
 const name = '<b>Bücher</b> 100% 図書';

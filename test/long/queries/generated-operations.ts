@@ -15,8 +15,8 @@ import {
   type GraphQLObjectType,
   type GraphQLSchema,
 } from 'graphql';
-import { fingerprintOf } from '../../../src/records/cursor.js';
-import { mutationNamesOf, type Space } from '../../../src/records/space.js';
+import { mutationNamesOf, type Space } from '../../../src/records/model/space.js';
+import { fingerprintOf } from '../../../src/records/query/cursor.js';
 
 /*
  * Valid operations on any declared spaces, in all the ways in which GraphQL can write them: values as literals, in variables, in defaults;

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { errorCodes } from '../../../src/graphql/error-codes.js';
-import { recordErrorCodesOf } from '../../../src/records/errors.js';
-import { type HostileOperation, hostileOperations } from '../../support/attacks/hostile-operations.js';
-import { spaces } from '../../support/spaces.js';
+import { errorCodes } from '../../../src/graphql/errors/error-codes.js';
+import { recordErrorCodesOf } from '../../../src/records/model/errors.js';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { openSocket, type RawSocket } from '../../contract/http/raw-socket.js';
+import { type HostileOperation, hostileOperations } from '../../support/attacks/hostile-operations.js';
 import { seed } from '../../support/setup/seed.js';
+import { spaces } from '../../support/spaces.js';
 
 /*
  * Generated operations, valid, nearly valid and garbage, over each transport. Each must get a response of the transport's

@@ -9,10 +9,10 @@ import { createSocketClient } from '../../../examples/clients/socket.js';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
-import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { HAProxy } from '../../support/hosts/haproxy.js';
-import { waitForReplication } from '../../support/replication.js';
 import { Writers } from '../../support/load/writers.js';
+import { GatewayProcess } from '../../support/processes/gateway-process.js';
+import { waitForReplication } from '../../support/replication.js';
 
 /* Two gateways behind the shipped configuration of HAProxy, as in deploy/compose. */
 

@@ -3,10 +3,10 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { FakeRecords, type Row } from '../../support/fakes/fake-records.js';
-import { spaces } from '../../support/spaces.js';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { openAcknowledged } from '../../contract/http/raw-socket.js';
+import { FakeRecords, type Row } from '../../support/fakes/fake-records.js';
+import { spaces } from '../../support/spaces.js';
 
 /* Memory leaks. Ten minutes under load: npm run bench -- --leak */
 

@@ -2,8 +2,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { waitForLinks } from '../../support/replication.js';
 import { Writers } from '../../support/load/writers.js';
+import { waitForLinks } from '../../support/replication.js';
 
 /* On Tarantool 3, followers build the index for longer than a leader may otherwise be without their acknowledgements. */
 
@@ -42,7 +42,7 @@ const beginIndex = `
   local employees = box.space.employees
   local function change() employees:create_index('salary', {parts = {{4, 'unsigned'}, {1, 'unsigned'}}}) end
   require('fiber').new(function()
-      local done, err = pcall(require('records.write_pause').alter, 'employees', change)
+      local done, err = pcall(require('records.storage.write_pause').alter, 'employees', change)
       rawset(_G, 'result', done or tostring(err))
   end)
 `;

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
-import { expectNothingLost, waitForReplication } from '../../support/replication.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';
+import { expectNothingLost, waitForReplication } from '../../support/replication.js';
 
 /*
  * No fault here separates the leader from its quorum, so there must be no election. Elections are counted by the term,

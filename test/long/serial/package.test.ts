@@ -5,11 +5,11 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
-import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
+import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
+import { TraceCollector } from '../../support/fakes/trace-collector.js';
 import { Launched } from '../../support/processes/launched.js';
 import { PackedGateway } from '../../support/processes/packed.js';
-import { TraceCollector } from '../../support/fakes/trace-collector.js';
 
 /* The package as it is handed out, without anything that only development needs. */
 

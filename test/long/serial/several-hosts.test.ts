@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
 import { readClusterConfig } from '../../../src/config/cluster-config.js';
 import { createNodeDirectories } from '../../../src/local/data-directory.js';
-import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
 import { LocalNodes } from '../../../src/local/local-nodes.js';
 import { nodeCommand } from '../../../src/local/node-command.js';
+import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
 import type { TarantoolBinary } from '../../../src/local/tarantool-binary.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { Hosts } from '../../support/hosts/hosts.js';
-import { findTestTarantool } from '../../support/tarantool.js';
 import { Writers } from '../../support/load/writers.js';
+import { GatewayProcess } from '../../support/processes/gateway-process.js';
+import { findTestTarantool } from '../../support/tarantool.js';
 
 /*
  * deploy/config.yaml as it is, with passwords from the environment: three nodes and two gateways on five hosts, between which

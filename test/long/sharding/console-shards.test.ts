@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { leaderInDrawing, untilFeed } from '../../support/browser/console-page.js';
 import { useBrowser } from '../../support/browser/browser.js';
+import { leaderInDrawing, untilFeed } from '../../support/browser/console-page.js';
 import { useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 
 const fields = [

@@ -144,7 +144,7 @@ test.each([
   const onA = (chunk: string) => cluster().evaluate('shard-a', chunk);
   // Holds the search at its 100th row. A page of one row needs fewer, so there it holds the count.
   await onA(`
-    local filter, rows = require('records.filter'), 0
+    local filter, rows = require('records.read.filter'), 0
     local examine = filter.examine
     rawset(_G, 'gate', require('fiber').channel())
     filter.examine = function(...)
@@ -193,14 +193,14 @@ test('gateway and nodes hash each type of key as vshard hashes the fields of a t
   };
   const hash = `
     local name, keys = ...
-    local field_type, found = require('records.types')[name], {{}, {}}
+    local field_type, found = require('records.values.types')[name], {{}, {}}
     local parse = (field_type.verbatim or field_type).parse
     local space = {bucket_rule = {fields = {{number = 1}, {number = 2}}, count = 1e6}}
     for i, key in ipairs(keys) do
         local row = {parse(key[1]), parse(key[2])}
         local tuple = box.tuple.new(row)
         found[1][i] = require('digest').crc32(tostring(tuple[1]) .. tostring(tuple[2])) % 1e6 + 1
-        found[2][i] = require('sharding.buckets').of_row(space, row)
+        found[2][i] = require('records.catalog.buckets').of_row(space, row)
     end
     return found`;
   for (const [type, next] of Object.entries(draw)) {

@@ -56,7 +56,7 @@ async function ask(query: string): Promise<unknown> {
 
 const waitForSchema = (node: string) =>
   waitFor(`${node} has its schema`, () =>
-    cluster.nodes.evaluate(node, "return require('records.schema').is_ensured()"),
+    cluster.nodes.evaluate(node, "return require('records.schema.schema').is_ensured()"),
   );
 const eventually = (read: () => Promise<unknown>) => expect.poll(read, { timeout: 20_000 });
 const stored = (node: string, space = 'orders') =>

@@ -28,7 +28,7 @@ const create = `
   space:create_index('name', {unique = false, parts = {{3, 'string', collation = 'unicode_ci'}}})`;
 const fill = `
   local kind, count = ...
-  local has = require('sharding.buckets').readable().has
+  local has = require('records.catalog.buckets').readable().has
   for id = 1, kind.count do
     local name = ({'é', 'E'})[id % 2 + 1] .. 100000 + id
     local bucket = require('digest').crc32(name) % count + 1

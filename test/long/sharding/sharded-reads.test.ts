@@ -65,7 +65,7 @@ test.each([
 ])('leaders answer if the followers of %s have missed a move', async (shard, bucket) => {
   const onFollowers = async (chunk: string) => {
     for (const node of await followersOf(shard))
-      await cluster().nodes.evaluate(node, `local buckets = require('sharding.buckets') ${chunk}`);
+      await cluster().nodes.evaluate(node, `local buckets = require('records.catalog.buckets') ${chunk}`);
   };
   await waitForFollowers();
   // They keep the state in the middle of the move.

@@ -33,7 +33,7 @@ export const withBlocks =
 export async function fill(cluster: TestCluster): Promise<void> {
   const leader = await cluster.waitForLeader();
   await waitFor('the schema is created', () =>
-    cluster.evaluate(leader, "return require('records.schema').is_ensured()"),
+    cluster.evaluate(leader, "return require('records.schema.schema').is_ensured()"),
   );
   const insert = `box.atomic(function(last)
     for id = last - 999, last do box.space.employees:replace({id, 'Employee ' .. id, 'First', id}) end

@@ -1,7 +1,7 @@
 import { type ConfigMap, mergeScopes } from '../../../src/config/scopes.js';
 import { nodeNames } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { Shop } from '../../cluster/existing/shop.js';
+import { Shop } from '../spaces/shop.js';
 
 const shards = ['shard-a', 'shard-b'];
 export const names = [...shards.flatMap((shard) => nodeNames(shard, 3)), 'router'];

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { createClient } from 'graphql-ws';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { decodeList, encodeList } from '../../../src/records/cursor.js';
+import { decodeList, encodeList } from '../../../src/records/query/cursor.js';
 import { waitForList } from '../../support/changes.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { GraphQLFailure } from '../../support/gateway.js';

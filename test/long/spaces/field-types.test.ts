@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { typeNames } from '../../../src/records/values/field-types.js';
 import { operatorsOf } from '../../../src/records/query/filter.js';
+import { typeNames } from '../../../src/records/values/field-types.js';
 import { follow } from '../../support/changes.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
-import { waitForLinks } from '../../support/replication.js';
 import { Writers } from '../../support/load/writers.js';
+import { waitForLinks } from '../../support/replication.js';
 
 /* Indexes and a collation are added to a space with many rows, while clients write. With MVCC, each commit would abort them. */
 
@@ -70,7 +70,7 @@ test('indexes are built while clients write, and no write fails', async () => {
 /** Begins a change of the employees that never ends. */
 const beginChange = `
   local function change() require('fiber').sleep(1000) end
-  require('fiber').new(require('records.write_pause').alter, 'employees', change)
+  require('fiber').new(require('records.storage.write_pause').alter, 'employees', change)
 `;
 const add = (): Promise<unknown> =>
   gateway.ask(
@@ -95,7 +95,7 @@ const beginChangeUntilWrite = `
       while employees:len() == count do fiber.sleep(0.01) end
   end
   fiber.new(function()
-      local done, err = pcall(require('records.write_pause').alter, 'employees', change)
+      local done, err = pcall(require('records.storage.write_pause').alter, 'employees', change)
       rawset(_G, 'result', done or tostring(err))
   end)
 `;
@@ -107,6 +107,6 @@ test('writes go on before their deadline, however long a change takes, and it is
   const result = await waitFor('the change has ended', () => cluster().evaluate(leader, 'return result'));
   const tooLong = /^its index or format takes longer than writes can wait \(3 s\)/;
   expect(result).toEqual(cluster().tarantool.engine === 'tarantool3' ? expect.stringMatching(tooLong) : true);
-  const change = `require('records.write_pause').alter('employees', function() end) return true`;
+  const change = `require('records.storage.write_pause').alter('employees', function() end) return true`;
   expect(await cluster().evaluate(leader, change)).toBe(true);
 });

@@ -1,11 +1,11 @@
 import { expect } from 'vitest';
-import { conditionOf, ordersOf } from '../../../src/records/order.js';
 import {
   changeableFieldsOf,
   inputFieldsOf,
   type Space,
   type SpaceField,
-} from '../../../src/records/space.js';
+} from '../../../src/records/model/space.js';
+import { conditionOf, ordersOf } from '../../../src/records/query/order.js';
 import type { TestGateway } from '../../support/gateway.js';
 import { valuesOf } from './space-kinds.js';
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { findSpace } from '../../../src/records/space.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { findSpace } from '../../../src/records/model/space.js';
 import { startShardNodes } from '../../../tools/testkit/sharded-nodes.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { bucketCount, ShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import { expectReadAndWritten } from './space-kinds-client.js';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseDeclaration } from '../../../src/records/declaration.js';
-import { findSpace } from '../../../src/records/space.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { findSpace } from '../../../src/records/model/space.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { findTestTarantool } from '../../support/tarantool.js';

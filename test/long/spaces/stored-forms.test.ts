@@ -60,7 +60,9 @@ let role: TestGateway;
 let plain: TestGateway;
 
 beforeAll(async () => {
-  await waitFor('the leader has made its spaces', () => run(`return require('records.schema').is_ensured()`));
+  await waitFor('the leader has made its spaces', () =>
+    run(`return require('records.schema.schema').is_ensured()`),
+  );
   await run(await readFile(new URL('stored-forms.lua', import.meta.url), 'utf8'));
   const path = join(cluster().directory, 'plain.yaml');
   await writeFile(

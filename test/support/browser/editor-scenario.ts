@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import type { TestCluster } from '../cluster.js';
 import { savePicture } from './browser.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
 
 /** What the tests do in an editor of operations, whichever it is. */
 export interface Editor {

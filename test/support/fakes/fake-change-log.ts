@@ -10,7 +10,7 @@ type Entry = readonly [
   row?: Values,
 ];
 
-/** What changes/read.lua promises for one space. A wait ends only with a change. */
+/** What read/changes.lua promises for one space. A wait ends only with a change. */
 export class FakeChangeLog {
   entries: Entry[] = [['', 1, 1.8e15, 'reset']];
   #waiting: (() => void)[] = [];

@@ -1,7 +1,7 @@
-import { collatedSearch, compareCollated, exactSearch } from '../../../src/records/collation.js';
-import type { Conditions, RowFilter } from '../../../src/records/filter.js';
-import { formatId, type Id } from '../../../src/records/ids.js';
-import { uniqueKeysOf, type Space, type SpaceField } from '../../../src/records/space.js';
+import { formatId, type Id } from '../../../src/records/model/ids.js';
+import { uniqueKeysOf, type Space, type SpaceField } from '../../../src/records/model/space.js';
+import type { Conditions, RowFilter } from '../../../src/records/query/filter.js';
+import { collatedSearch, compareCollated, exactSearch } from '../../../src/records/values/collation.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeChangeLog } from './fake-change-log.js';
 

@@ -1,5 +1,4 @@
 import type { Clock } from '../../../src/clock.js';
-import type { Shards } from '../../../src/shards/shards.js';
 import { UnknownNodeError } from '../../../src/replicaset/errors.js';
 import type {
   CancelSignal,
@@ -11,10 +10,11 @@ import type {
   WriteOptions,
 } from '../../../src/replicaset/replica-set.js';
 import type { LeadershipEvent, NodeView, ReplicaSetView } from '../../../src/replicaset/view.js';
+import type { Shards } from '../../../src/shards/shards.js';
 import type { NodeStatus } from '../../../src/tarantool/node-status.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import { FakeRecords, type Row } from './fake-records.js';
 import { spaces } from '../spaces.js';
+import { FakeRecords, type Row } from './fake-records.js';
 
 export interface RecordedCall {
   readonly kind: 'read' | 'write';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { Launched } from '../processes/launched.js';
 import { readDeployed } from './deploy.js';
 import { DnsServer } from './dns-server.js';
-import { Launched } from '../processes/launched.js';
 
 /** Debian installs it where only root looks for programs. */
 const environment = { PATH: `${process.env['PATH']}:/usr/sbin` };

@@ -3,8 +3,8 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { parseEnvironmentFile } from '../../../src/cli/environment-file.js';
 import { packageRoot } from '../../../src/package-root.js';
-import { deployed, readUnit } from './deploy.js';
 import { Launched } from '../processes/launched.js';
+import { deployed, readUnit } from './deploy.js';
 
 /**
  * Runs the units of deploy/systemd without systemd, below a directory that stands for `/`: their commands, variables and

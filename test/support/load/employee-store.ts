@@ -1,11 +1,17 @@
 import { systemClock } from '../../../src/clock.js';
-import type { ReadCall } from '../../../src/records/batcher.js';
-import { RecordReader } from '../../../src/records/reader.js';
-import type { Row } from '../../../src/records/row.js';
-import type { Space } from '../../../src/records/space.js';
-import { RecordWriter, type WriteCall } from '../../../src/records/writer.js';
+import type { Row } from '../../../src/records/model/row.js';
+import type { Space } from '../../../src/records/model/space.js';
+import type { ReadCall } from '../../../src/records/protocol/reads.js';
+import { rowById } from '../../../src/records/query/read.js';
+import type { Step } from '../../../src/records/query/write.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
 import type { TestCluster } from '../cluster.js';
+import { storesOn } from '../store.js';
+
+export interface WriteCall {
+  readonly idempotencyKey: string;
+  readonly deadlineAt: number;
+}
 
 /** An employee after a write, with the bookmark of the write. */
 export interface WrittenEmployee {

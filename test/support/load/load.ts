@@ -1,15 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { systemClock } from '../../../src/clock.js';
-import { MutationOutcomeUnknownError } from '../../../src/records/errors.js';
-import type { WriteCall } from '../../../src/records/writer.js';
+import { MutationOutcomeUnknownError } from '../../../src/records/model/errors.js';
 import { ClusterUnavailableError } from '../../../src/replicaset/errors.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
-import type { TestCluster } from '../cluster.js';
-import { EmployeeStore } from './employee-store.js';
-import { Ledger, type State, type Told } from './ledger.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import type { TestCluster } from '../cluster.js';
 import { openTestReplicaSet } from '../replica-set.js';
+import { EmployeeStore, type WriteCall } from './employee-store.js';
+import { Ledger, type State, type Told } from './ledger.js';
 
 /** Longer than an election, shorter than an outage: some writes succeed late, others time out. */
 const deadlineMs = 2_000;

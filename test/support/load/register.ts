@@ -1,15 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { systemClock } from '../../../src/clock.js';
-import { decodeBookmark } from '../../../src/records/bookmark.js';
-import { MutationOutcomeUnknownError } from '../../../src/records/errors.js';
-import type { ReadMode } from '../../../src/records/read-mode.js';
+import { MutationOutcomeUnknownError } from '../../../src/records/model/errors.js';
+import { decodeBookmark } from '../../../src/records/query/bookmark.js';
+import type { ReadMode } from '../../../src/records/query/read-mode.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
-import type { TestCluster } from '../cluster.js';
-import { EmployeeStore, type WrittenEmployee } from './employee-store.js';
-import { leaderMode, nodeMode, replicaMode } from '../read-modes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import type { TestCluster } from '../cluster.js';
+import { leaderMode, nodeMode, replicaMode } from '../read-modes.js';
 import { openTestReplicaSet } from '../replica-set.js';
+import { EmployeeStore, type WrittenEmployee } from './employee-store.js';
 
 /** Longer than any fault in a test, so that no request times out. */
 const deadlineMs = 30_000;

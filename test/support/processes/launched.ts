@@ -3,11 +3,11 @@ import { chmod, mkdtemp, readdir, readlink, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../../../src/package-root.js';
+import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { findLogErrors } from '../../../tools/testkit/log-errors.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
-import { findFreePorts } from '../../../tools/testkit/free-ports.js';
-import { findTestTarantool } from '../tarantool.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { findTestTarantool } from '../tarantool.js';
 
 /** A command of ours as a real process, with all that it has printed. */
 export class Launched {

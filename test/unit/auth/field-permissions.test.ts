@@ -1,8 +1,8 @@
 import { buildSchema, isEnumType, isInputObjectType, isObjectType } from 'graphql';
 import { expect, test } from 'vitest';
 import { clusterPermissionsOf } from '../../../src/auth/field-permissions.js';
-import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { fieldPermissionsOf } from '../../../src/graphql/authorization/permission-table.js';
+import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { declare } from '../../support/spaces.js';
 
 const small = buildSchema('type Query { one: Int two: Int } enum Color { RED } input Mix { color: Color }');

@@ -1,9 +1,9 @@
 import { afterEach, assert, beforeEach, expect, test, vi } from 'vitest';
 import { allowAll } from '../../../src/auth/identity.js';
 import { systemClock } from '../../../src/clock.js';
+import { executePrepared } from '../../../src/graphql/execute-prepared.js';
 import { defaultLimits } from '../../../src/graphql/limits/limits.js';
 import { Pipeline } from '../../../src/graphql/pipeline.js';
-import { executePrepared } from '../../../src/graphql/execute-prepared.js';
 import { createLog } from '../../../src/observability/log.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import { unsharded } from '../../support/fakes/fake-replica-set.js';

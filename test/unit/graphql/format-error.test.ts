@@ -3,6 +3,7 @@ import { GraphQLError } from 'graphql';
 import { AuthorizationError } from 'type-graphql';
 import { describe, expect, test } from 'vitest';
 import { BadInputError } from '../../../src/errors.js';
+import { formatError, internalCauseOf } from '../../../src/graphql/errors/format-error.js';
 import {
   IdempotencyKeyReusedError,
   IdsExhaustedError,
@@ -11,7 +12,6 @@ import {
   ScanTooLongError,
   ScanUnfinishedError,
 } from '../../../src/records/model/errors.js';
-import { formatError, internalCauseOf } from '../../../src/graphql/errors/format-error.js';
 import {
   ClusterUnavailableError,
   NodeOutdatedError,

@@ -1,12 +1,12 @@
 import { getOperationAST, parse } from 'graphql';
 import { describe, expect, test } from 'vitest';
 import { clusterPermissionsOf } from '../../../src/auth/field-permissions.js';
-import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import {
   createMaxRequiredPermissions,
   createOperationAuthorizer,
-} from '../../../src/graphql/operation-authorization.js';
-import { validateFieldPermissions } from '../../../src/graphql/permission-table.js';
+} from '../../../src/graphql/authorization/operation-authorization.js';
+import { fieldPermissionsOf } from '../../../src/graphql/authorization/permission-table.js';
+import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { identityWith } from '../../support/fakes/identities.js';
 import { declare, spaces } from '../../support/spaces.js';
 

@@ -224,6 +224,15 @@ test('an operation shares the enum of a field, if it has the same values', async
   );
 });
 
+test('a space that a mutation lists twice gets each write once', async () => {
+  save({
+    'a.ts': `import { mutation, t } from 'employee-gateway';
+      export const a = mutation({ returns: t.int, writes: ['employees', 'employees'] }, () => {}, () => 1);`,
+  });
+  const [operation] = await loadOperations(project(), { imported, warn: () => {} });
+  expect(operation?.writes.map(({ name }) => name)).toEqual(['employees']);
+});
+
 test('only writeSpaceTypes writes into the project', async () => {
   await load({ 'a.ts': queryOf('a') });
   expect(readdirSync(join(folder, 'operations'))).toEqual(['a.ts']);

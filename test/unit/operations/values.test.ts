@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { printSpaceTypes } from '../../../src/operations/space-types.js';
 import { checkNewRow, checkValues, idOf } from '../../../src/operations/inputs.js';
+import { printSpaceTypes } from '../../../src/operations/space-types.js';
 import { fromPlainRow, toPlainRow } from '../../../src/operations/values.js';
 import { rowClassOf } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';

@@ -1,6 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
-import { Batcher, type Operation, type ReadCall, type PendingRead } from '../../../src/records/batcher.js';
-import type { ReadMode } from '../../../src/records/read-mode.js';
+import type { ReadCall } from '../../../src/records/protocol/reads.js';
+import type { ReadMode } from '../../../src/records/query/read-mode.js';
+import { Batcher, type PendingRead } from '../../../src/records/store/batcher.js';
+import type { Operation } from '../../../src/records/store/operation.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { leaderMode, nodeMode, replicaMode } from '../../support/read-modes.js';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { decodeCursor, encodeCursor, fingerprintOf } from '../../../src/records/query/cursor.js';
 import { parsePageRequest, type PageArgs } from '../../../src/records/api/page.js';
-import type { Key } from '../../../src/records/query/order.js';
 import { findSpace, type SpaceField } from '../../../src/records/model/space.js';
+import { decodeCursor, encodeCursor, fingerprintOf } from '../../../src/records/query/cursor.js';
+import type { Key } from '../../../src/records/query/order.js';
 import { spaces } from '../../support/spaces.js';
 import { fieldWith, orderBy, spaceWith } from './declared.js';
 

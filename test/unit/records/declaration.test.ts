@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
-import { fieldTypeOf } from '../../../src/records/values/field-types.js';
 import { relationNameOf } from '../../../src/records/model/space.js';
+import { fieldTypeOf } from '../../../src/records/values/field-types.js';
 import { declare } from '../../support/spaces.js';
 import { fieldWith } from './declared.js';
 

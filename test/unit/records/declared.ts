@@ -1,5 +1,5 @@
-import { ordersBy, type Order } from '../../../src/records/query/order.js';
 import type { Space, SpaceField } from '../../../src/records/model/space.js';
+import { ordersBy, type Order } from '../../../src/records/query/order.js';
 import { declare } from '../../support/spaces.js';
 
 /** A declared space with these fields behind its id. */

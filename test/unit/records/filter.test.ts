@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { fieldTypes } from '../../../src/records/values/field-types.js';
 import { matchesNothing, withEqual } from '../../../src/records/query/filter.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
+import { fieldTypes } from '../../../src/records/values/field-types.js';
 import { spaceWith } from './declared.js';
 
 const things = spaceWith(

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeCursor, encodeCursor } from '../../../src/records/query/cursor.js';
 import { formatId, keyOfId, parseId } from '../../../src/records/model/ids.js';
-import { keyOf, keyOrderOf } from '../../../src/records/query/order.js';
 import { idOf, rowClassOf } from '../../../src/records/model/row.js';
 import { findSpace, type Space } from '../../../src/records/model/space.js';
+import { decodeCursor, encodeCursor } from '../../../src/records/query/cursor.js';
+import { keyOf, keyOrderOf } from '../../../src/records/query/order.js';
 import { declare } from '../../support/spaces.js';
 
 function keyedBy(types: string): Space {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { checkFilter } from '../../../src/operations/inputs.js';
+import { parsePageRequest } from '../../../src/records/api/page.js';
+import { Row } from '../../../src/records/model/row.js';
+import { findSpace } from '../../../src/records/model/space.js';
 import { encodeCursor } from '../../../src/records/query/cursor.js';
 import { matcherOf, needsBudget } from '../../../src/records/query/filter.js';
 import type { OrderBy } from '../../../src/records/query/order.js';
-import { parsePageRequest } from '../../../src/records/api/page.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
-import { Row } from '../../../src/records/model/row.js';
-import { findSpace } from '../../../src/records/model/space.js';
 import { spaces as library } from '../../support/library.js';
 import { declare } from '../../support/spaces.js';
 import { spaceWith } from './declared.js';

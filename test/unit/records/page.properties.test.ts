@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/page.js';
-import { RecordReader } from '../../../src/records/reader.js';
+import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/api/page.js';
 import { compareValues, FakeRecords, type Row } from '../../support/fakes/fake-records.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';

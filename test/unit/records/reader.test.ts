@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ScanTooLongError, ScanUnfinishedError } from '../../../src/records/model/errors.js';
-import type { RowFilter } from '../../../src/records/query/filter.js';
 import type { Scan } from '../../../src/records/protocol/reads.js';
+import type { RowFilter } from '../../../src/records/query/filter.js';
 import { firstRows, rowById, type Read } from '../../../src/records/query/read.js';
 import type { Store } from '../../../src/records/store/store.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { StoredValue } from '../../../src/records/values/stored-value.js';
 import { parseSerialId } from '../../../src/records/model/ids.js';
 import { parseValue } from '../../../src/records/model/values.js';
+import type { StoredValue } from '../../../src/records/values/stored-value.js';
 import { fieldWith } from './declared.js';
 
 const badInput = (field: string, reason: string) =>

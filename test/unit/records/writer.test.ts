@@ -1,5 +1,4 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { decodeBookmark } from '../../../src/records/query/bookmark.js';
 import {
   IdempotencyKeyReusedError,
   IdsExhaustedError,
@@ -7,6 +6,7 @@ import {
 } from '../../../src/records/model/errors.js';
 import { findSpace, type Space } from '../../../src/records/model/space.js';
 import type { Attempt } from '../../../src/records/protocol/writes.js';
+import { decodeBookmark } from '../../../src/records/query/bookmark.js';
 import type { FieldValues, Origin, Step, Write, Written } from '../../../src/records/query/write.js';
 import { createWriter } from '../../../src/records/store/writer.js';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../src/replicaset/errors.js';

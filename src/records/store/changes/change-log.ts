@@ -7,7 +7,7 @@ import { bytesOf, endOf, entriesAfter, join } from './segment.js';
 /** About 3,000 changes of small rows. */
 const maxRecentBytes = 2 * 2 ** 20;
 const maxOlderBytes = 16 * 2 ** 20;
-/** Limits of one reply: changes/read.lua. */
+/** Limits of one reply: read/changes.lua. */
 const blockSize = 500;
 const maxReplyBytes = 2 ** 20;
 /** A node that stops can wait this long for the call. */

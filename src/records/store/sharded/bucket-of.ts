@@ -6,7 +6,7 @@ import type { RowFilter } from '../../query/filter.js';
 import { idOfStep, newRowOf, type Step } from '../../query/write.js';
 import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
 
-/** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in sharding/buckets.lua. */
+/** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in catalog/buckets.lua. */
 export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
   // A filter can have a negative id, which no bucket has.
   if (isShardedById(key)) return (Math.abs(Number(values[0])) % bucketCount) + 1;

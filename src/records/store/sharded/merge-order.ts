@@ -17,7 +17,7 @@ function comparisonOf({ type, collation }: SpaceField): Compare | null {
   return fieldTypes[type].operators.includes('range') ? fieldTypes[type].compare : null;
 }
 
-/** The order of a scan, as in records/plans.lua and records/sorting.lua. */
+/** The order of a scan, as in read/plans.lua and read/sorting.lua. */
 export class MergeOrder {
   readonly #parts: readonly { field: SpaceField; sign: number; compare: Compare | null }[];
 

@@ -23,7 +23,7 @@ interface Source {
   readonly openUnrestricted: (operation: Operation) => Readable;
 }
 
-/** Sends each write to the bucket that stores its outcome, by the rules of sharding/placement.lua. */
+/** Sends each write to the bucket that stores its outcome, by the rules of write/placement.lua. */
 export class ShardedWrites {
   readonly #buckets: BucketRouter;
   readonly #source: Source;

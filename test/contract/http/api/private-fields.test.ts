@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import type { Authenticator } from '../../../../src/auth/identity.js';
 import { permissionsWith } from '../../../../src/auth/field-permissions.js';
+import type { Authenticator } from '../../../../src/auth/identity.js';
 import { identityWith } from '../../../support/fakes/identities.js';
 import { recordsWith, spaces } from '../departments.js';
 import { type GatewayUnderTest, startGateway } from '../gateway-under-test.js';

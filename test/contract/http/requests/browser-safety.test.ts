@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import type { Authenticator } from '../../../../src/auth/identity.js';
 import { UnauthenticatedError } from '../../../../src/auth/errors.js';
+import type { Authenticator } from '../../../../src/auth/identity.js';
 import { withPermissions } from '../../../support/fakes/identities.js';
 import { type GatewayUnderTest, startGateway } from '../gateway-under-test.js';
 

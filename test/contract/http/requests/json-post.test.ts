@@ -4,13 +4,13 @@ import { beforeAll, expect, test } from 'vitest';
 import { allowAll } from '../../../../src/auth/identity.js';
 import { createApolloServer } from '../../../../src/graphql/apollo.js';
 import { defaultLimits } from '../../../../src/graphql/limits/limits.js';
-import { Pipeline } from '../../../../src/graphql/pipeline.js';
 import { eventStream, negotiateMediaType } from '../../../../src/graphql/media-type.js';
+import { Pipeline } from '../../../../src/graphql/pipeline.js';
 import { handleByApollo } from '../../../../src/http/apollo-post.js';
 import { handleJsonPost } from '../../../../src/http/json-post.js';
 import { parseOperation } from '../../../../src/http/operation-request.js';
-import { FakeReplicaSet, unsharded } from '../../../support/fakes/fake-replica-set.js';
 import { hostileOperations, type HostileOperation } from '../../../support/attacks/hostile-operations.js';
+import { FakeReplicaSet, unsharded } from '../../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../../support/fakes/manual-clock.js';
 import { spaces } from '../../../support/spaces.js';
 

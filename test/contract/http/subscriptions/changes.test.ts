@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { permissionsWith } from '../../../../src/auth/field-permissions.js';
-import { RowChange } from '../../../../src/records/changes/row-change.js';
+import { RowChange } from '../../../../src/records/store/changes/row-change.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { identityWith } from '../../../support/fakes/identities.js';
 import { ManualClock } from '../../../support/fakes/manual-clock.js';

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { readClusterConfig } from '../../../../src/config/cluster-config.js';
 import { accessModeOf } from '../../../../src/config/access-mode.js';
+import { readClusterConfig } from '../../../../src/config/cluster-config.js';
+import { parseSettings } from '../../../../src/config/settings.js';
 import { healthPaths } from '../../../../src/http/health.js';
 import { packageRoot } from '../../../../src/package-root.js';
-import { parseSettings } from '../../../../src/config/settings.js';
 import {
   deployed,
   readDeployed,

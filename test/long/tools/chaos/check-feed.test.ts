@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { encodeList } from '../../../../src/records/cursor.js';
-import { type LiveList, checkFeed } from '../../../../tools/chaos/check-feed.js';
+import { encodeList } from '../../../../src/records/query/cursor.js';
+import { type LiveList, checkFeed } from '../../../../tools/chaos/checks/check-feed.js';
 import type { Action } from '../../../../tools/chaos/clients/client-context.js';
 import type { Change } from '../../../../tools/testkit/check-changes.js';
 import type { Operation, Outcome } from '../../../../tools/testkit/history.js';

@@ -3,7 +3,7 @@ import {
   type DepartmentOperation,
   type DepartmentStep,
   checkReferences,
-} from '../../../../tools/chaos/check-references.js';
+} from '../../../../tools/chaos/checks/check-references.js';
 import type { Outcome } from '../../../../tools/testkit/history.js';
 
 const ok = (value: number | null = null): Outcome => ({ kind: 'ok', value });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { type Batch, type BatchRead, checkBatches } from '../../../../tools/chaos/check-batches.js';
-import { type Increment, checkCounters } from '../../../../tools/chaos/check-counters.js';
-import { type ReceivedEvent, checkSubscribers } from '../../../../tools/chaos/check-subscribers.js';
-import { checkView } from '../../../../tools/chaos/check-view.js';
 import type { NodeStatus } from '../../../../src/tarantool/node-status.js';
+import { type Batch, type BatchRead, checkBatches } from '../../../../tools/chaos/checks/check-batches.js';
+import { type Increment, checkCounters } from '../../../../tools/chaos/checks/check-counters.js';
+import { type ReceivedEvent, checkSubscribers } from '../../../../tools/chaos/checks/check-subscribers.js';
+import { checkView } from '../../../../tools/chaos/checks/check-view.js';
 
 const step = (value: number): Increment => ({ counter: 'c', outcome: { kind: 'ok', value } });
 const otherStep = (kind: 'refused' | 'failed' | 'unknown'): Increment => ({

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { describeViolation } from '../../../../tools/chaos/checks/explain-violation.js';
 import {
   type RegisterAction,
   type RegisterOperation,
   checkRegister,
-} from '../../../../tools/chaos/linearizability.js';
-import { describeViolation } from '../../../../tools/chaos/explain-violation.js';
+} from '../../../../tools/chaos/checks/linearizability.js';
 import type { Outcome } from '../../../../tools/testkit/history.js';
 
 /**

@@ -1,8 +1,4 @@
-import type { Outcome } from '../../../../tools/testkit/history.js';
-import { EmployeesApi, type StoredReferences } from '../../../../tools/testkit/employees-api.js';
-import { GraphQLClient } from '../../../../tools/testkit/graphql-client.js';
-import { History } from '../../../../tools/testkit/history.js';
-import type { ReceivedEvent } from '../../../../tools/chaos/check-subscribers.js';
+import type { ReceivedEvent } from '../../../../tools/chaos/checks/check-subscribers.js';
 import { Batches } from '../../../../tools/chaos/clients/batches.js';
 import type { Action } from '../../../../tools/chaos/clients/client-context.js';
 import { Registers } from '../../../../tools/chaos/clients/registers.js';
@@ -11,6 +7,10 @@ import { Writers } from '../../../../tools/chaos/clients/writers.js';
 import type { InjectedFault } from '../../../../tools/chaos/injector.js';
 import type { Run } from '../../../../tools/chaos/run.js';
 import type { PlannedFault } from '../../../../tools/chaos/schedule.js';
+import { EmployeesApi, type StoredReferences } from '../../../../tools/testkit/employees-api.js';
+import { GraphQLClient } from '../../../../tools/testkit/graphql-client.js';
+import type { Outcome } from '../../../../tools/testkit/history.js';
+import { History } from '../../../../tools/testkit/history.js';
 
 export function injected(
   injectedAt: number,

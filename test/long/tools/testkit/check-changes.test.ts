@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { encodeList } from '../../../../src/records/cursor.js';
+import { encodeList } from '../../../../src/records/query/cursor.js';
 import { type Change, type ChangeHistory, checkChanges } from '../../../../tools/testkit/check-changes.js';
 
 const cursorOf = (number: number) => encodeList(['notes', [number, 0]]);

@@ -1,4 +1,4 @@
--- A stand-in for vshard, for tests on machines without it: what Tarantool and sharding/vshard.lua use of a storage.
+-- A stand-in for vshard, for tests on machines without it: what Tarantool and catalog/vshard.lua use of a storage.
 local fiber = require('fiber')
 local log = require('log')
 local buckets = require('vshard.buckets')

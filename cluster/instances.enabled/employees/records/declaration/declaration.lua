@@ -1,5 +1,5 @@
 -- Reads the spaces that config.yaml declares under roles_cfg['roles.records'].spaces. The gateway reads the same declaration
--- (src/records/declaration.ts) and reports the same problems.
+-- (src/records/declaration/declaration.ts) and reports the same problems.
 local declared_space = require('records.declaration.declared_space')
 local entries = require('records.declaration.entries')
 local first_rows = require('records.declaration.first_rows')

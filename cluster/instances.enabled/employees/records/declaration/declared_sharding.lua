@@ -1,4 +1,4 @@
--- The `sharding_key` of a space in a declaration, as in src/records/declared-sharding.ts.
+-- The `sharding_key` of a space in a declaration, as in src/records/declaration/declared-sharding.ts.
 local validation = require('records.values.validation')
 
 local declared_sharding = {}

@@ -1,4 +1,4 @@
--- The `values` of a field in a declaration, as in src/records/declared-values.ts.
+-- The `values` of a field in a declaration, as in src/records/declaration/declared-values.ts.
 local names = require('records.declaration.names')
 
 local declared_values = {}

@@ -1,4 +1,4 @@
--- Checks the initial `rows` of each space for duplicates, as src/records/first-rows.ts does. A row is a list of stored values,
+-- Checks the initial `rows` of each space for duplicates, as src/records/declaration/first-rows.ts does. A row is a list of stored values,
 -- or false if it is invalid. References are checked later, in the database: they can point to rows that clients have added.
 local collation = require('records.values.collation')
 local values = require('records.values.values')

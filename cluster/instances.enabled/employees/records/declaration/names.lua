@@ -1,4 +1,4 @@
--- The names that declared spaces have in GraphQL, as in src/records/names.ts. Here they are only checked: a node refuses a declaration
+-- The names that declared spaces have in GraphQL, as in src/records/model/names.ts. Here they are only checked: a node refuses a declaration
 -- that no gateway can serve.
 local types = require('records.values.types')
 local validation = require('records.values.validation')
@@ -34,7 +34,7 @@ local function pascal(name)
     return (camel(name):gsub('^%l', string.upper))
 end
 
--- Pairs of a plural ending and its singular; the first match is used. ^ is the start of a word. src/records/names.ts has the same list.
+-- Pairs of a plural ending and its singular; the first match is used. ^ is the start of a word. src/records/model/names.ts has the same list.
 local ENDINGS = [[
     people person  children child  women woman  ^men man  smen sman  ^mice mouse  ^geese goose  ^feet foot  ^teeth tooth
     criteria criterion  phenomena phenomenon  alumni alumnus

@@ -42,7 +42,7 @@ local function find_unprepared_space()
     return nil
 end
 
--- A list of {space, text}, with the same texts as in src/records/sharded/sharding-conflict.ts. What is stored counts first.
+-- A list of {space, text}, with the same texts as in src/records/store/sharded/sharding-conflict.ts. What is stored counts first.
 local function describe_keys()
     local list = {}
     for _, name in ipairs(entries.sorted_keys(spaces.declared)) do

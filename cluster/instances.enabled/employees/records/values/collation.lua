@@ -1,5 +1,5 @@
 -- The collation unicode_ci, which ignores case and accents. Lua gets no sort keys from ICU, so everything here is built on
--- the comparison that the indexes use. The gateway has the same rules (src/records/collation.ts).
+-- the comparison that the indexes use. The gateway has the same rules (src/records/values/collation.ts).
 local bit = require('bit')
 local texts = require('records.values.texts')
 local utf8 = require('utf8')

@@ -1,4 +1,4 @@
--- The field types, by their names in Tarantool. A new one is an entry here, and one in src/records/field-types.ts for the gateway.
+-- The field types, by their names in Tarantool. A new one is an entry here, and one in src/records/values/field-types.ts for the gateway.
 --
 --   scalars             its names in GraphQL, which no space can have
 --   operators           the set of its groups of filter operators (read/conditions.lua)
@@ -57,7 +57,7 @@ local function is_integer(value)
     return type(value) == 'number' and value % 1 == 0 or is_wide_integer(value)
 end
 
--- True if YAML has not rounded this number. The same as isExactNumber() in src/records/exact-number.ts.
+-- True if YAML has not rounded this number. The same as isExactNumber() in src/records/values/exact-number.ts.
 local function is_exact(value)
     local number = type(value) ~= 'string' and tonumber(value) or math.huge
     return math.abs(number) <= MAX_SAFE and (number == math.floor(number) or tonumber(('%.15g'):format(number)) == number)
@@ -288,7 +288,7 @@ types.decimal = {
     example = '12.50',
 }
 
--- The format of src/records/date-time.ts. Years beyond 9999 have a sign and six digits there, which datetime.parse() rejects.
+-- The format of src/records/values/date-time.ts. Years beyond 9999 have a sign and six digits there, which datetime.parse() rejects.
 local TIME = '^([+-]?)0*(%d%d%d%d+)(%-%d%d%-%d%dT%d%d:%d%d:%d%d%.?%d*)([Z+-][%d:]*)$'
 
 types.datetime = {

@@ -36,7 +36,7 @@ local function is_sharded(target)
     return target.space.sharding_key ~= nil
 end
 
--- For a gateway without sharding: the bucket that src/records/sharded/sharded-writes.ts would send.
+-- For a gateway without sharding: the bucket that src/records/store/sharded/sharded-writes.ts would send.
 local function first_bucket(request, rows)
     if not any(rows, is_sharded) then
         return buckets.HOME

@@ -5,8 +5,8 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/package-root.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
-import { useBrowser } from '../../support/browser.js';
-import { Launched } from '../../support/launched.js';
+import { useBrowser } from '../../support/browser/browser.js';
+import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Follows docs/tutorial.md as it ships, with the commands and files of its code blocks. Only the ports differ. */
