@@ -1,4 +1,6 @@
+import { writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
+import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { startGateway } from '../../support/gateway.js';
@@ -54,8 +56,12 @@ describe.each(kinds)('$name', ({ traits, start }) => {
   let url: string;
 
   beforeAll(async () => {
-    const gateway = await startGateway(await start(spaces, keep), {
-      JWT_JWKS_URL: tokens.url,
+    const cluster = await start(spaces, keep);
+    // Not the URL of the issuer: a fetch can time out while this process builds the schema.
+    const keyFile = join(cluster.directory, 'key.json');
+    await writeFile(keyFile, JSON.stringify(tokens.newest.publicJwk));
+    const gateway = await startGateway(cluster, {
+      JWT_KEY_FILE: keyFile,
       JWT_ISSUER: issuer,
       JWT_AUDIENCE: audience,
       JWT_ROLE_PERMISSIONS: roles.join(';'),

@@ -30,7 +30,10 @@ function bind(wanted: unknown, actual: unknown, bound: Bound): unknown {
 }
 
 function expectErrors({ errors }: Response, wanted: Answer['errors'] = []): void {
-  expect(errors.map(({ extensions, ...error }) => ({ ...extensions, ...error }))).toMatchObject(
+  expect(
+    errors.map(({ extensions, ...error }) => ({ ...extensions, ...error })),
+    JSON.stringify(errors),
+  ).toMatchObject(
     wanted.map(({ message = '', ...error }) => ({ ...error, message: expect.stringContaining(message) })),
   );
 }
