@@ -1,6 +1,6 @@
 /**
  * Every `extensions.code` that a client can receive, on any transport, beside those of the declared spaces, such as `EMPLOYEE_EXISTS`
- * (records/errors.ts); docs/errors.md explains them. `retryable`: the same
+ * (records/model/errors.ts); docs/errors.md explains them. `retryable`: the same
  * request can succeed later, and it is safe to repeat.
  */
 export const errorCodes = {
