@@ -2,9 +2,6 @@ import { BucketSet } from '../shards/bucket-set.js';
 import type { StoredBuckets } from './buckets.js';
 import type { Session } from './session.js';
 
-/** `buckets` of a request: all that the node has, or only these ranges. */
-export type WantedBuckets = true | string;
-
 /**
  * The buckets that one call reads. Plain requests cannot hold a bucket, so `_bucket` is read before and after the rows.
  * Methods reject like the session.
@@ -18,8 +15,8 @@ export class Coverage {
     this.#read = read;
   }
 
-  /** Resolves to those of the wanted buckets that the node has. */
-  async add(wanted: WantedBuckets): Promise<BucketSet> {
+  /** Resolves to those of the wanted ranges that the node has; with true, to all of its buckets. */
+  async add(wanted: string | true): Promise<BucketSet> {
     const { readable } = await (this.#before ??= this.#read());
     const covered = wanted === true ? readable : readable.intersection(BucketSet.parse(wanted));
     this.#covered.push(covered);

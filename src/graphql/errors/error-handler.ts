@@ -80,7 +80,7 @@ function explainUnknownOutcome({ originalError: error, path, extensions }: Graph
     return null;
   return {
     path,
-    idempotencyKey: extensions[idempotencyKeyExtension] ?? error.idempotencyKey,
+    idempotencyKey: extensions[idempotencyKeyExtension] ?? error.details.idempotencyKey,
     attempts: error.cause.attempts.map((each) => ({ ...each, message: cutTuples(each.message) })),
     reason: cutTuples(messageOf(error.cause.cause)),
   };

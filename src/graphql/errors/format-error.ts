@@ -2,14 +2,7 @@ import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 import { ForbiddenError, AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
 import { BadInputError } from '../../errors.js';
 import { OperationError } from '../../operations/api.js';
-import {
-  IdempotencyKeyReusedError,
-  IdsExhaustedError,
-  MutationOutcomeUnknownError,
-  RecordError,
-  ScanTooLongError,
-  ScanUnfinishedError,
-} from '../../records/model/errors.js';
+import { StoreError } from '../../records/model/errors.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -119,27 +112,13 @@ function publicDomainError(error: unknown): PublicError | null {
     const { field, reason, errors, message } = error;
     return { code: 'BAD_USER_INPUT', message, details: { field, reason, errors } };
   }
-  if (error instanceof OperationError) return error;
+  if (error instanceof OperationError || error instanceof StoreError) return error;
   if (error instanceof UnauthenticatedError) return { code: 'UNAUTHENTICATED', message: error.message };
   if (error instanceof AuthenticationUnavailableError)
     return { code: 'AUTHENTICATION_UNAVAILABLE', message: error.message };
   if (error instanceof ForbiddenError) return { code: 'FORBIDDEN', message: error.message };
   if (error instanceof UnknownNodeError) {
     return publicDomainError(new BadInputError('read.node', `must be one of ${error.knownNodes.join(', ')}`));
-  }
-  if (error instanceof RecordError) {
-    const { code, id, field, errors, message } = error;
-    return { code, message, details: { field, id, errors } };
-  }
-  if (error instanceof IdempotencyKeyReusedError) {
-    const { idempotencyKey, message } = error;
-    return { code: 'IDEMPOTENCY_KEY_REUSED', message, details: { idempotencyKey } };
-  }
-  if (error instanceof IdsExhaustedError) return { code: 'IDS_EXHAUSTED', message: error.message };
-  if (error instanceof ScanUnfinishedError) return { code: 'DEADLINE_EXCEEDED', message: error.message };
-  if (error instanceof ScanTooLongError) {
-    const { max, message } = error;
-    return { code: 'LIMIT_EXCEEDED', message, details: { limit: 'examinedRows', max } };
   }
   if (error instanceof ClusterUnavailableError) return clusterUnavailable(error);
   if (error instanceof NodeOutdatedError) {
@@ -162,10 +141,6 @@ function publicDomainError(error: unknown): PublicError | null {
   if (error instanceof OutOfMemoryError) {
     return { code: 'OVERLOADED', message: `${error.message}; nothing was applied` };
   }
-  if (error instanceof MutationOutcomeUnknownError) {
-    const { idempotencyKey } = error;
-    return { code: 'OUTCOME_UNKNOWN', message: unknownOutcome, details: { idempotencyKey } };
-  }
   if (error instanceof TransferRefusedError) {
     const { reason, leader, message } = error;
     return { code: 'TRANSFER_REFUSED', message, details: { reason, leader } };
@@ -176,9 +151,6 @@ function publicDomainError(error: unknown): PublicError | null {
   }
   return null;
 }
-
-const unknownOutcome =
-  'The outcome of the mutation is unknown; retry the whole operation with this idempotency key';
 
 function clusterUnavailable(error: ClusterUnavailableError): PublicError {
   const { term, lastLeader, message } = error;

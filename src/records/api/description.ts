@@ -1,25 +1,18 @@
-import { nameOfValue } from '../values/enum-type.js';
 import { getNamedType, type GraphQLSchema } from 'graphql';
+import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
 import { isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 import { filterKeysOf } from '../query/filter-keys.js';
 import { operatorsOf } from '../query/filter.js';
 import { conditionOf, ordersBy } from '../query/order.js';
+import { nameOfValue } from '../values/enum-type.js';
 import type { FieldType } from '../values/field-type.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { findMember } from './feature.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
-export interface SpaceDescription {
-  /** `employee`, `employees`, `Employee`, `Employees` */
-  readonly one: string;
-  readonly many: string;
-  readonly type: string;
-  readonly types: string;
-  /** `employeeChanged`, and the field of its events that has the new row. */
-  readonly changed: string;
-  readonly changedRow: string;
+export interface SpaceDescription extends Omit<SpaceNames, 'code'> {
   /** `removeEmployees`, `RemoveEmployeesInput`; empty if there is no such mutation. */
   readonly removeMany: { readonly name: string; readonly input: string };
   /** These keys of a filter give way to fields of the same name. */
@@ -33,34 +26,26 @@ export interface SpaceDescription {
   readonly referrers: readonly ReferrerDescription[];
 }
 
-export interface FieldDescription {
+type AsDeclared = 'isKey' | 'isNullable' | 'isMultiline' | 'collation' | 'min' | 'max' | 'description';
+
+export interface FieldDescription extends Pick<SpaceField, AsDeclared> {
   readonly name: string;
   /** The name of the scalar or enum. */
   readonly type: string;
   readonly input: FieldType['input'];
   readonly example: string | null;
-  /** True if it is in the primary key, which cannot be updated. */
-  readonly isKey: boolean;
   /** Only in a sharded space: a part of the sharding `key` cannot be updated, and no input has the `bucket`. */
   readonly sharding?: 'key' | 'bucket';
   /** Those of its filter, such as `startsWith`. Empty if it has none. */
   readonly operators: readonly string[];
   /** True if a new row must have a value. */
   readonly isRequired: boolean;
-  readonly isNullable: boolean;
-  /** True if texts can have line breaks. */
-  readonly isMultiline: boolean;
-  /** If set, filters and orders ignore case and accents. */
-  readonly collation: SpaceField['collation'];
   /** The values of an enum, by their names in GraphQL. */
   readonly values: readonly string[] | null;
   /** False if the client lacks the permission of the field. */
   readonly isReadable: boolean;
   /** The value of `orderBy.field`; null if the client cannot order every list by it. */
   readonly order: string | null;
-  readonly min: number | null;
-  readonly max: number | null;
-  readonly description: string | null;
   /** Null if the field is no reference, or the client may not read its target. */
   readonly relation: RelationDescription | null;
 }
@@ -144,21 +129,16 @@ export function describeSpaces(
   return spaces
     .filter(({ names }) => isAllowed(`Query.${names.many}`))
     .map((space) => {
-      const { one, many, type, types, changed, changedRow } = space.names;
+      const { code: _, ...names } = space.names;
       return {
-        one,
-        many,
-        type,
-        types,
-        changed,
-        changedRow,
+        ...names,
         removeMany: describeRemoveMany(schema, space),
         filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
         isReadOnly: space.isReadOnly,
         fields: space.fields.map((field) => describeField(space, field)),
         label: labelOf(space),
         referrers: space.referrers
-          .filter(({ graphqlName }) => isAllowed(`${type}.${graphqlName}`))
+          .filter(({ graphqlName }) => isAllowed(`${names.type}.${graphqlName}`))
           .map(({ space: name, field, graphqlName }) => ({
             name: graphqlName,
             many: spaceOf(name)?.names.many ?? '',

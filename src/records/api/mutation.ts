@@ -81,7 +81,7 @@ export interface Mutation {
 export function defineMutation(space: Space, mutation: Mutation, names = new Names([])): Addition {
   const { name: wantedName, about, fields, items, requiresFor } = mutation;
   const { one, many, type } = space.names;
-  const name = names.allocateField('Mutation', wantedName);
+  const name = names.allocate(wantedName, { needs: (each) => [`Mutation.${each}`] });
   const [input, payload] = ['Input', 'Payload'].map((suffix) =>
     names.allocate(capitalize(wantedName) + suffix),
   );

@@ -2,26 +2,34 @@ import { GraphQLError } from 'graphql';
 import type { InputError } from '../../errors.js';
 import type { Space, SpaceField } from './space.js';
 
-/** A write conflicts with the stored rows. Nothing was applied. */
-export class RecordError extends Error {
-  override readonly name = 'RecordError';
-  /** Such as `EMPLOYEE_EXISTS`. */
-  readonly code: string;
-  readonly id: string | null;
-  /** The input that caused the error, such as `input.employees[3].id`. */
-  readonly field: string;
-  /** This conflict, and the others of the same write. */
-  readonly errors: readonly InputError[];
+type Details = Readonly<Record<string, unknown>>;
 
-  constructor(
-    message: string,
-    { code, id, field, errors }: Pick<RecordError, 'code' | 'id' | 'field' | 'errors'>,
-  ) {
+/** Clients get its code, message and details. */
+export class StoreError<Known extends Details = Details> extends Error {
+  readonly code: string;
+  readonly details: Known;
+
+  constructor(code: string, message: string, details: Known) {
     super(message);
+    this.name = new.target.name;
     this.code = code;
-    this.id = id;
-    this.field = field;
-    this.errors = errors;
+    this.details = details;
+  }
+}
+
+/** `field` is the input that caused it, such as `input.employees[3].id`. `errors` also has the others of the same write. */
+type Conflict = {
+  readonly field: string;
+  readonly id: string | null;
+  readonly errors: readonly InputError[];
+};
+
+/** A write conflicts with the stored rows, with a code such as `EMPLOYEE_EXISTS`. Nothing was applied. */
+export class RecordError extends StoreError<Conflict> {
+  constructor(message: string, { code, field, id, errors }: Conflict & { readonly code: string }) {
+    super(code, message, { field, id, errors });
+    // Resolver classes can catch it.
+    Object.assign(this, this.details);
   }
 }
 
@@ -38,22 +46,16 @@ export const recordErrorCodesOf = ({ names }: Space): readonly string[] =>
   Object.keys(recordErrorMessages).map((end) => names.code + end);
 
 /** The key was used with another operation or other arguments. Nothing was applied now. */
-export class IdempotencyKeyReusedError extends Error {
-  override readonly name = 'IdempotencyKeyReusedError';
-  readonly idempotencyKey: string;
-
+export class IdempotencyKeyReusedError extends StoreError {
   constructor(idempotencyKey: string) {
-    super('This idempotency key was used for another request');
-    this.idempotencyKey = idempotencyKey;
+    super('IDEMPOTENCY_KEY_REUSED', 'This idempotency key was used for another request', { idempotencyKey });
   }
 }
 
 /** No more ids can be generated. Nothing was applied. */
-export class IdsExhaustedError extends Error {
-  override readonly name = 'IdsExhaustedError';
-
+export class IdsExhaustedError extends StoreError {
   constructor() {
-    super('The cluster has no id left to give: choose one yourself');
+    super('IDS_EXHAUSTED', 'The cluster has no id left to give: choose one yourself', {});
   }
 }
 
@@ -70,37 +72,28 @@ export class SeveralShardsError extends GraphQLError {
 }
 
 /** A mutation was sent, but no node reported its outcome. A retry with the same key returns it. */
-export class MutationOutcomeUnknownError extends Error {
-  override readonly name = 'MutationOutcomeUnknownError';
-  readonly idempotencyKey: string;
-
-  constructor(idempotencyKey: string, options: { cause: unknown }) {
-    super('No node said whether the mutation took effect', options);
-    this.idempotencyKey = idempotencyKey;
+export class MutationOutcomeUnknownError extends StoreError<{ readonly idempotencyKey: string }> {
+  constructor(idempotencyKey: string, { cause }: { cause: unknown }) {
+    const advice = 'retry the whole operation with this idempotency key';
+    super('OUTCOME_UNKNOWN', `The outcome of the mutation is unknown; ${advice}`, { idempotencyKey });
+    this.cause = cause;
   }
 }
 
-/** The deadline passed before a scan was complete. */
-export class ScanUnfinishedError extends Error {
-  override readonly name = 'ScanUnfinishedError';
+const narrowing = 'narrow the filter with eq, in, startsWith or a range';
 
+/** The deadline passed before a scan was complete. */
+export class ScanUnfinishedError extends StoreError {
   constructor() {
-    super(
-      'The deadline passed while rows were being examined: narrow the filter with eq, in, startsWith or a range',
-    );
+    super('DEADLINE_EXCEEDED', `The deadline passed while rows were being examined: ${narrowing}`, {});
   }
 }
 
 /** A linearizable list or count needs to examine more rows than one call may. */
-export class ScanTooLongError extends Error {
-  override readonly name = 'ScanTooLongError';
-  readonly max: number;
-
+export class ScanTooLongError extends StoreError {
   constructor(max: number) {
-    super(
-      `With LINEARIZABLE at most ${max} rows are examined: narrow the filter with eq, in, startsWith or a range, or read with LEADER`,
-    );
-    this.max = max;
+    const message = `With LINEARIZABLE at most ${max} rows are examined: ${narrowing}, or read with LEADER`;
+    super('LIMIT_EXCEEDED', message, { limit: 'examinedRows', max });
   }
 }
 

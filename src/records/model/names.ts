@@ -75,10 +75,6 @@ export class Names {
     return name;
   }
 
-  allocateField(type: string, wanted: string): string {
-    return this.allocate(wanted, { needs: (name) => [`${type}.${name}`] });
-  }
-
   #isFree(known: Owner | undefined, { meaning }: Owner): boolean {
     return known === undefined || (meaning !== undefined && known.meaning === meaning);
   }

@@ -88,11 +88,11 @@ export async function getEnd(
   return { buckets: segment.buckets, position: segment.start };
 }
 
-/** Whether each text matches; undefined if the node is too old to tell. Rejects like `readLog`. */
-export async function testTexts(
-  log: Log,
-  tests: readonly TextTest[],
-): Promise<readonly boolean[] | undefined> {
+/** Whether each text matches; undefined if the node is too old to tell. */
+export type Matches = readonly boolean[] | undefined;
+
+/** Rejects like `readLog`. */
+export async function testTexts(log: Log, tests: readonly TextTest[]): Promise<Matches> {
   try {
     return parseFields(matchFields, await readLog(log, { tests }), 'records.get').matches;
   } catch (error) {

@@ -110,9 +110,15 @@ export interface Replies {
 type WithRows<Fields> = Omit<Fields, 'rows'> & { readonly rows: readonly Row[] };
 export type RowsReply = WithRows<z.output<typeof rowsFields>>;
 export type ListReply = z.output<typeof listFields> & { readonly answeredBy: string };
-export type CountReply = ListReply & { readonly count: number };
+type CountReply = ListReply & { readonly count: number };
 export type PageReply = ListReply &
   WithRows<z.output<typeof pageFields>> & { readonly position: Position | null };
+
+/** The request and the reply of each kind of read that can take several calls. */
+export interface Lists {
+  page: { readonly request: PageRequest; readonly reply: PageReply };
+  count: { readonly request: ListRequest; readonly reply: CountReply };
+}
 
 export interface ReadCall extends WriteOptions {
   readonly mode: ReadMode;
@@ -124,15 +130,8 @@ export interface Wanted<Request> {
   readonly request: Request;
 }
 
-export function pageRequestOf({
-  space,
-  filter,
-  order,
-  descending,
-  after,
-  before,
-  limit,
-}: Read<'page'>): PageRequest {
+export function pageRequestOf(read: Read<'page'>): PageRequest {
+  const { space, filter, order, descending, after, before, limit } = read;
   const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
     field: field.name,
     descending: descending !== isReversed,

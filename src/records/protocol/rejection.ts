@@ -54,9 +54,11 @@ export function errorOf(reply: Reply, write: RejectedWrite): Error {
   if (code === 'TOO_MANY_WRITES') return new BadInputError(path, `would change more than ${maxSteps} rows`);
   if (code === 'NOT_AVAILABLE') return new NotAvailableError(rejection);
   // A batch ends at its first rejected step, whose place only the first problem has.
-  const errors = [rejection, ...others].map((each) =>
+  const all = [rejection, ...others].map((each) =>
     inputErrorOf(isComputed(write.origin) ? { ...each, place } : each, write),
   );
+  // An existing space reports a unique key as declared, and as its index.
+  const errors = [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
   if (code !== 'INVALID_WRITE') return recordErrorOf(rejection, write, errors);
   return new BadInputError(path, refusalOf(rejection, write), errors);
 }

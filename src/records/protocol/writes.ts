@@ -46,16 +46,11 @@ export type WriteRequest = ReturnType<typeof requestOf> & {
 
 /** `deadline` is wall-clock time, and a fallback: the node prefers the one on its own clock, which the replica set adds. */
 export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attempt, deadline: number) {
-  const { space = null, operation, arguments: given, identity } = encodeWrite(write);
-  return {
-    space,
-    operation,
-    arguments: given,
-    identity,
+  return Object.assign(encodeWrite(write), {
     repeatable_by: repeatableBy,
     request_id: idempotencyKey,
     deadline,
-  };
+  });
 }
 
 const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
@@ -99,7 +94,7 @@ function encodeWrite(write: Write): Operation & { readonly identity: string | nu
       identity: JSON.stringify([origin.name, origin.args]),
     };
   }
-  if (origin.kind !== 'operation') return { ...encodeGiven(write), identity: null };
+  if (origin.kind !== 'operation') return Object.assign(encodeGiven(write), { identity: null });
   // A stored reply names no spaces, and a retry can have other steps. But a reply is nested like its request. So each step is
   // a batch with one place for each space, and the other places are empty. A batch without places marks a failure.
   const placed = steps.map((step) =>

@@ -1,4 +1,5 @@
 import { BadInputError } from '../../errors.js';
+import { decodeList, encodeList } from './cursor.js';
 import { isIdempotencyKey } from './idempotency-keys.js';
 
 /*
@@ -17,11 +18,8 @@ export interface Bookmark {
 
 const version = 1;
 
-export function encodeBookmark({ requestId, appliedAt, shard }: Bookmark): string {
-  const parts = [version, appliedAt, requestId];
-  if (shard !== undefined) parts.push(shard);
-  return Buffer.from(JSON.stringify(parts)).toString('base64url');
-}
+export const encodeBookmark = ({ requestId, appliedAt, shard }: Bookmark): string =>
+  encodeList(shard === undefined ? [version, appliedAt, requestId] : [version, appliedAt, requestId, shard]);
 
 /** @throws BadInputError for anything that `encodeBookmark` did not make. */
 export function decodeBookmark(text: string, field: string): Bookmark {
@@ -34,13 +32,8 @@ export function decodeBookmark(text: string, field: string): Bookmark {
 }
 
 function parseBookmark(text: string): Bookmark | null {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString());
-    const [, appliedAt, requestId, shard]: readonly unknown[] = Array.isArray(value) ? value : [];
-    const isTime = typeof appliedAt === 'number' && Number.isSafeInteger(appliedAt) && appliedAt >= 0;
-    if (!isTime || !isIdempotencyKey(requestId)) return null;
-    return typeof shard === 'string' ? { requestId, appliedAt, shard } : { requestId, appliedAt };
-  } catch {
-    return null;
-  }
+  const [, appliedAt, requestId, shard] = decodeList(text);
+  const isTime = typeof appliedAt === 'number' && Number.isSafeInteger(appliedAt) && appliedAt >= 0;
+  if (!isTime || !isIdempotencyKey(requestId)) return null;
+  return typeof shard === 'string' ? { requestId, appliedAt, shard } : { requestId, appliedAt };
 }

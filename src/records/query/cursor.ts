@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { BadInputError } from '../../errors.js';
+import { parseJson } from '../../json.js';
 import { parseKey, type Key, type Order } from './order.js';
 
 /*
@@ -46,10 +47,6 @@ export const encodeList = (list: readonly unknown[]): string =>
 
 /** Empty for anything that `encodeList` did not make. */
 export function decodeList(cursor: string): readonly unknown[] {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(cursor, 'base64url').toString());
-    return Array.isArray(value) ? value : [];
-  } catch {
-    return [];
-  }
+  const value = parseJson(Buffer.from(cursor, 'base64url').toString());
+  return Array.isArray(value) ? value : [];
 }

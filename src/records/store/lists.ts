@@ -2,28 +2,19 @@ import type { Clock } from '../../clock.js';
 import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { ScanUnfinishedError } from '../model/errors.js';
 import { Row } from '../model/row.js';
-import { requestAfter } from '../protocol/reads.js';
-import type { CountReply, ListReply, ListRequest, PageReply, PageRequest } from '../protocol/reads.js';
+import { requestAfter, type ListReply, type Lists, type PageReply } from '../protocol/reads.js';
 import type { ReadMode } from '../query/read-mode.js';
 import type { Operation } from './operation.js';
-import type { ShardReader } from './shard-reader.js';
 
 /* Puts pages and counts together from their replies. There are several if a node stops early, or if there are several shards. */
 
 /** One reply. No two parts of a list cover the same rows. */
-export interface Part<Request, Reply> {
-  readonly request: Request;
-  readonly result: Reply;
+export interface Part<Kind extends keyof Lists> {
+  readonly request: Lists[Kind]['request'];
+  readonly result: Lists[Kind]['reply'];
   /** Sends another request about the same rows, wherever they are now. */
-  readonly resume: (request: Request) => Promise<readonly Part<Request, Reply>[]>;
+  readonly resume: (request: Lists[Kind]['request']) => Promise<readonly Part<Kind>[]>;
 }
-
-/** Sends one request to one shard. */
-export type Call<Request, Reply> = (
-  shard: Pick<ShardReader<unknown>, 'page' | 'count'>,
-  request: Request,
-  mode: ReadMode,
-) => Promise<Reply>;
 
 /** Called before each further call. The replica set checks the deadline of the first. */
 export function assertCanContinue(
@@ -35,7 +26,7 @@ export function assertCanContinue(
   if (clock.now() >= operation.deadlineAt) throw new ScanUnfinishedError();
 }
 
-export async function sumCounts(parts: readonly Part<ListRequest, CountReply>[]): Promise<number> {
+export async function sumCounts(parts: readonly Part<'count'>[]): Promise<number> {
   const totals = parts.map(async ({ request, result, resume }) =>
     result.scanned_to === null
       ? result.count
@@ -44,36 +35,40 @@ export async function sumCounts(parts: readonly Part<ListRequest, CountReply>[])
   return (await Promise.all(totals)).reduce((sum, total) => sum + total, 0);
 }
 
-export type PagePart = Part<PageRequest, PageReply>;
-
 /** Rows in the order of a page. A part stands where it has stopped: it can have more rows behind `scanned_to`. */
-export type Run = readonly (Row | PagePart)[];
+export type Run = readonly (Row | Part<'page'>)[];
 
-function runOf(part: PagePart): Run {
-  const { rows, scanned_to: scannedTo } = part.result;
-  return scannedTo === null || rows.length >= part.request.limit ? rows : [...rows, part];
-}
+const hasStopped = ({ request, result }: Part<'page'>): boolean =>
+  result.scanned_to !== null && result.rows.length < request.limit;
 
-/** The first `limit` rows. It continues only the parts that have stopped before the last of them. */
+const runOf = (part: Part<'page'>): Run =>
+  hasStopped(part) ? [...part.result.rows, part] : part.result.rows;
+
+/** Unlike `flat`, it does not visit each item. */
+export const concat = <T>(lists: readonly (readonly T[])[]): T[] => new Array<T>().concat(...lists);
+
+/** The first `limit` rows, and the last reply. It continues only the parts that have stopped before the last of these rows. */
 export async function mergePages(
-  parts: readonly PagePart[],
+  [first, ...others]: readonly [Part<'page'>, ...Part<'page'>[]],
   limit: number,
   merge: (runs: readonly Run[]) => Promise<Run>,
-): Promise<readonly Row[]> {
-  let runs = parts.map(runOf);
+): Promise<{ readonly rows: readonly Row[]; readonly last: PageReply }> {
+  if (others.length === 0 && !hasStopped(first)) return { rows: first.result.rows, last: first.result };
+  let [runs, last] = [[first, ...others].map(runOf), first.result];
   while (true) {
     const filled = runs.filter((run) => run.length > 0);
-    const found: Row[] = [];
-    const further: Promise<readonly PagePart[]>[] = [];
-    for (const entry of filled.length > 1 ? await merge(filled) : filled.flat()) {
-      if (found.length === limit) break;
-      if (entry instanceof Row) found.push(entry);
-      else further.push(resumePage(entry, limit - found.length));
+    const rows: Row[] = [];
+    const further: Promise<readonly Part<'page'>[]>[] = [];
+    for (const entry of filled.length > 1 ? await merge(filled) : concat(filled)) {
+      if (rows.length === limit) break;
+      if (entry instanceof Row) rows.push(entry);
+      else further.push(resumePage(entry, limit - rows.length));
     }
-    if (further.length === 0) return found;
-    runs = [found, ...(await Promise.all(further)).flat().map(runOf)];
+    if (further.length === 0) return { rows, last };
+    const parts = concat(await Promise.all(further));
+    [runs, last] = [[rows, ...parts.map(runOf)], parts.at(-1)?.result ?? last];
   }
 }
 
-const resumePage = async ({ request, result, resume }: PagePart, limit: number) =>
+const resumePage = async ({ request, result, resume }: Part<'page'>, limit: number) =>
   resume({ ...requestAfter(request, result), limit });

@@ -2,13 +2,12 @@ import type { Clock } from '../../clock.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import { countRequestOf, pageRequestOf } from '../protocol/reads.js';
-import type { CountReply, ListReply, ListRequest, PageReply, PageRequest } from '../protocol/reads.js';
+import { countRequestOf, pageRequestOf, type Lists } from '../protocol/reads.js';
 import { everyRow, matchesNothing } from '../query/filter.js';
-import { asPage, type Read, type ReadKind, type Results, type Selection } from '../query/read.js';
-import { assertCanContinue, mergePages, sumCounts, type Call, type Part } from './lists.js';
+import { asPage, type Read, type ReadKind, type Results } from '../query/read.js';
+import { assertCanContinue, concat, mergePages, sumCounts, type Part } from './lists.js';
 import type { Operation } from './operation.js';
-import { ShardReader } from './shard-reader.js';
+import { ShardReader, type ListRead } from './shard-reader.js';
 import { ShardedReads } from './sharded/sharded-reads.js';
 
 export interface Cluster {
@@ -51,62 +50,41 @@ export class Reader {
     page: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       if (matchesNothing(read.filter)) return { rows: [], answeredBy: null, position: null };
-      const call: Call<PageRequest, PageReply> = (shard, request, mode) =>
-        shard.page({ space: read.space, request }, mode, operation);
-      return this.#sharded === null || read.space.shardingKey === null
-        ? this.#pageAtHome(read, operation, call)
-        : this.#sharded.page(read, operation, call);
+      if (this.#sharded !== null && read.space.shardingKey !== null)
+        return this.#sharded.page(read, operation);
+      const parts = await this.#askHome(read, pageRequestOf(read), operation);
+      const { rows, last } = await mergePages(parts, read.limit, async (runs) => concat(runs));
+      return { rows, answeredBy: last.answeredBy, position: parts[0].result.position };
     },
     count: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
-      if (matchesNothing(read.filter)) return 0;
-      const call: Call<ListRequest, CountReply> = (shard, request, mode) =>
-        shard.count(request, mode, operation);
-      return sumCounts(await this.#ask(read, operation, call)(countRequestOf(read)));
+      return matchesNothing(read.filter)
+        ? 0
+        : sumCounts(await this.#ask(read, countRequestOf(read), operation));
     },
   };
 
-  async #pageAtHome(
-    read: Read<'page'>,
+  /** Sends a request to the shards of a list. The parts cover each of its rows once. */
+  #ask<Kind extends keyof Lists>(
+    read: ListRead<Kind>,
+    request: Lists[Kind]['request'],
     operation: Operation,
-    call: Call<PageRequest, PageReply>,
-  ): Promise<Results['page']> {
-    let answeredBy = '';
-    const ask = this.#askHome<PageRequest, PageReply>(read, operation, async (...args) => {
-      const reply = await call(...args);
-      answeredBy = reply.answeredBy;
-      return reply;
-    });
-    const parts = await ask(pageRequestOf(read));
-    const { rows, scanned_to: scannedTo, position } = parts[0].result;
-    const all = scannedTo === null ? rows : await mergePages(parts, read.limit, async (runs) => runs.flat());
-    return { rows: all, answeredBy, position };
-  }
-
-  /** Makes the function that sends a request to the shards of a list, so that its parts cover each row once. */
-  #ask<Request extends ListRequest, Reply extends ListReply>(
-    read: Selection,
-    operation: Operation,
-    call: Call<Request, Reply>,
   ) {
     return this.#sharded === null || read.space.shardingKey === null
-      ? this.#askHome(read, operation, call)
-      : this.#sharded.ask(read, operation, call);
+      ? this.#askHome(read, request, operation)
+      : this.#sharded.askerOf(read, operation)(request);
   }
 
-  #askHome<Request, Reply extends ListReply>(
-    { mode }: Selection,
+  async #askHome<Kind extends keyof Lists>(
+    read: ListRead<Kind>,
+    request: Lists[Kind]['request'],
     operation: Operation,
-    call: Call<Request, Reply>,
-  ) {
-    const ask = async (request: Request): Promise<readonly [Part<Request, Reply>]> => {
-      const result = await call(this.#home, request, mode);
-      const resume = async (next: Request) => {
-        assertCanContinue(result, { mode, operation, clock: this.#clock });
-        return ask(next);
-      };
-      return [{ request, result, resume }];
+  ): Promise<readonly [Part<Kind>]> {
+    const result = await this.#home.list(read, request, operation);
+    const resume: Part<Kind>['resume'] = async (next) => {
+      assertCanContinue(result, { mode: read.mode, operation, clock: this.#clock });
+      return this.#askHome(read, next, operation);
     };
-    return ask;
+    return [{ request, result, resume }];
   }
 }

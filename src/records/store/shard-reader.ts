@@ -6,12 +6,16 @@ import { keyOfId, type Id } from '../model/ids.js';
 import { idOf, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import * as protocol from '../protocol/reads.js';
-import type { CountReply, ListRequest, PageReply, PageRequest, ReadCall, Wanted } from '../protocol/reads.js';
-import type { ReadMode } from '../query/read-mode.js';
-import type { Read } from '../query/read.js';
+import type { Lists, PageReply, PageRequest, ReadCall, Wanted } from '../protocol/reads.js';
+import type { Read, Selection } from '../query/read.js';
 import { Batcher, type PendingRead } from './batcher.js';
 import { countBytes, type Operation } from './operation.js';
 
+export type ListRead<Kind extends keyof Lists> = Selection & { readonly kind: Kind };
+
+type Batchers = {
+  readonly [Kind in keyof Lists]: Batcher<Wanted<Lists[Kind]['request']>, Lists[Kind]['reply']>;
+};
 type PendingPage = PendingRead<Wanted<PageRequest>, PageReply>;
 
 interface ReaderOptions<Found> {
@@ -30,21 +34,24 @@ export class ShardReader<Found> {
   readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly #options: ReaderOptions<Found>;
   readonly #rows = new Map<Space, Batcher<Id, Found>>();
-  readonly #pages: Batcher<Wanted<PageRequest>, PageReply>;
+  readonly #lists: Batchers;
   /** They have their own calls, which an older node refuses. */
-  readonly #pagesWithBudget: Batcher<Wanted<PageRequest>, PageReply>;
-  readonly #counts: Batcher<ListRequest, CountReply>;
+  readonly #listsWithBudget: Batchers;
 
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions<Found>) {
     this.#replicaSet = replicaSet;
     this.#options = options;
-    this.#pages = new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call));
-    this.#pagesWithBudget = new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call));
-    this.#counts = new Batcher(replicaSet, (reads, call) =>
-      Promise.all(
-        reads.map((one) => protocol.getCount(replicaSet, one.item, call).then(one.resolve, one.reject)),
+    const createBatchers = (): Batchers => ({
+      page: new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call)),
+      count: new Batcher(replicaSet, (reads, call) =>
+        Promise.all(
+          reads.map(({ item, resolve, reject }) =>
+            protocol.getCount(replicaSet, item.request, call).then(resolve, reject),
+          ),
+        ),
       ),
-    );
+    });
+    [this.#lists, this.#listsWithBudget] = [createBatchers(), createBatchers()];
   }
 
   row({ space, id, mode }: Read<'row'>, operation: Operation): Promise<Found> {
@@ -56,13 +63,13 @@ export class ShardReader<Found> {
     return batcher.read(keyOfId(space, id), id, mode, operation);
   }
 
-  page(page: Wanted<PageRequest>, mode: ReadMode, operation: Operation): Promise<PageReply> {
-    const batcher = page.request.budget === undefined ? this.#pages : this.#pagesWithBudget;
-    return batcher.read(protocol.textOf(page.request), page, mode, operation);
-  }
-
-  count(request: ListRequest, mode: ReadMode, operation: Operation): Promise<CountReply> {
-    return this.#counts.read(protocol.textOf(request), request, mode, operation);
+  list<Kind extends keyof Lists>(
+    { kind, space, mode }: ListRead<Kind>,
+    request: Lists[Kind]['request'],
+    operation: Operation,
+  ): Promise<Lists[Kind]['reply']> {
+    const batchers = request.budget === undefined ? this.#lists : this.#listsWithBudget;
+    return batchers[kind].read(protocol.textOf(request), { space, request }, mode, operation);
   }
 
   async #readRows(space: Space, reads: readonly PendingRead<Id, Found>[], call: ReadCall): Promise<unknown> {

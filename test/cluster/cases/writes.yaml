@@ -115,11 +115,8 @@ cases:
             - &title { field: input.title, code: EXISTS }
             - &slug { field: input.slug, code: EXISTS }
             - &owner { field: input.ownerId, code: NOT_FOUND }
-      # An existing space lists each taken value twice.
-      except: { existing: { errors: [{ code: SHOP_EXISTS, id: '1', field: input.title }] } }
     - request: 'mutation { addShop(input: { id: 2, title: "North", slug: "n", ownerId: 999 }) { bookmark } }'
       errors: [{ code: SHOP_EXISTS, errors: [{ field: input.id, code: EXISTS }, *title, *slug, *owner] }]
-      except: { existing: { errors: [{ code: SHOP_EXISTS, id: '2', field: input.id }] } }
   a unique field can be null in several rows, and keep its value:
     - request: 'mutation { addShop(input: { id: 4, title: "West" }) { shop { slug } } }'
       data: { addShop: { shop: { slug: null } } }

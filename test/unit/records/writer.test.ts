@@ -1,9 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import {
-  IdempotencyKeyReusedError,
-  IdsExhaustedError,
-  RecordError,
-} from '../../../src/records/model/errors.js';
+import { IdempotencyKeyReusedError, IdsExhaustedError } from '../../../src/records/model/errors.js';
 import { findSpace, type Space } from '../../../src/records/model/space.js';
 import type { Attempt } from '../../../src/records/protocol/writes.js';
 import { decodeBookmark } from '../../../src/records/query/bookmark.js';
@@ -123,7 +119,7 @@ test('a repetition gets the first result and its bookmark; with the key of anoth
 });
 
 describe('a rejection has its code, the id of the row, and the path of the input', () => {
-  test.each<[string, () => Promise<unknown>, Partial<RecordError>]>([
+  test.each<[string, () => Promise<unknown>, object]>([
     [
       'an id that is taken',
       () => write(add(rooms, [3, 'Green'], [2, 'Pink']), callWith('a')),
@@ -191,7 +187,7 @@ test('an unknown outcome names the key to repeat the mutation with; other failur
   replicaSet.beforeCall = () => Promise.reject(failures.shift());
   await expect(write(remove(desks, 7), callWith('abc'))).rejects.toMatchObject({
     name: 'MutationOutcomeUnknownError',
-    idempotencyKey: 'abc',
+    details: { idempotencyKey: 'abc' },
     cause: unknown,
   });
   await expect(write(remove(desks, 7), callWith('abc'))).rejects.toBe(unavailable);

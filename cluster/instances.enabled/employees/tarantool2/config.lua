@@ -42,27 +42,11 @@ local function read(path)
     return sources.resolve(document, merge)
 end
 
-local function replace(value, variables)
-    if type(value) == 'string' then
-        return (value:gsub('{{ *([%w_]+) *}}', function(name)
-            return variables[name] or error(('Unknown variable %s in the configuration'):format(name), 0)
-        end))
-    end
-    if type(value) ~= 'table' then
-        return value
-    end
-    local replaced = {}
-    for key, member in pairs(value) do
-        replaced[key] = replace(member, variables)
-    end
-    return replaced
-end
-
 -- Replaces `{{ instance_name }}` and the like in Tarantool's own options. The settings of roles and applications have no variables.
 local function fill(scope, variables)
     local roles_cfg = scope.roles_cfg
     scope.groups, scope.roles_cfg, scope.app = nil, nil, nil
-    local filled = context.fill(replace(scope, variables))
+    local filled = context.fill(context.replace(scope, '', variables, 'Unknown variable %s in the configuration'))
     filled.roles_cfg = roles_cfg
     return filled
 end

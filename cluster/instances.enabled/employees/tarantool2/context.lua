@@ -29,10 +29,11 @@ local function value_of(name, source)
     return source.rstrip and text:match('^(.-)%s*$') or text
 end
 
-local function fill(value, known)
+-- Returns a copy in which `{{ <prefix><name> }}` is replaced in each text. `missing` is the error for an unknown name.
+function context.replace(value, prefix, known, missing)
     if type(value) == 'string' then
-        return (value:gsub('{{ *context%.([%w_]+) *}}', function(name)
-            return known[name] or error(('config.context has no source for context.%s'):format(name), 0)
+        return (value:gsub('{{ *' .. prefix .. '([%w_]+) *}}', function(name)
+            return known[name] or error(missing:format(name), 0)
         end))
     end
     if type(value) ~= 'table' then
@@ -40,7 +41,7 @@ local function fill(value, known)
     end
     local filled = {}
     for key, member in pairs(value) do
-        filled[key] = fill(member, known)
+        filled[key] = context.replace(member, prefix, known, missing)
     end
     return filled
 end
@@ -51,7 +52,7 @@ function context.fill(document)
     for name, source in pairs((document.config or {}).context or {}) do
         known[name] = value_of(name, source)
     end
-    return fill(document, known)
+    return context.replace(document, 'context%.', known, 'config.context has no source for context.%s')
 end
 
 return context

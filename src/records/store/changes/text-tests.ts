@@ -1,12 +1,10 @@
-import type { TextTest } from '../../protocol/changes.js';
+import type { Matches, TextTest } from '../../protocol/changes.js';
 
 /** Resolves to whether the text matches; to null if the node is too old to tell. Rejects like `testTexts`. */
 export type TestText = (test: TextTest) => Promise<boolean | null>;
 
 /** Characters of one call. */
 const maxLength = 2 ** 16;
-
-type Matches = readonly boolean[] | undefined;
 
 interface Call {
   readonly tests: TextTest[];

@@ -4,16 +4,15 @@ import { Row } from '../../model/row.js';
 import { pageRequestOf, type PageReply, type PageRequest } from '../../protocol/reads.js';
 import { beginning, type Position, type Positions } from '../../query/position.js';
 import type { Read, Results } from '../../query/read.js';
-import { mergePages, type PagePart, type Run } from '../lists.js';
+import { concat, mergePages, type Part, type Run } from '../lists.js';
 import { MergeOrder } from './merge-order.js';
 
-type Ask = (request: PageRequest) => Promise<readonly (PagePart & Answer<PageReply>)[]>;
+type Ask = (request: PageRequest) => Promise<readonly (Part<'page'> & Answer<PageReply>)[]>;
 
 interface Shards {
   /** Those that can have matching rows. */
   readonly ask: Ask;
-  /** Null if `ask` covers all buckets. */
-  readonly askAll: Ask | null;
+  readonly askAll: Ask;
   /** For a request that needs no rows of the shard. */
   readonly askOne: (shard: Shard, request: PageRequest) => Promise<PageReply>;
 }
@@ -23,14 +22,14 @@ export async function readShardedPage(read: Read<'page'>, shards: Shards): Promi
   const [request, order] = [pageRequestOf(read), new MergeOrder(read)];
   const { budget: _, ...unlimited } = request;
   const first = await shards.ask(request);
-  const [one] = first;
+  const [one, ...others] = first;
   if (one === undefined) throw new TypeError('A list without a reply');
   const keyOf = (entry: Run[number]) =>
     entry instanceof Row ? order.keyOf(entry) : order.parseKey(entry.result.scanned_to);
 
   const merge = async (runs: readonly Run[]): Promise<Run> => {
-    const [entries, keys] = [runs.flat(), runs.map((run) => run.map(keyOf))];
-    const sorted = first.some(({ result }) => result.is_collated) ? null : order.placesOf(keys.flat());
+    const [entries, keys] = [concat(runs), runs.map((run) => run.map(keyOf))];
+    const sorted = first.some(({ result }) => result.is_collated) ? null : order.placesOf(concat(keys));
     // Each run has at most one entry that is no row.
     const limit = read.limit + runs.length;
     const places = sorted ?? (await shards.askOne(one.shard, { ...unlimited, limit, merge: keys })).merged;
@@ -38,11 +37,11 @@ export async function readShardedPage(read: Read<'page'>, shards: Shards): Promi
     return places.flatMap((place) => entries[place] ?? []);
   };
   const position = async () =>
-    shards.askAll === null
+    one.isWholeShard
       ? positionsOf(first)
       : positionsAround(one, await shards.askAll({ ...unlimited, limit: 1 }));
   const answeredBy = [...new Set(first.map(({ result }) => result.answeredBy))].toSorted().join(', ');
-  return { rows: await mergePages(first, read.limit, merge), answeredBy, position };
+  return { rows: (await mergePages([one, ...others], read.limit, merge)).rows, answeredBy, position };
 }
 
 type Positioned = Answer<{ readonly position: Position | null }>;

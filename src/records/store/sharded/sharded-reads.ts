@@ -6,13 +6,13 @@ import { Scatter, type Answer, type Question } from '../../../shards/scatter.js'
 import type { Shard } from '../../../shards/shards.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import type { ListReply, ListRequest, PageReply, PageRequest } from '../../protocol/reads.js';
+import type { Lists } from '../../protocol/reads.js';
 import { everyRow } from '../../query/filter.js';
 import { keyOfReadMode } from '../../query/read-mode.js';
 import { firstRows, type Read, type Results, type Selection } from '../../query/read.js';
-import { assertCanContinue, type Call, type Part } from '../lists.js';
+import { assertCanContinue, type Part } from '../lists.js';
 import type { Operation } from '../operation.js';
-import { ShardReader } from '../shard-reader.js';
+import { ShardReader, type ListRead } from '../shard-reader.js';
 import { bucketOfFilter, bucketOfId } from './bucket-of.js';
 import { crossesShards, RelationResolver } from './related-filter.js';
 import { modeOnShard } from './shard-mode.js';
@@ -66,57 +66,35 @@ export class ShardedReads {
     });
   }
 
-  /** Makes the function that sends a request to the shards of a list, so that its parts cover each of its buckets once. */
-  ask<Request extends ListRequest, Reply extends ListReply>(
-    { space, filter, mode }: Selection,
-    operation: Operation,
-    call: Call<Request, Reply>,
-  ) {
+  /** Makes the function that sends a request to the shards of a list. Its parts cover each of its buckets once. */
+  askerOf<Kind extends keyof Lists>(read: ListRead<Kind>, operation: Operation) {
+    type Parts = readonly (Part<Kind> & Answer<Lists[Kind]['reply']>)[];
     const router = this.#router;
-    const bucket = bucketOfFilter(space, filter, router.bucketCount);
+    const bucket = bucketOfFilter(read.space, read.filter, router.bucketCount);
     const only =
       bucket === null
         ? null
         : { buckets: BucketSet.range(bucket, bucket), shard: router.map.ownerOf(bucket) };
-    const ask = async (request: Request, last = only): Promise<(Part<Request, Reply> & Answer<Reply>)[]> => {
-      const scatter = new Scatter(router, operation, (question: Question) =>
-        call(
-          this.#readerOf(question.shard, space),
-          { ...request, buckets: question.buckets },
-          modeOnShard(mode, question, router),
-        ),
-      );
+    const ask = async (request: Lists[Kind]['request'], last = only): Promise<Parts> => {
+      const scatter = new Scatter(router, operation, this.#callerOf(read, request, operation));
       const answers = await (last === null ? scatter.all() : scatter.some(last.buckets, last.shard));
-      return answers.map((answer) => ({
-        ...answer,
-        request,
-        resume: async (next) => {
-          assertCanContinue(answer.result, { mode, operation, clock: this.#options.clock });
+      return answers.map((answer) => {
+        const resume: Part<Kind>['resume'] = async (next) => {
+          assertCanContinue(answer.result, { mode: read.mode, operation, clock: this.#options.clock });
           return ask(next, answer);
-        },
-      }));
+        };
+        return Object.assign(answer, { request, resume });
+      });
     };
     return ask;
   }
 
-  page(
-    read: Read<'page'>,
-    operation: Operation,
-    call: Call<PageRequest, PageReply>,
-  ): Promise<Results['page']> {
-    const [{ space, filter, mode }, router] = [read, this.#router];
-    const isInOneBucket = bucketOfFilter(space, filter, router.bucketCount) !== null;
+  page(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
     return readShardedPage(read, {
-      ask: this.ask(read, operation, call),
-      askAll: isInOneBucket
-        ? (request) => this.ask({ space, filter: everyRow, mode }, operation, call)(request)
-        : null,
+      ask: this.askerOf(read, operation),
+      askAll: (request) => this.askerOf({ ...read, filter: everyRow }, operation)(request),
       askOne: (shard, request) =>
-        call(
-          this.#readerOf(shard, space),
-          { ...request, buckets: true },
-          modeOnShard(mode, { shard }, router),
-        ),
+        this.#callerOf(read, request, operation)({ shard, buckets: true, needsLeader: false }),
     });
   }
 
@@ -154,6 +132,21 @@ export class ShardedReads {
       return (await result).rows;
     });
     return resolver.resolve(space, filter);
+  }
+
+  #callerOf<Kind extends keyof Lists>(
+    read: ListRead<Kind>,
+    request: Lists[Kind]['request'],
+    operation: Operation,
+  ) {
+    return (question: Question): Promise<Lists[Kind]['reply']> => {
+      const onShard = { ...read, mode: modeOnShard(read.mode, question, this.#router) };
+      return this.#readerOf(question.shard, read.space).list(
+        onShard,
+        { ...request, buckets: question.buckets },
+        operation,
+      );
+    };
   }
 
   #readerOf(shard: Shard, space: Space): ShardReader<Found> {
