@@ -1,13 +1,17 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import type { TestProject } from 'vitest/node';
 import { packageRoot } from '../../../src/package-root.js';
 
 /** Builds the project and its pages for the tests that run it as a process: once per run, since test files run side by side. */
-export async function setup(): Promise<void> {
-  if (process.env['IS_BUILT_FOR_TESTS'] !== undefined) return;
+export async function setup({ name }: TestProject): Promise<void> {
+  // Only long tests open the editors, which take most of the time.
+  const pages = name.startsWith('long') ? [] : ['console'];
+  const built = pages[0] ?? 'yes';
+  if ([built, 'yes'].includes(process.env['IS_BUILT_FOR_TESTS'] ?? '')) return;
   // `pages` compiles first.
-  for (const script of ['pages', 'bundle']) {
-    await promisify(execFile)('npm', ['run', script], { cwd: packageRoot });
+  for (const script of [['pages', '--', ...pages], ['bundle']]) {
+    await promisify(execFile)('npm', ['run', ...script], { cwd: packageRoot });
   }
-  process.env['IS_BUILT_FOR_TESTS'] = 'yes';
+  process.env['IS_BUILT_FOR_TESTS'] = built;
 }

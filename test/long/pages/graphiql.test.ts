@@ -1,9 +1,9 @@
 import { onTestFinished, test } from 'vitest';
-import { useBrowser } from '../support/browser/browser.js';
-import { followLink, listAndAdd } from '../support/browser/editor-scenario.js';
-import { asGraphiql } from '../support/browser/graphiql.js';
-import { useCluster } from '../support/cluster.js';
-import { startGateway } from '../support/gateway.js';
+import { useBrowser } from '../../support/browser/browser.js';
+import { followLink, listAndAdd } from '../../support/browser/editor-scenario.js';
+import { asGraphiql } from '../../support/browser/graphiql.js';
+import { useCluster } from '../../support/cluster.js';
+import { startGateway } from '../../support/gateway.js';
 
 /* The bundled GraphiQL. useBrowser checks for script errors and requests to other origins. */
 
