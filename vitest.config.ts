@@ -13,7 +13,7 @@ const build = 'test/support/setup/build-setup.ts';
 const stages = {
   // These only compute, and have a short time limit: one for each core.
   unit: { maxWorkers: 2, sequence: { groupOrder: 1 } },
-  // Three keep two cores busy while tests wait for nodes. The short files of `contract` come last, and fill the gaps.
+  // Three keep two cores busy while tests wait for nodes.
   // Fewer garbage collections save them about 5 % of the time.
   main: { maxWorkers: 3, sequence: { groupOrder: 2 }, execArgv: ['--max-semi-space-size=64'] },
   // Most of these keep a core busy, and a starved node starts elections.
@@ -21,7 +21,7 @@ const stages = {
   serial: { maxWorkers: 1, sequence: { groupOrder: 4 } },
 };
 
-interface Kind {
+interface Project {
   readonly stage: keyof typeof stages;
   readonly timeoutMs: number;
   readonly globalSetup?: string[];
@@ -30,10 +30,10 @@ interface Kind {
   readonly exclude?: string[];
 }
 
-/** One project per kind of test. The files of a worker share its process, so that their imports are loaded once. */
+/** The files of a worker share its process, so that their imports are loaded once. Each project starts new workers. */
 const project = (
   name: string,
-  { stage, timeoutMs, globalSetup = [], folder = name, exclude = [] }: Kind,
+  { stage, timeoutMs, globalSetup = [], folder = name, exclude = [] }: Project,
 ) => ({
   resolve: { alias },
   test: {
@@ -50,6 +50,7 @@ const project = (
   },
 });
 
+const main = { stage: 'main', timeoutMs: 120_000 } as const;
 const long = { timeoutMs: 300_000, globalSetup: [tarantool, build, haproxy, browser] };
 
 export default defineConfig({
@@ -58,11 +59,14 @@ export default defineConfig({
     experimental: { fsModuleCache: true, fsModuleCachePath: 'dist/.test-modules' },
     projects: [
       project('unit', { stage: 'unit', timeoutMs: 5_000 }),
-      project('browser', { stage: 'main', timeoutMs: 120_000, globalSetup: [tarantool, build, browser] }),
-      project('cluster', { stage: 'main', timeoutMs: 120_000, globalSetup: [tarantool, build] }),
-      // What released versions promised.
-      project('compatibility', { stage: 'main', timeoutMs: 60_000, globalSetup: [tarantool] }),
-      project('contract', { stage: 'main', timeoutMs: 30_000, globalSetup: [tarantool] }),
+      // The longest file, which must start first.
+      project('cases', { ...main, folder: 'cluster/cases', globalSetup: [tarantool] }),
+      project('main', {
+        ...main,
+        folder: '{browser,cluster,compatibility,contract}',
+        exclude: ['test/cluster/cases/**'],
+        globalSetup: [tarantool, build, browser],
+      }),
       // Only in `npm run test:all`.
       project('long', { ...long, stage: 'long', exclude: ['test/long/serial/**'] }),
       project('long-serial', { ...long, stage: 'serial', folder: 'long/serial' }),
