@@ -15,7 +15,7 @@ export interface RecordContext {
   readonly spaces: readonly Space[];
   readonly store: Store;
   readonly idempotencyKeys: IdempotencyKeys;
-  /** By the response key of each root field whose rows have relations. */
+  /** By the response key of each root field that does not read from the leader in the default mode. */
   readonly readModes: Map<string | number, ReadMode>;
   /** Replaces `after` for a subscription that has begun with an earlier declaration. */
   readonly resumeAfter?: Position | Positions | null;

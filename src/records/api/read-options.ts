@@ -44,10 +44,10 @@ export const readOptions = /* GraphQL */ `
 export function startReading(
   { read }: ReadArgs,
   { readModes }: RecordContext,
-  { path }: GraphQLResolveInfo,
+  info: GraphQLResolveInfo,
 ): ReadMode {
   const mode = parseReadMode(read);
-  readModes.set(path.key, mode);
+  if (mode !== leaderMode) readModes.set(info.path.key, mode);
   return mode;
 }
 

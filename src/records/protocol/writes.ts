@@ -120,5 +120,7 @@ function rowsOf(given: readonly unknown[], { origin, spaces, steps }: Write): re
   }
   if (origin.kind !== 'resolver' && given.length !== steps.length)
     throw new TypeError('A reply without one row for each step');
-  return spaces.flatMap((space) => parseRows(space, origin.kind === 'resolver' ? given.flat() : given));
+  return spaces[0] === undefined
+    ? []
+    : parseRows(spaces[0], origin.kind === 'resolver' ? given.flat() : given);
 }

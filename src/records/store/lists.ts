@@ -38,7 +38,7 @@ export async function sumCounts(parts: readonly Part<'count'>[]): Promise<number
 /** Rows in the order of a page. A part stands where it has stopped: it can have more rows behind `scanned_to`. */
 export type Run = readonly (Row | Part<'page'>)[];
 
-const hasStopped = ({ request, result }: Part<'page'>): boolean =>
+export const hasStopped = ({ request, result }: Omit<Part<'page'>, 'resume'>): boolean =>
   result.scanned_to !== null && result.rows.length < request.limit;
 
 const runOf = (part: Part<'page'>): Run =>
@@ -49,12 +49,11 @@ export const concat = <T>(lists: readonly (readonly T[])[]): T[] => new Array<T>
 
 /** The first `limit` rows, and the last reply. It continues only the parts that have stopped before the last of these rows. */
 export async function mergePages(
-  [first, ...others]: readonly [Part<'page'>, ...Part<'page'>[]],
+  first: readonly [Part<'page'>, ...Part<'page'>[]],
   limit: number,
   merge: (runs: readonly Run[]) => Promise<Run>,
 ): Promise<{ readonly rows: readonly Row[]; readonly last: PageReply }> {
-  if (others.length === 0 && !hasStopped(first)) return { rows: first.result.rows, last: first.result };
-  let [runs, last] = [[first, ...others].map(runOf), first.result];
+  let [runs, last] = [first.map(runOf), first[0].result];
   while (true) {
     const filled = runs.filter((run) => run.length > 0);
     const rows: Row[] = [];

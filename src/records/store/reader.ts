@@ -5,7 +5,7 @@ import type { Space } from '../model/space.js';
 import { countRequestOf, pageRequestOf, type Lists } from '../protocol/reads.js';
 import { everyRow, matchesNothing } from '../query/filter.js';
 import { asPage, type Read, type ReadKind, type Results } from '../query/read.js';
-import { assertCanContinue, concat, mergePages, sumCounts, type Part } from './lists.js';
+import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part } from './lists.js';
 import type { Operation } from './operation.js';
 import { ShardReader, type ListRead } from './shard-reader.js';
 import { ShardedReads } from './sharded/sharded-reads.js';
@@ -52,9 +52,12 @@ export class Reader {
       if (matchesNothing(read.filter)) return { rows: [], answeredBy: null, position: null };
       if (this.#sharded !== null && read.space.shardingKey !== null)
         return this.#sharded.page(read, operation);
-      const parts = await this.#askHome(read, pageRequestOf(read), operation);
-      const { rows, last } = await mergePages(parts, read.limit, async (runs) => concat(runs));
-      return { rows, answeredBy: last.answeredBy, position: parts[0].result.position };
+      const request = pageRequestOf(read);
+      const result = await this.#home.list(read, request, operation);
+      if (!hasStopped({ request, result })) return result;
+      const part = this.#partOf(read, { request, result }, operation);
+      const { rows, last } = await mergePages([part], read.limit, async (runs) => concat(runs));
+      return { rows, answeredBy: last.answeredBy, position: result.position };
     },
     count: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
@@ -65,26 +68,27 @@ export class Reader {
   };
 
   /** Sends a request to the shards of a list. The parts cover each of its rows once. */
-  #ask<Kind extends keyof Lists>(
+  async #ask<Kind extends keyof Lists>(
     read: ListRead<Kind>,
     request: Lists[Kind]['request'],
     operation: Operation,
-  ) {
-    return this.#sharded === null || read.space.shardingKey === null
-      ? this.#askHome(read, request, operation)
-      : this.#sharded.askerOf(read, operation)(request);
+  ): Promise<readonly Part<Kind>[]> {
+    if (this.#sharded !== null && read.space.shardingKey !== null)
+      return this.#sharded.askerOf(read, operation)(request);
+    return [
+      this.#partOf(read, { request, result: await this.#home.list(read, request, operation) }, operation),
+    ];
   }
 
-  async #askHome<Kind extends keyof Lists>(
+  #partOf<Kind extends keyof Lists>(
     read: ListRead<Kind>,
-    request: Lists[Kind]['request'],
+    part: Omit<Part<Kind>, 'resume'>,
     operation: Operation,
-  ): Promise<readonly [Part<Kind>]> {
-    const result = await this.#home.list(read, request, operation);
+  ): Part<Kind> {
     const resume: Part<Kind>['resume'] = async (next) => {
-      assertCanContinue(result, { mode: read.mode, operation, clock: this.#clock });
-      return this.#askHome(read, next, operation);
+      assertCanContinue(part.result, { mode: read.mode, operation, clock: this.#clock });
+      return this.#ask(read, next, operation);
     };
-    return [{ request, result, resume }];
+    return { ...part, resume };
   }
 }
