@@ -6,11 +6,9 @@ import { parseId } from './model/ids.js';
 import type { Row } from './model/row.js';
 import { findSpace } from './model/space.js';
 import { toStoredIn } from './model/values.js';
-import { valuesIn } from './query/inputs.js';
+import { valuesIn, type Input } from './query/inputs.js';
 import { leaderMode } from './query/read-mode.js';
 import { maxSteps, type Origin, type Step } from './query/write.js';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * A custom mutation that changes rows of declared spaces, once per idempotency key. Fields have their GraphQL names. Create it
@@ -22,7 +20,7 @@ export class CustomMutation {
   readonly #origin: Extract<Origin, { kind: 'resolver' }>;
 
   /** `args` are all arguments of the mutation. Reusing a key with different arguments fails with IDEMPOTENCY_KEY_REUSED. */
-  constructor(args: Fields, context: RecordContext, info: GraphQLResolveInfo) {
+  constructor(args: Input, context: RecordContext, info: GraphQLResolveInfo) {
     const { idempotencyKey, ...others } = args;
     this.#context = context;
     this.#call = beginMutation({ idempotencyKey }, context, info);
@@ -30,8 +28,8 @@ export class CustomMutation {
   }
 
   /** Reads matching rows from the leader: up to 101, so that `updateAll` rejects an incomplete list. `T` has the declared fields. */
-  find<T>(space: string, filter: Fields): Promise<readonly (T & Row)[]>;
-  async find(space: string, filter: Fields): Promise<readonly Row[]> {
+  find<T>(space: string, filter: Input): Promise<readonly (T & Row)[]>;
+  async find(space: string, filter: Input): Promise<readonly Row[]> {
     const { spaces, store } = this.#context;
     const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxSteps + 1 }, { spaces });
     return (await readPage(request, store, leaderMode)).nodes;
@@ -43,11 +41,11 @@ export class CustomMutation {
    */
   async updateAll(
     space: string,
-    updates: readonly (Fields & { readonly id: number | string; readonly expected?: Fields })[],
+    updates: readonly (Input & { readonly id: number | string; readonly expected?: Input })[],
   ): Promise<readonly Row[]> {
     const [declared, origin] = [findSpace(space, this.#context.spaces), this.#origin];
     // Only the nodes check the values and their number: a retry must get the first result, even if its own are invalid.
-    const toValues = (given: Fields) => valuesIn(declared, given, (value, field) => toStoredIn(field, value));
+    const toValues = (given: Input) => valuesIn(declared, given, (value, field) => toStoredIn(field, value));
     const steps = updates.slice(0, maxSteps + 1).map(({ id, expected = {}, ...changes }): Step => ({
       kind: 'update',
       space: declared,

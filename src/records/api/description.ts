@@ -81,9 +81,7 @@ export function describeSpaces(
   permissions: Permissions,
 ): readonly SpaceDescription[] {
   const isAllowed = (coordinate: string): boolean =>
-    (findMember(schema, coordinate)?.extensions.requires ?? []).every((permission) =>
-      permissions.has(permission),
-    );
+    findMember(schema, coordinate)?.extensions.requires?.every((each) => permissions.has(each)) ?? true;
   const spaceOf = (name: string | null): Space | undefined => spaces.find((space) => space.name === name);
   const isReadable = ({ names }: Space, { graphqlName }: SpaceField): boolean =>
     isAllowed(`${names.type}.${graphqlName}`);

@@ -3,7 +3,7 @@ import type { Reply } from '../../tarantool/reply.js';
 import type { Permissions } from '../model/permissions.js';
 import { parseRows, type Row } from '../model/row.js';
 import { encodeBookmark } from '../query/bookmark.js';
-import { type Step, type StepKind, type Write, type Written } from '../query/write.js';
+import { isComputed, type Step, type StepKind, type Write, type Written } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { list, parseFields } from './replies.js';
 
@@ -46,11 +46,8 @@ export type WriteRequest = ReturnType<typeof requestOf> & {
 
 /** `deadline` is wall-clock time, and a fallback: the node prefers the one on its own clock, which the replica set adds. */
 export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attempt, deadline: number) {
-  return Object.assign(encodeWrite(write), {
-    repeatable_by: repeatableBy,
-    request_id: idempotencyKey,
-    deadline,
-  });
+  const sender = { repeatable_by: repeatableBy, request_id: idempotencyKey, deadline };
+  return Object.assign(encodeWrite(write), sender);
 }
 
 const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
@@ -86,21 +83,19 @@ function encodeGiven({ origin, steps }: Write): Operation {
 /** `identity` identifies a retry instead of `arguments`, if these were computed. */
 function encodeWrite(write: Write): Operation & { readonly identity: string | null } {
   const { origin, spaces, steps } = write;
+  if (!isComputed(origin)) return Object.assign(encodeGiven(write), { identity: null });
   const names = spaces.map(({ name }) => name);
-  if (origin.kind === 'resolver') {
-    return {
-      space: names[0] ?? null,
-      ...batchOf(steps.map(operationOf)),
-      identity: JSON.stringify([origin.name, origin.args]),
-    };
-  }
-  if (origin.kind !== 'operation') return Object.assign(encodeGiven(write), { identity: null });
+  const identity = JSON.stringify([
+    origin.name,
+    origin.kind === 'resolver' ? origin.args : [origin.args, names],
+  ]);
+  if (origin.kind === 'resolver')
+    return { space: names[0] ?? null, ...batchOf(steps.map(operationOf)), identity };
   // A stored reply names no spaces, and a retry can have other steps. But a reply is nested like its request. So each step is
   // a batch with one place for each space, and the other places are empty. A batch without places marks a failure.
   const placed = steps.map((step) =>
     batchOf(names.map((name) => (name === step.space.name ? operationOf(step) : batchOf([])))),
   );
-  const identity = JSON.stringify([origin.name, [origin.args, names]]);
   return { space: null, ...batchOf(origin.hasFailed ? [batchOf([])] : placed), identity };
 }
 
@@ -120,7 +115,6 @@ function rowsOf(given: readonly unknown[], { origin, spaces, steps }: Write): re
   }
   if (origin.kind !== 'resolver' && given.length !== steps.length)
     throw new TypeError('A reply without one row for each step');
-  return spaces[0] === undefined
-    ? []
-    : parseRows(spaces[0], origin.kind === 'resolver' ? given.flat() : given);
+  const rows = origin.kind === 'resolver' ? given.flat() : given;
+  return spaces[0] === undefined ? [] : parseRows(spaces[0], rows);
 }

@@ -18,14 +18,13 @@ import {
   type Conditions,
   type RowFilter,
 } from './filter.js';
+import type { Input } from './inputs.js';
 
 /** Of the filters inside `and`, `or`, `not` and relations, together. They bound the work of a node for each row. */
 export const filterLimits = { filters: 100, values: 1_000, depth: 10, relations: 3 } as const;
 
 /** Characters beyond the `max` of their fields, in the whole filter. A node prepares each text without a yield. */
 const maxExcessLength = 10_000;
-
-type Given = Readonly<Record<string, unknown>>;
 
 /** Where a filter stands in the argument. */
 interface Place {
@@ -58,7 +57,7 @@ const hasOperand = (conditions: unknown): boolean =>
   Object.values(asObject(conditions)).some((operand) => operand != null);
 
 /** Null if a nested filter has only empty inputs: then the `not`, the relation or the part of `or` around it is ignored too. */
-function parseKeys(given: Given, outer: Place): RowFilter | null {
+function parseKeys(given: Input, outer: Place): RowFilter | null {
   const fields: Record<string, Conditions> = {};
   const others: (RowFilter | null)[] = [];
   for (const key of filterKeysOf(outer.space)) {
@@ -130,7 +129,7 @@ function parseRelation(
 }
 
 /** Turns conditions on the id into conditions on the fields of the primary key. */
-function parseIds(given: Given, place: Place): RowFilter {
+function parseIds(given: Input, place: Place): RowFilter {
   const { space } = place;
   if (space.key.length === 1) return { [space.key[0].name]: parseConditions(given, idFieldOf(space), place) };
   const rowWith = (id: unknown, path: string): RowFilter => {
@@ -154,7 +153,7 @@ function parseIds(given: Given, place: Place): RowFilter {
   return allOf(filters);
 }
 
-function parseConditions(given: Given, field: SpaceField, place: Place): Conditions {
+function parseConditions(given: Input, field: SpaceField, place: Place): Conditions {
   const conditions: Record<string, Conditions[string]> = {};
   const parse = (value: unknown, path: string) => parseValue(value, field, { ...place, path });
   for (const { name, graphqlName, group, operand } of namedOperators) {

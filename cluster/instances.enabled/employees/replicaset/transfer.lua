@@ -11,6 +11,7 @@
 -- as ever. If the target fails during step 3, an ordinary election follows, in which this node can be a candidate.
 local early_election = require('replicaset.early_election')
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
 local log = require('log')
 local members = require('replicaset.members')
@@ -178,12 +179,7 @@ local function run(peer, term, deadline)
     if not wait_until(leadership.suspend, math.min(deadline, fiber.clock() + election_time())) then
         return refused('NO_QUORUM')
     end
-    local done, result = pcall(move, peer, term, deadline)
-    leadership.resume()
-    if not done then
-        error(result, 0)
-    end
-    return result
+    return fibers.finally(leadership.resume, move, peer, term, deadline)
 end
 
 -- Transfers leadership to the node `request.to` within `request.timeout` seconds. Returns when it is elected, or a
