@@ -1,10 +1,8 @@
-import type { Clock } from '../../clock.js';
 import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { ScanUnfinishedError } from '../model/errors.js';
 import { Row } from '../model/row.js';
 import { requestAfter, type ListReply, type Lists, type PageReply } from '../protocol/reads.js';
 import type { ReadMode } from '../query/read-mode.js';
-import type { Operation } from './operation.js';
 
 /* Puts pages and counts together from their replies. There are several if a node stops early, or if there are several shards. */
 
@@ -17,13 +15,10 @@ export interface Part<Kind extends keyof Lists> {
 }
 
 /** Called before each further call. The replica set checks the deadline of the first. */
-export function assertCanContinue(
-  last: ListReply,
-  { mode, operation, clock }: { mode: ReadMode; operation: Operation; clock: Clock },
-): void {
+export function assertCanContinue(last: ListReply, mode: ReadMode, timeLeftMs: number): void {
   // Several calls are no consistent snapshot. Only an older node returns a part of a linearizable read.
   if (mode.assurance === 'linearizable') throw new NodeOutdatedError(last.answeredBy);
-  if (clock.now() >= operation.deadlineAt) throw new ScanUnfinishedError();
+  if (timeLeftMs <= 0) throw new ScanUnfinishedError();
 }
 
 export async function sumCounts(parts: readonly Part<'count'>[]): Promise<number> {

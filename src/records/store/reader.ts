@@ -86,7 +86,7 @@ export class Reader {
     operation: Operation,
   ): Part<Kind> {
     const resume: Part<Kind>['resume'] = async (next) => {
-      assertCanContinue(part.result, { mode: read.mode, operation, clock: this.#clock });
+      assertCanContinue(part.result, read.mode, operation.deadlineAt - this.#clock.now());
       return this.#ask(read, next, operation);
     };
     return { ...part, resume };

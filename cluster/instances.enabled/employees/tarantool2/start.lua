@@ -14,10 +14,13 @@ package.path = application .. '/?.lua;' .. package.path
 local console = require('console')
 local fiber = require('fiber')
 local log = require('log')
+local socket = require('socket')
+local uri = require('uri')
 local bootstrap = require('replicaset.bootstrap')
 local config = require('tarantool2.config')
 local credentials = require('tarantool2.credentials')
 local election = require('tarantool2.election')
+local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local leadership = require('replicaset.leadership')
 local log_position = require('tarantool2.log_position')
@@ -135,15 +138,28 @@ local function found_together(configuration, list, settings)
     end
 end
 
+-- Tarantool 2.6 cannot repeat a copy that the death of its source has cut short: it would wait for that node, and then panic.
+local function join(configuration, leader, settings)
+    settings.replication = {replication_uri(configuration, leader)}
+    local address = uri.parse(leader.uri)
+    local stop_watching = fibers.loop('join', function()
+        local connection = socket.tcp_connect(address.host, address.service, FIRST_START_TIMEOUT)
+        -- A node sends only its greeting, so this returns when the connection ends.
+        local _ = connection and connection:read(2 ^ 16)
+        fiber.testcancel()
+        restart.now('join the next leader')
+    end)
+    box.cfg(settings)
+    stop_watching()
+end
+
 -- A node without data joins the leader. If no member has data, they found the replica set together.
 local function start_empty(configuration, list, settings, has_been_member)
     local report_at = fiber.clock() + bootstrap.REPORT_INTERVAL
     while true do
         local found = bootstrap.survey(list)
         if found.leader ~= nil then
-            settings.replication = {replication_uri(configuration, found.leader)}
-            box.cfg(settings)
-            return
+            return join(configuration, found.leader, settings)
         end
         -- The founder waits until all others listen, to know that none has data.
         local can_found = #found.holders == 0 and (#found.missing == 0 or not is_founder(configuration))

@@ -80,7 +80,7 @@ export class ShardedReads {
       const answers = await (last === null ? scatter.all() : scatter.some(last.buckets, last.shard));
       return answers.map((answer) => {
         const resume: Part<Kind>['resume'] = async (next) => {
-          assertCanContinue(answer.result, { mode: read.mode, operation, clock: this.#options.clock });
+          assertCanContinue(answer.result, read.mode, operation.deadlineAt - this.#options.clock.now());
           return ask(next, answer);
         };
         return Object.assign(answer, { request, resume });
