@@ -2,24 +2,34 @@
 --
 --   new(scan)               returns an empty result
 --   add(result, row, scan)  returns true if the reply is full. With `scan.limit`, the rows arrive in order; without, in any
+--   take(result, rows, scan)  only with `scan.limit`: like add() for all rows, without a copy. Returns the last if the reply is full
 --   finish(result, scan, scanned_to, examined)
 --                           returns the reply, without the rows of buckets that have left meanwhile (read/coverage.lua)
-local new_table = require('table.new')
 local wire = require('records.values.wire')
 
 local page, count = {}, {}
 
--- Growing its list row by row would take a tenth of the time of a short page.
-local RESERVED_ROWS = 128
-
-function page.new(scan)
-    return {rows = new_table(math.max(0, math.min(scan.limit, RESERVED_ROWS)), 0), length = 0, bytes = 0}
+function page.new()
+    return {rows = {}, length = 0, bytes = 0}
 end
 
 function page.add(result, row, scan)
     local length, bytes = result.length + 1, result.bytes + box.tuple.bsize(row)
     result.rows[length], result.length, result.bytes = row, length, bytes
     return length >= scan.limit or bytes >= scan.max_bytes
+end
+
+function page.take(result, found, scan)
+    local bytes, max_bytes = 0, scan.max_bytes
+    for i = 1, #found do
+        if bytes < max_bytes then
+            bytes = bytes + box.tuple.bsize(found[i])
+        else
+            found[i] = nil
+        end
+    end
+    result.rows, result.bytes = found, bytes
+    return (#found >= scan.limit or bytes >= max_bytes) and found[#found] or nil
 end
 
 function page.finish(result, scan, scanned_to, examined)

@@ -104,7 +104,7 @@ local function parse_count(request)
     return new_scan(collectors.count, compiled, plans.order_to_count(space, compiled), request)
 end
 
--- The three functions below feed the collector of a scan. They return the row at which it has stopped, or nil if none remain.
+-- The functions below feed the collector of a scan. They return the row at which it has stopped, or nil if none remain.
 
 -- Stops when `max_rows` or the deadline is reached. Always examines some rows, so that each call makes progress.
 local function feed_from_plan(scan, result, max_rows, deadline)
@@ -117,16 +117,6 @@ local function feed_from_plan(scan, result, max_rows, deadline)
         local is_enough = filter.matches(scan.filter, row) and add(result, row, scan)
         if is_enough or scan.examined >= max_rows or (taken % ROWS_PER_CLOCK_CHECK == 0 and clock.thread() >= deadline) then
             return row
-        end
-    end
-end
-
--- For a scan without conditions. Creates no closure, which LuaJIT cannot compile.
-local function feed_from_select(scan, result)
-    local add, found = scan.collector.add, iterators.first(scan)
-    for i = 1, #found do
-        if add(result, found[i], scan) then
-            return found[i]
         end
     end
 end
@@ -147,7 +137,7 @@ local function feed(scan, result, limits, deadline)
     if few then
         return feed_from_buckets(scan, result, few)
     elseif limit ~= nil and limit > 0 and limit <= limits.rows and iterators.can_select(scan) and (covered == nil or covered.is_whole) then
-        return feed_from_select(scan, result)
+        return scan.collector.take(result, iterators.first(scan), scan)
     end
     return feed_from_plan(scan, result, limits.rows, deadline)
 end
