@@ -23,8 +23,10 @@ describe('npm run gateway', () => {
     expect(await place.query('{ employees(first: 1) { nodes { name } } }')).toEqual({
       employees: { nodes: [{ name: 'John Doe' }] },
     });
-    // Logged once, not at each attempt.
-    expect(gateway.output.match(/instance003 is unreachable/g)).toHaveLength(1);
+    // Each change is logged, not each attempt. A new node can refuse the password, and then lack its functions, for a moment.
+    const states = gateway.output.match(/instance003(?: is \w+|: password refused)/g) ?? [];
+    expect(states[0]).toBe('instance003 is unreachable');
+    expect(states.filter((state, at) => state === states[at - 1])).toEqual([]);
     gateway.signal('SIGTERM');
     expect(await gateway.exit()).toBe(0);
     expect(await place.nodeProcesses()).toHaveLength(3);
