@@ -42,6 +42,8 @@ async function bundle(): Promise<void> {
     input: join(dist, 'src/cli', program),
     platform: 'node',
     external,
+    // Each use of an export of its CommonJS build calls three getters.
+    resolve: { alias: { graphql$: 'graphql/index.mjs' } },
     plugins: [sourceMaps, licenses],
   });
   try {

@@ -69,7 +69,7 @@ export interface Freshness {
 /** The ranges that a reply is about. Absent unless the request had `buckets`. */
 const buckets = z.string().optional();
 const bytes = z.number().default(0);
-const rowsFields = z.object({ buckets, bytes, rows: list });
+const rowsFields = z.compile(z.object({ buckets, bytes, rows: list }));
 const listFields = z.object({
   buckets,
   examined: z.number().default(0),
@@ -94,11 +94,9 @@ const pageFields = listFields.extend({
   /** For a request with `merge`, in place of rows: the places of its keys, counted through all lists. */
   merged: z.array(z.number()).optional(),
 });
-const pagesFields = z.object({
-  pages: z.array(pageFields).min(1),
-  /** The ends of the change logs, by space. Nodes before version 0.4 send none. */
-  positions: z.unknown().optional().transform(asObject),
-});
+/** The ends of the change logs, by space. Nodes before version 0.4 send none. */
+const positions = z.unknown().optional().transform(asObject);
+const pagesFields = z.compile(z.object({ pages: z.array(pageFields).min(1), positions }));
 
 /** The replies as they are sent. */
 export interface Replies {

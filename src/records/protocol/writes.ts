@@ -99,7 +99,9 @@ function encodeWrite(write: Write): Operation & { readonly identity: string | nu
   return { space: null, ...batchOf(origin.hasFailed ? [batchOf([])] : placed), identity };
 }
 
-const writtenFields = z.object({ rows: list, applied_at: z.number(), shard: z.string().optional() });
+const writtenFields = z.compile(
+  z.object({ rows: list, applied_at: z.number(), shard: z.string().optional() }),
+);
 
 /** For the status `ok`. @throws TypeError for a malformed reply */
 export function parseWritten(reply: Reply, write: Write, requestId: string): Written {
