@@ -33,3 +33,20 @@ export function timeoutSignal(limitMs: number, ...others: readonly AbortSignal[]
   }
   return controller.signal;
 }
+
+/** Settles like `run`, or rejects with the result of `errorOf` after `limitMs`. */
+export async function within<T>(
+  run: () => T | Promise<T>,
+  limitMs: number,
+  errorOf: () => Error,
+): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(errorOf()), Math.max(0, limitMs));
+  });
+  try {
+    return await Promise.race([run(), timeout]);
+  } finally {
+    clearTimeout(timer);
+  }
+}

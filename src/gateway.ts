@@ -25,7 +25,7 @@ import type { createMetrics, Metrics } from './observability/metrics.js';
 import { logOperations } from './observability/operation-log.js';
 import type { Tracing, TracingOptions } from './observability/tracing.js';
 import { ImportedFiles } from './operations/imported-files.js';
-import { loadOperations } from './operations/load.js';
+import { loadProject } from './operations/load.js';
 import { nodeOpenerOf } from './plain/plain-node.js';
 import { recordErrorCodesOf } from './records/model/errors.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
@@ -38,7 +38,7 @@ export interface Gateway {
   /** Checks the cluster configuration now; this also happens every second. Never rejects. */
   readConfigAgain(): Promise<void>;
   /**
-   * Serves another declaration, and the operations as they are now. Calls `reloadNodes` once both are known to be valid. After
+   * Serves another declaration, and the operations and plugins as they are now. Calls `reloadNodes` once both are known to be valid. After
    * a rejection, nothing has changed.
    */
   readonly reload: (cluster: ClusterDefinition, reloadNodes: () => Promise<void>) => Promise<void>;
@@ -74,9 +74,9 @@ export async function createGateway(
   const operationWarnings = new Set<string>();
   const load = (project: ClusterDefinition) => {
     operationWarnings.clear();
-    return loadOperations(project, { imported: importedFiles, warn: (text) => operationWarnings.add(text) });
+    return loadProject(project, { imported: importedFiles, warn: (text) => operationWarnings.add(text) });
   };
-  const operations = await load(cluster);
+  const code = await load(cluster);
   const authenticator = await createAuthenticator(settings, { clock, log: logger });
   const shards = new OpenShards({
     ...settings,
@@ -101,7 +101,7 @@ export async function createGateway(
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
   const server = createHttpServer({
     spaces: cluster.spaces,
-    operations,
+    ...code,
     shards,
     clock,
     logger,
@@ -116,6 +116,7 @@ export async function createGateway(
       trustedManifest: configuration.trustedManifest,
       projectName: await readProjectName(cluster.path),
       isReadOnly: cluster.isPlain,
+      compression: settings.responseCompression ?? !isLocal,
       hostNames: isLocal ? 'loopback' : 'any',
       ...webFeaturesOf(settings),
     },
@@ -144,7 +145,7 @@ export async function createGateway(
     importedFiles,
     operationWarnings,
     reload: async (next, reloadNodes) => {
-      await server.api.replace({ spaces: next.spaces, operations: await load(next) }, reloadNodes);
+      await server.api.replace({ spaces: next.spaces, ...(await load(next)) }, reloadNodes);
       metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
     },
     start: async () => {

@@ -16,9 +16,13 @@ export const clusterPermissionsOf = (spaces: readonly Space[]): RequiredPermissi
   'Subscription.topologySnapshots': ['cluster:read'],
 });
 
+/** For `_service` of a subgraph, if introspection is off. */
+export const subgraphPermission = 'subgraph:compose';
+
 /** Settings map the roles in a token to these. */
 export const permissionsWith = (spaces: readonly Space[]): readonly string[] => [
   ...permissionsOfSpaces(spaces),
   'cluster:read',
   'cluster:manage',
+  subgraphPermission,
 ];

@@ -64,15 +64,20 @@ export const commands = {
     summary: 'Print the GraphQL schema',
     options: environmentOption,
     run: async (_, { environmentFile }) => {
-      const { buildGatewaySchema, printGatewaySchema } = await import('../graphql/build-schema.js');
+      const { buildGatewaySchema, printGatewaySchema, printSubgraph } =
+        await import('../graphql/build-schema.js');
       const { printWarnings, readCommandConfiguration } = await import('./command-configuration.js');
-      const { loadOperations } = await import('../operations/load.js');
+      const { loadProject } = await import('../operations/load.js');
       const configuration = await readCommandConfiguration(environmentFile);
       printWarnings(configuration);
-      const { cluster } = configuration;
-      const operations = await loadOperations(cluster, { warn: (text) => process.stderr.write(`${text}\n`) });
+      const { cluster, settings } = configuration;
+      const { operations } = await loadProject(cluster, {
+        warn: (text) => process.stderr.write(`${text}\n`),
+      });
       const schema = buildGatewaySchema(cluster.spaces, undefined, operations);
-      process.stdout.write(printGatewaySchema(schema));
+      process.stdout.write(
+        settings.federation ? printSubgraph(schema, cluster.spaces) : printGatewaySchema(schema),
+      );
       return 0;
     },
   },

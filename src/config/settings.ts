@@ -74,6 +74,12 @@ const variables = ({ cwd, packageRoot, projectConfig }: Directories) => ({
     'off',
   ),
   TRUSTED_DOCUMENTS_MANIFEST: optional(path(cwd)),
+  // Faster, but without Apollo Server and its plugins.
+  DIRECT_EXECUTION: onOrOff.default(false),
+  // Adds `_service` and `_entities`, which only a router needs.
+  FEDERATION: onOrOff.default(false),
+  // Off where a proxy in front compresses.
+  RESPONSE_COMPRESSION: optional(onOrOff),
 
   JWT_JWKS_URL: optional(
     z.string().refine(isKeyUrl, {
@@ -107,7 +113,7 @@ const variables = ({ cwd, packageRoot, projectConfig }: Directories) => ({
       error: 'use origins such as https://staff.example, without a path, separated by commas',
     })
     .default([]),
-  INTROSPECTION: optional(word(z.enum(['on', 'off'], { error: 'use on or off' }))),
+  INTROSPECTION: optional(onOrOffText),
   WEB_UIS: optional(
     z
       .string()
@@ -238,6 +244,9 @@ function integer({ min, max, note = '' }: { min: number; max: number; note?: str
 
 /** Accepts upper case, too: `LOG_LEVEL=INFO`. */
 const word = <Value extends string>(type: z.ZodType<Value, Value>) => z.string().toLowerCase().pipe(type);
+
+const onOrOffText = word(z.enum(['on', 'off'], { error: 'use on or off' }));
+const onOrOff = onOrOffText.transform((text) => text === 'on');
 
 const optional = <Schema extends z.ZodType>(type: Schema) => z.nullable(type).default(null);
 

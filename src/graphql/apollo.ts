@@ -1,4 +1,4 @@
-import { ApolloServer, type ApolloServerPlugin } from '@apollo/server';
+import { ApolloServer, HeaderMap, type HTTPGraphQLRequest } from '@apollo/server';
 import {
   ApolloServerPluginCacheControlDisabled,
   ApolloServerPluginInlineTraceDisabled,
@@ -6,51 +6,117 @@ import {
   ApolloServerPluginSchemaReportingDisabled,
   ApolloServerPluginUsageReportingDisabled,
 } from '@apollo/server/plugin/disabled';
-import type { GraphQLError } from 'graphql';
+import { GraphQLError } from 'graphql';
 import type { Logger } from 'pino';
+import { within } from '../clock.js';
+import { asError, messageOf, OperatorError } from '../errors.js';
+import { applyChecks, CheckedRequest, executorOf, type ApolloContext } from './apollo-checks.js';
 import type { GatewayContext } from './context.js';
 import { validationOptionsOf } from './documents.js';
-import { formatError } from './errors/format-error.js';
-import { headOf } from './errors/http-error.js';
-import { exceedsResponse, responseTooLarge } from './limits/response-size.js';
-import { negotiateMediaType, statusForMediaType } from './media-type.js';
-import type { Pipeline } from './pipeline.js';
+import { appliedKey, formatError } from './errors/format-error.js';
+import type { HttpResult, Pipeline } from './pipeline.js';
+import { pluginContextOf, type Plugin } from './plugins.js';
+import type { OperationRequest } from './prepare-operation.js';
 
 export interface ApolloOptions {
   readonly logger: Logger;
   readonly introspection: boolean;
-  readonly plugins: readonly ApolloServerPlugin<GatewayContext>[];
+  readonly plugins: readonly Plugin[];
 }
 
-/**
- * Apollo Server executes operations over HTTP if there are plugins. Limits, permissions and
- * persisted queries are those of the pipeline, as on the other transports.
- */
-export function createApolloServer(
-  pipeline: Pipeline,
-  { logger, introspection, plugins }: ApolloOptions,
-): ApolloServer<GatewayContext> {
-  return new ApolloServer<GatewayContext>({
-    schema: pipeline.schema,
-    logger,
-    formatError,
-    // graphql-route.ts rejects requests from pages of other origins.
-    csrfPrevention: false,
-    introspection,
-    validationOptions: validationOptionsOf(introspection),
-    persistedQueries: false,
-    // With a store, plugins would miss the parsing and validation of documents that were sent before.
-    documentStore: null,
-    includeStacktraceInErrorResponses: false,
-    stopOnTerminationSignals: false,
-    plugins: [applyPipeline(pipeline), ...plugins, ...disabledUnlessIn(plugins)],
+type HttpRequest = Omit<HTTPGraphQLRequest, 'headers'> & { readonly headers: Iterable<[string, string]> };
+
+/** For the hooks of a start or a stop: enough to call another service. */
+const hookTimeoutMs = 30_000;
+const hookTimeout = () => new Error(`a hook has not ended within ${hookTimeoutMs / 1000} s`);
+
+/** After the deadline of an operation, whose own errors tell the client more. */
+const graceMs = 1_000;
+const unfinished = () =>
+  new GraphQLError('A plugin did not finish before the deadline', {
+    extensions: { code: 'DEADLINE_EXCEEDED' },
   });
+
+/**
+ * Takes operations through the request life cycle of Apollo Server. Limits, permissions, persisted queries and the executor are
+ * those of the pipeline, as on the other transports.
+ */
+export class Apollo {
+  readonly #pipeline: Pipeline;
+  readonly #server: ApolloServer<ApolloContext>;
+  readonly #hasPlugins: boolean;
+
+  constructor(pipeline: Pipeline, { logger, introspection, plugins }: ApolloOptions) {
+    this.#pipeline = pipeline;
+    this.#hasPlugins = plugins.length > 0;
+    this.#server = new ApolloServer<ApolloContext>({
+      gateway: executorOf(pipeline.schema),
+      logger,
+      formatError,
+      introspection,
+      validationOptions: validationOptionsOf(introspection),
+      persistedQueries: false,
+      documentStore: null,
+      includeStacktraceInErrorResponses: false,
+      stopOnTerminationSignals: false,
+      plugins: [applyChecks(pipeline)],
+    });
+    const server: Pick<ApolloServer<never>, 'addPlugin'> = this.#server;
+    for (const plugin of [...plugins, ...disabledUnlessIn(plugins)]) server.addPlugin(plugin);
+  }
+
+  /** Rejects with OperatorError. */
+  start(): Promise<void> {
+    return within(() => this.#server.start(), hookTimeoutMs, hookTimeout).catch((cause: unknown) => {
+      throw new OperatorError('Cannot start the plugins', [messageOf(cause)], { cause });
+    });
+  }
+
+  /** Never rejects. */
+  stop(): Promise<void> {
+    return within(() => this.#server.stop(), hookTimeoutMs, hookTimeout).catch((error: unknown) =>
+      this.#server.logger.error(`Cannot stop the plugins: ${messageOf(error)}`),
+    );
+  }
+
+  /** Checks and executes an operation. `httpOf` is called only for plugins. Never rejects, unless the checks have a defect. */
+  async execute(
+    given: OperationRequest,
+    context: GatewayContext,
+    httpOf: () => HttpRequest,
+  ): Promise<HttpResult> {
+    const { tracker, idempotencyKeys } = context;
+    const checked = new CheckedRequest(this.#pipeline.prepare(given, context), context, this.#hasPlugins);
+    try {
+      const { http, body } = await (this.#hasPlugins
+        ? this.#executeForPlugins(given, checked, httpOf())
+        : this.#server.executeOperation(checked.requestOf(given), { contextValue: { checked } }));
+      if (body.kind !== 'single') throw new TypeError('A plugin has made a response of several parts');
+      tracker.end(body.singleResult.errors);
+      return { status: http.status ?? 200, headers: http.headers, result: body.singleResult };
+    } catch (thrown) {
+      const error =
+        thrown instanceof GraphQLError ? thrown : new GraphQLError('', { originalError: asError(thrown) });
+      if (idempotencyKeys.applied.size > 0) error.extensions[appliedKey] = true;
+      return { status: 500, headers: [], result: { errors: this.#pipeline.formatErrors([error], tracker) } };
+    }
+  }
+
+  #executeForPlugins(given: OperationRequest, checked: CheckedRequest, http: HttpRequest) {
+    const { context } = checked;
+    const execute = () =>
+      this.#server.executeOperation(
+        { ...checked.requestOf(given), http: { ...http, headers: new HeaderMap(http.headers) } },
+        { contextValue: { ...pluginContextOf(context), checked } },
+      );
+    return within(execute, context.deadlineAt + graceMs - context.clock.now(), unfinished);
+  }
 }
 
 const idOf = (plugin: object): unknown => Reflect.get(plugin, '__internal_plugin_id__');
 
-/** Plugins that Apollo Server adds by itself. Cache control, for one, halves the speed of lists. */
-function disabledUnlessIn(plugins: readonly object[]): ApolloServerPlugin<GatewayContext>[] {
+/** Plugins that Apollo Server would add by itself, some for an environment variable. Cache control halves the speed of lists. */
+function disabledUnlessIn(plugins: readonly Plugin[]): Plugin[] {
   const given = new Set(plugins.map(idOf));
   return [
     ApolloServerPluginCacheControlDisabled(),
@@ -59,62 +125,4 @@ function disabledUnlessIn(plugins: readonly object[]): ApolloServerPlugin<Gatewa
     ApolloServerPluginSchemaReportingDisabled(),
     ApolloServerPluginUsageReportingDisabled(),
   ].filter((plugin) => !given.has(idOf(plugin)));
-}
-
-/**
- * The pipeline checks each request first. Then Apollo Server parses, validates and executes it for its plugins; a refused
- * request gets as far as its error allows, and fails with the errors of the pipeline.
- */
-function applyPipeline(pipeline: Pipeline): ApolloServerPlugin<GatewayContext> {
-  return {
-    async requestDidStart({ request, contextValue }) {
-      const { tracker, identity } = contextValue;
-      const resolved = pipeline.prepare(request, contextValue);
-      const refusal = 'document' in resolved ? null : resolved;
-      const { persistedQuery = {}, ...extensions } = request.extensions ?? {};
-      if (refusal !== null && !isParsable(refusal, contextValue)) {
-        // Apollo Server refuses persisted queries before it parses anything.
-        request.extensions = { ...extensions, persistedQuery };
-      } else {
-        Object.assign(request, { query: tracker.text, extensions });
-      }
-      return {
-        async didResolveOperation() {
-          if (refusal !== null) throw refusal[0];
-        },
-        async didEncounterErrors({ errors, document, request: { variables } }) {
-          // Apollo Server formats the array that it hands to this hook.
-          if (refusal !== null) Object.assign(errors, refusal, { length: refusal.length });
-          pipeline.handleErrors(errors, {
-            tracker,
-            identity,
-            document: refusal === null ? document : null,
-            variables,
-          });
-        },
-        async willSendResponse({ response: { http, body } }) {
-          if (body.kind !== 'single') return;
-          if (exceedsResponse(body.singleResult.data)) {
-            const error = responseTooLarge();
-            body.singleResult = { errors: [formatError(error.toJSON(), error)], data: null };
-          }
-          const { errors = [] } = body.singleResult;
-          if (refusal !== null) {
-            const { status, headers } = headOf(refusal);
-            http.status = status;
-            for (const [name, value] of Object.entries(headers)) http.headers.set(name, value);
-          }
-          const mediaType = negotiateMediaType(request.http?.headers.get('accept'));
-          if (http.status !== undefined) http.status = statusForMediaType(http.status, { mediaType, errors });
-          tracker.end(errors);
-        },
-      };
-    },
-  };
-}
-
-/** False if there is no text, or if parsing it could exceed a limit. */
-function isParsable(refusal: readonly GraphQLError[], { tracker }: GatewayContext): boolean {
-  const isTooLarge = refusal.some(({ extensions }) => extensions['code'] === 'LIMIT_EXCEEDED');
-  return tracker.text !== null && (tracker.definition !== null || !isTooLarge);
 }

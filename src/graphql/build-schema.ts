@@ -15,12 +15,14 @@ import {
   type ClassType,
   type PubSub,
 } from 'type-graphql';
+import { subgraphPermission } from '../auth/field-permissions.js';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
 import { TopologySnapshot } from '../leadership/leadership.type.js';
 import { DeclarationProblem, ShardBuckets } from '../leadership/topology.type.js';
 import type { OwnOperation } from '../operations/declaration.js';
 import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
+import { entities, subgraphDirectivesOf } from '../records/api/entities.js';
 import { addFeatures } from '../records/api/feature.js';
 import { avoiding, topologiesQueryOf } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
@@ -45,16 +47,24 @@ const authChecker: AuthChecker<FieldAuthContext> = ({ context: { identity } }, r
 const options: Omit<BuildSchemaOptions, 'resolvers'> = {
   authChecker,
   validate: false,
-  // Apollo Server checks the schema when it starts.
+  // graphql-js checks the complete schema before its first use.
   skipCheck: true,
   pubSub: noPubSub,
 };
+
+export interface SchemaOptions {
+  /** True for a subgraph of Apollo Federation. */
+  readonly federation?: boolean;
+  /** True if every client may read the schema. */
+  readonly introspection?: boolean;
+}
 
 /** Resolvers get everything they need from the context of each operation. `others`: beside those of the gateway. */
 export function buildGatewaySchema(
   spaces: readonly Space[],
   others: readonly ClassType[] = ownResolvers,
   operations: readonly OwnOperation[] = [],
+  { federation = false, introspection = false }: SchemaOptions = {},
 ): GraphQLSchema {
   nameNewerTypes([
     ...spaces.map(({ names }) => names.type),
@@ -67,7 +77,12 @@ export function buildGatewaySchema(
     orphanedTypes: rowTypesOf(spaces),
   });
   const withOperations = addOperations(addFeatures(schema, spaces, firstFeatures), operations);
-  return addFeatures(withOperations, spaces, laterFeatures);
+  const complete = addFeatures(withOperations, spaces, laterFeatures);
+  if (!federation) return complete;
+  const requires = introspection ? [] : [subgraphPermission];
+  return addFeatures(complete, spaces, [
+    () => entities(spaces, { requires, printSdl: () => printSubgraph(complete, spaces) }),
+  ]);
 }
 
 /** Version 0.3 did not have these types, so a project can have their names. */
@@ -107,3 +122,7 @@ export function printGatewaySchema(schema: GraphQLSchema): string {
   });
   return [0, ...ends].map((start, index) => text.slice(start, ends[index])).join(' @semanticNonNull');
 }
+
+/** The text that a router composes. `schema` must be built without `federation`. */
+export const printSubgraph = (schema: GraphQLSchema, spaces: readonly Space[]): string =>
+  printGatewaySchema(schema) + subgraphDirectivesOf(spaces);

@@ -12,7 +12,7 @@ import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js
 import type { OwnOperation } from '../operations/declaration.js';
 import { addFieldAuthorization } from './authorization/field-authorization.js';
 import { authorizedFieldsOf, fieldPermissionsOf } from './authorization/permission-table.js';
-import { buildGatewaySchema } from './build-schema.js';
+import { buildGatewaySchema, type SchemaOptions } from './build-schema.js';
 import {
   createContextFactory,
   type ContextOptions,
@@ -22,6 +22,8 @@ import {
 import type { ErrorCode } from './errors/error-codes.js';
 import { createErrorHandler, type ErrorHandler, type FailedOperation } from './errors/error-handler.js';
 import { formatError } from './errors/format-error.js';
+import { headOf } from './errors/http-error.js';
+import { executePrepared } from './execute-prepared.js';
 import type { OperationTracker } from './operation-tracker.js';
 import {
   createPrepare,
@@ -32,7 +34,7 @@ import {
 import { resolvers as ownResolvers } from './resolvers.js';
 import { createSubscribe, resuming, type Resume, type Subscribe } from './subscriptions.js';
 
-export interface PipelineOptions extends ContextOptions, PrepareOptions {
+export interface PipelineOptions extends ContextOptions, PrepareOptions, Pick<SchemaOptions, 'federation'> {
   readonly logger: Logger;
   readonly authenticator: Authenticator;
   /** Beside those of the gateway. Default: those of resolvers.ts. */
@@ -41,6 +43,13 @@ export interface PipelineOptions extends ContextOptions, PrepareOptions {
   readonly operations?: readonly OwnOperation[] | undefined;
   /** Resolves to the pipeline for new operations, after a replacement in progress. Default: this one. */
   readonly served?: () => Promise<Pipeline>;
+}
+
+/** What the response to an operation over HTTP has. */
+export interface HttpResult {
+  readonly status: number;
+  readonly headers: Iterable<readonly [string, string]>;
+  readonly result: FormattedExecutionResult;
 }
 
 type OperationResult = { readonly [Key in keyof ExecutionResult]: ExecutionResult[Key] | undefined };
@@ -60,7 +69,7 @@ export class Pipeline {
 
   constructor(options: PipelineOptions) {
     const { spaces, resolvers = ownResolvers, operations = [], served = async () => this } = options;
-    const schema = buildGatewaySchema(spaces, resolvers, operations);
+    const schema = buildGatewaySchema(spaces, resolvers, operations, options);
     const permissions = fieldPermissionsOf(schema, {
       ...clusterPermissionsOf(spaces),
       ...authorizedFieldsOf(resolvers),
@@ -78,6 +87,19 @@ export class Pipeline {
       if (!(Symbol.asyncIterator in results)) return results;
       return resuming(results, async (after) => (await served()).#resume(prepared, after));
     };
+  }
+
+  /** Executes a query or a mutation over HTTP, or formats its refusal. */
+  async execute(prepared: ReturnType<Prepare>, { tracker, identity }: GatewayContext): Promise<HttpResult> {
+    if (!('document' in prepared)) {
+      const { status, headers } = headOf(prepared);
+      const errors = this.formatErrors(prepared, tracker);
+      return { status, headers: Object.entries(headers), result: { errors } };
+    }
+    const operation = { tracker, identity, document: prepared.document, variables: prepared.variableValues };
+    const result = this.formatResult(await executePrepared(prepared), operation);
+    // Without data nothing was executed: the variables are invalid.
+    return { status: result.data === undefined ? 400 : 200, headers: [], result };
   }
 
   /** Continues a subscription of an earlier pipeline, if it still passes all checks. */

@@ -1,9 +1,26 @@
 import type { ApolloServerPlugin } from '@apollo/server';
+import { OperatorError } from '../errors.js';
+import type { PluginContext } from '../operations/api.js';
+import { callerOf } from '../operations/resolver.js';
 import type { GatewayContext } from './context.js';
 
-/**
- * Add plugins of Apollo Server here (https://www.apollographql.com/docs/apollo-server/integrations/plugins). With at least
- * one, each operation over HTTP passes the whole request life cycle of Apollo Server, which is several times slower.
- * Operations over WebSocket and event streams do not call plugins.
- */
-export const plugins: readonly ApolloServerPlugin<GatewayContext>[] = [];
+export type Plugin = ApolloServerPlugin<GatewayContext & PluginContext>;
+
+/** @deprecated The plugins of a clone. They come before those in `plugins.ts` of a project: docs/apollo.md. */
+export const plugins: readonly Plugin[] = [];
+
+/** What plugins get as `contextValue`. */
+export const pluginContextOf = (context: GatewayContext): GatewayContext & PluginContext => ({
+  ...context,
+  caller: callerOf(context.identity),
+  // An own operation can depend on the subject.
+  cacheKey: JSON.stringify([context.identity.subject, context.store.key]),
+});
+
+/** @throws OperatorError if there are plugins that nothing would call */
+export function checkPlugins(all: readonly unknown[], settings: { readonly directExecution: boolean }): void {
+  if (all.length === 0 || !settings.directExecution) return;
+  throw new OperatorError('Conflicting settings', [
+    'DIRECT_EXECUTION is on, but only Apollo Server calls plugins: unset it, or remove the plugins from plugins.ts',
+  ]);
+}

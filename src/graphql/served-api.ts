@@ -1,22 +1,26 @@
 import { randomUUID } from 'node:crypto';
-import type { ApolloServer } from '@apollo/server';
-import { type ApolloOptions, createApolloServer } from './apollo.js';
+import { Apollo, type ApolloOptions } from './apollo.js';
 import { printGatewaySchema } from './build-schema.js';
-import type { GatewayContext } from './context.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
+import { checkPlugins, plugins as pluginsOfClone, type Plugin } from './plugins.js';
 
-type ApiOptions = PipelineOptions & ApolloOptions;
+interface ApiOptions extends Omit<PipelineOptions, 'hasPlugins'>, Omit<ApolloOptions, 'plugins'> {
+  /** True to execute without Apollo Server. */
+  readonly directExecution: boolean;
+  /** Those of the project. */
+  readonly plugins?: readonly Plugin[] | undefined;
+}
 
 /** What the files of a project declare. */
-export type ApiSource = Pick<PipelineOptions, 'spaces' | 'operations'>;
+export type ApiSource = Pick<ApiOptions, 'spaces' | 'operations' | 'plugins'>;
 
 /** Everything that derives from one source, with its caches. */
 interface Api {
   readonly id: string;
   readonly spaces: ApiSource['spaces'];
   readonly pipeline: Pipeline;
-  /** Null without plugins, which only Apollo Server calls. */
-  readonly apollo: ApolloServer<GatewayContext> | null;
+  /** Null with direct execution. */
+  readonly apollo: Apollo | null;
   readonly printSchema: () => string;
 }
 
@@ -67,13 +71,15 @@ export class ServedApi {
 }
 
 function createApi(options: ApiOptions): Api {
-  const pipeline = new Pipeline(options);
+  const plugins = [...pluginsOfClone, ...(options.plugins ?? [])];
+  checkPlugins(plugins, options);
+  const pipeline = new Pipeline({ ...options, hasPlugins: plugins.length > 0 });
   let text: string | undefined;
   return {
     id: randomUUID(),
     spaces: options.spaces,
     pipeline,
-    apollo: options.plugins.length > 0 ? createApolloServer(pipeline, options) : null,
+    apollo: options.directExecution ? null : new Apollo(pipeline, { ...options, plugins }),
     printSchema: () => (text ??= printGatewaySchema(pipeline.schema)),
   };
 }

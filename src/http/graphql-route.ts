@@ -1,12 +1,12 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { eventStream, negotiateMediaType } from '../graphql/media-type.js';
+import { eventStream, negotiateMediaType, statusForMediaType } from '../graphql/media-type.js';
 import type { OperationTracker } from '../graphql/operation-tracker.js';
+import type { HttpResult } from '../graphql/pipeline.js';
 import type { ServedApi } from '../graphql/served-api.js';
-import { handleByApollo } from './apollo-post.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
+import { addVary } from './compression.js';
 import type { PageOrigins } from './cross-origin.js';
-import { handleJsonPost } from './json-post.js';
-import { sourceOf, HttpRequestError, parseOperation } from './operation-request.js';
+import { headerOf, sourceOf, HttpRequestError, parseOperation } from './operation-request.js';
 import { isVisit, sendApiNotice } from './pages/api-notice.js';
 import type { PageName } from './pages/page-names.js';
 import type { EventStreams } from './streams/event-streams.js';
@@ -42,15 +42,35 @@ export function serveGraphQL(
     if (!reply.raw.writableFinished) signal.abort();
     endUncounted(context.tracker, reply.statusCode);
   });
-  return apollo === null
-    ? handleJsonPost(operation, reply, { pipeline, context, mediaType })
-    : handleByApollo(operation, reply, { apollo, context });
+  const executing =
+    apollo?.execute(operation, context, () => httpRequestOf(request)) ??
+    pipeline.execute(pipeline.prepare(operation, context), context);
+  return executing.then((result) => respond(reply, result, mediaType));
 }
+
+function respond(reply: FastifyReply, { status, headers, result }: HttpResult, mediaType: string): string {
+  const { errors, data, extensions } = result;
+  if (status !== 200) void reply.code(statusForMediaType(status, { mediaType, errors: errors ?? [] }));
+  for (const [name, value] of headers) {
+    if (name === 'vary') addVary(reply, value);
+    else void reply.header(name, value);
+    // A plugin can allow shared caches, which would give the response to other callers.
+    if (name === 'cache-control') addVary(reply, 'authorization');
+  }
+  return `${JSON.stringify({ errors, data, extensions })}\n`;
+}
+
+const httpRequestOf = ({ method, url, headers, body }: FastifyRequest) => ({
+  method,
+  search: /\?.*/s.exec(url)?.[0] ?? '',
+  headers: Object.entries(headers).map(([name, value]): [string, string] => [name, headerOf(value) ?? '']),
+  body,
+});
 
 const notAcceptable = (): HttpRequestError =>
   new HttpRequestError(406, 'BAD_REQUEST', 'Send the header accept: application/json or text/event-stream');
 
-/** Ends the tracker of a request that Apollo Server rejected before there was an operation, or that failed by a defect. */
+/** Ends the tracker of a request whose client has left, or that failed by a defect. */
 function endUncounted(tracker: OperationTracker, status: number): void {
   if (status < 400) tracker.end();
   else tracker.endWith([status < 500 ? 'BAD_REQUEST' : 'INTERNAL_SERVER_ERROR']);

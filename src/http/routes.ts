@@ -2,6 +2,7 @@ import type { FastifyInstance } from 'fastify';
 import type { PipelineOptions } from '../graphql/pipeline.js';
 import { createApp } from './app.js';
 import { addAuthentication, addRateLimit, hasPermission } from './authentication.js';
+import { addCompression } from './compression.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { limitHttpConnections } from './connections.js';
 import { addCors, addHostCheck } from './cross-origin.js';
@@ -36,6 +37,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     ]),
     onRejection: (code) => api.current.pipeline.rejectRequest(code),
   });
+  if (options.compression) addCompression(app);
   // A limiter of its own, so that HTTP connections leave room for subscriptions.
   const limiter = new ConnectionLimiter(options.maxConnectionsPerSubject);
   limitHttpConnections(app, { unreadTimeoutMs, limiter });

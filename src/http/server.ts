@@ -1,15 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { ApolloServerPlugin } from '@apollo/server';
 import type { Logger } from 'pino';
 import { type Address, formatAddress, urlOf } from '../address.js';
 import { type Authenticator, allowAll } from '../auth/identity.js';
 import { OperatorError } from '../errors.js';
-import type { GatewayContext, ContextOptions } from '../graphql/context.js';
+import type { ContextOptions } from '../graphql/context.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
 import { RateLimiter } from '../graphql/limits/rate-limiter.js';
 import type { PipelineOptions } from '../graphql/pipeline.js';
-import { plugins as defaultPlugins } from '../graphql/plugins.js';
-import { ServedApi } from '../graphql/served-api.js';
+import { ServedApi, type ApiSource } from '../graphql/served-api.js';
 import { TrustedDocuments } from '../graphql/trusted-documents.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { PageOrigins } from './cross-origin.js';
@@ -19,15 +17,13 @@ import { defaultSettings, type HttpSettings } from './settings.js';
 import { SocketServer } from './sockets/socket-server.js';
 import { EventStreams } from './streams/event-streams.js';
 
-export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutMs'> {
+export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutMs'>, ApiSource {
   readonly logger: Logger;
   readonly settings: HttpSettings;
   /** Default: all clients have all permissions. */
   readonly authenticator?: Authenticator;
-  readonly plugins?: readonly ApolloServerPlugin<GatewayContext>[];
   /** Default: those of graphql/resolvers.ts. */
   readonly resolvers?: PipelineOptions['resolvers'];
-  readonly operations?: PipelineOptions['operations'];
   /** Only under `npm start`. */
   readonly localNodes?: LocalNodeControl | null;
 }
@@ -97,14 +93,11 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
 /** HTTP, WebSockets and event streams, in front of one pipeline. */
 function createTransports(options: HttpServerOptions & Required<HttpSettings>, isStopping: () => boolean) {
   const { clock, logger, rateLimit, trustedManifest } = options;
-  const { authenticator = allowAll, plugins = defaultPlugins, localNodes = null } = options;
+  const { authenticator = allowAll, localNodes = null } = options;
   const rateLimiter = rateLimit === 0 ? null : new RateLimiter(rateLimit, clock);
-  const hasPlugins = plugins.length > 0;
   const api = new ServedApi({
     ...options,
     authenticator,
-    plugins,
-    hasPlugins,
     rateLimiter,
     limits: { ...defaultLimits, ...options.limits },
     trustedDocuments: trustedManifest === null ? null : new TrustedDocuments(trustedManifest, logger),

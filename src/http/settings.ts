@@ -12,6 +12,12 @@ export interface HttpSettings {
   readonly requestTimeoutMs: number;
   /** True if clients may read the schema. */
   readonly introspection?: boolean;
+  /** True to execute operations over HTTP without Apollo Server. */
+  readonly directExecution?: boolean;
+  /** True to be a subgraph of Apollo Federation. */
+  readonly federation?: boolean;
+  /** True to compress large responses. */
+  readonly compression?: boolean;
   /** The host names that requests may have. With `loopback`, pages of all servers on this machine can use the API. */
   readonly hostNames?: 'loopback' | 'any';
   /** Operations per second of each subject; 0 for no limit. */
@@ -45,6 +51,9 @@ export interface HttpSettings {
 
 export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'requestTimeoutMs'>> = {
   introspection: true,
+  directExecution: false,
+  federation: false,
+  compression: false,
   hostNames: 'loopback',
   rateLimit: 0,
   maxConnectionsPerSubject: 0,

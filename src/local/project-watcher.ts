@@ -27,7 +27,7 @@ interface ProjectWatcherOptions {
 }
 
 /**
- * Serves config.yaml and operations/ again after each save: both, or after a mistake neither. Polls, because editors replace
+ * Serves config.yaml, operations/ and plugins.ts again after each save: all, or after a mistake none. Polls, because editors replace
  * files in different ways; a file can be half written until two polls agree.
  */
 export class ProjectWatcher {

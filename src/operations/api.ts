@@ -95,13 +95,21 @@ export type Database<Written extends SpaceName = never> = { readonly [Name in Sp
   readonly [Name in Written]: Writes<Name>;
 };
 
-type Permission = Extract<Part<SpaceName, 'permission'>, string> | 'cluster:read' | 'cluster:manage';
+type Permission =
+  Extract<Part<SpaceName, 'permission'>, string> | 'cluster:read' | 'cluster:manage' | 'subgraph:compose';
 
 /** The client of an operation. */
 export interface Caller {
   /** The subject of the token; without authentication, the network of the client. */
   readonly subject: string;
   has(permission: Permission): boolean;
+}
+
+/** The `contextValue` of a plugin of Apollo Server: docs/apollo.md. */
+export interface PluginContext {
+  readonly caller: Caller;
+  /** Equal only for callers that get the same responses. A response cache must have it in its keys. */
+  readonly cacheKey: string;
 }
 
 interface Declaration<Args extends Types, Result> {

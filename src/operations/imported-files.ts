@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 
-/** The paths at which operations have looked for a file, found or not, so that `start` can watch them. */
+/** The paths at which the code of a project has looked for a file, found or not, so that `start` can watch them. */
 export class ImportedFiles {
   readonly #firstChangedAt = new Map<string, number | undefined>();
 

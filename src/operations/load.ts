@@ -1,11 +1,14 @@
 import { realpath } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { within } from '../clock.js';
 import { asError, OperatorError } from '../errors.js';
 import type { Space } from '../records/model/space.js';
 import type { Operation } from './api.js';
 import { parseOperation, type OwnOperation } from './declaration.js';
 import type { ImportedFiles } from './imported-files.js';
 import { ProjectImporter } from './importer.js';
+import { findPluginFiles, parsePlugins } from './plugins.js';
+import { shareGraphQL } from './shared-graphql.js';
 import { findSources } from './sources.js';
 import { findNameConflicts } from './type-defs.js';
 
@@ -33,22 +36,67 @@ const maxMessageLength = 4_000;
 
 /** For top-level `await`: enough to connect to another service. */
 const loadTimeoutMs = 30_000;
+const timeout = () => new Error(`an await has not ended within ${loadTimeoutMs / 1000} s`);
+
+/** What the code of a project declares. */
+interface ProjectCode {
+  readonly operations: readonly OwnOperation[];
+  readonly plugins: readonly object[];
+}
 
 /**
- * Runs the files in operations/ beside config.yaml, again with each call, and resolves to the operations that they export. Writes
+ * Runs plugins.ts and the files in operations/ beside config.yaml, again with each call, and resolves to what they export. Writes
  * nothing. Rejects with OperatorError, which has every mistake with its file and line.
  */
-export async function loadOperations(
+export async function loadProject(
   project: Project,
   { imported, warn = () => {} }: LoadOptions = {},
-): Promise<readonly OwnOperation[]> {
+): Promise<ProjectCode> {
   const sources = await findSources(operationsFolderOf(project));
-  if (sources.size === 0) return [];
-  const importer = new ProjectImporter(await realpath(dirname(project.path)), sources, imported);
+  const folder = await realpath(dirname(project.path));
+  const pluginFiles = findPluginFiles(folder, imported);
+  if (sources.size === 0 && pluginFiles.length === 0) return { operations: [], plugins: [] };
+  if (pluginFiles.length > 0) shareGraphQL();
+  const loading = { importer: new ProjectImporter(folder, sources, imported), warn };
+  return {
+    operations: await loadOperations([...sources.keys()], project, loading),
+    plugins: await loadPlugins(pluginFiles, loading),
+  };
+}
+
+interface Loading {
+  readonly importer: ProjectImporter;
+  readonly warn: (warning: string) => void;
+}
+
+/** Only the first file counts: the others can be compiled from it. */
+async function loadPlugins(
+  [file]: readonly string[],
+  { importer, warn }: Loading,
+): Promise<readonly object[]> {
+  if (file === undefined) return [];
+  const result = await loadFile(file, importer, parsePlugins);
+  if (typeof result === 'string') throw new OperatorError('Invalid plugins', [result]);
+  if (result === null) warn(`${basename(file)} is not used: for Apollo Server, export default [plugin]`);
+  return result ?? [];
+}
+
+async function loadOperations(
+  files: readonly string[],
+  project: Project,
+  { importer, warn }: Loading,
+): Promise<readonly OwnOperation[]> {
   const found: Found[] = [];
   const problems: string[] = [];
-  for (const file of sources.keys()) {
-    const result = await loadFile(file, importer);
+  for (const file of files) {
+    // Other exports are left to the files that import them.
+    const result = await loadFile(file, importer, (exported) =>
+      [...operationsIn(exported)].map(([path, operation]) => ({
+        ...operation,
+        name: path.join('.') || 'default',
+        place: importer.placeOf(operation.origin, file),
+      })),
+    );
     if (typeof result !== 'string') found.push(...result);
     // It can be a component for a browser, which only a bundler can load.
     else if (file.endsWith('x')) warn(`${result}; the file is skipped`);
@@ -77,24 +125,17 @@ export async function loadOperations(
 const distinct = (all: readonly Found[]): Found[] =>
   all.filter((one) => one === all.find(({ name, origin }) => name === one.name && origin === one.origin));
 
-/** Resolves to the operations of a file, or to its mistake. Other exports are left to the files that import them. */
-async function loadFile(file: string, importer: ProjectImporter): Promise<Found[] | string> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise((_, reject) => {
-    timer = setTimeout(reject, loadTimeoutMs, `an await has not ended within ${loadTimeoutMs / 1000} s`);
-  });
+/** Resolves to the parsed exports of a file, or to its mistake. */
+async function loadFile<T>(
+  file: string,
+  importer: ProjectImporter,
+  parse: (exported: unknown) => T,
+): Promise<T | string> {
   try {
-    const exported = await Promise.race([importer.import(file), timeout]);
-    return [...operationsIn(exported)].map(([path, operation]) => ({
-      ...operation,
-      name: path.join('.') || 'default',
-      place: importer.placeOf(operation.origin, file),
-    }));
+    return parse(await within(() => importer.import(file), loadTimeoutMs, timeout));
   } catch (thrown) {
     const error = asError(thrown);
     return `${importer.placeOf(error, file)}: ${describe(error)}`;
-  } finally {
-    clearTimeout(timer);
   }
 }
 

@@ -1,6 +1,6 @@
 import { GraphQLError, type GraphQLFieldResolver } from 'graphql';
 import type { Identity } from '../auth/identity.js';
-import type { Clock } from '../clock.js';
+import { within, type Clock } from '../clock.js';
 import { parseBoth } from '../errors.js';
 import { beginMutation, type MutationCall } from '../records/api/mutation.js';
 import type { RecordContext } from '../records/context.js';
@@ -67,6 +67,11 @@ export function resolverOf(
   };
 }
 
+export const callerOf = ({ subject, permissions }: Identity): Caller => ({
+  subject,
+  has: (permission) => permissions.has(permission),
+});
+
 interface Attempt {
   readonly args: Input;
   readonly work: UnitOfWork;
@@ -77,8 +82,7 @@ async function run(
   { args, work }: Attempt,
   context: OwnOperationContext,
 ): Promise<{ value: unknown; writes: readonly Step[] }> {
-  const { subject, permissions } = context.identity;
-  const caller: Caller = { subject, has: (permission) => permissions.has(permission) };
+  const caller = callerOf(context.identity);
   // A copy, because the arguments identify a retry.
   const value = await beforeDeadline(
     () => operation.run(structuredClone(args), work.db, caller),
@@ -125,20 +129,15 @@ async function beforeDeadline(
   { name, place }: OwnOperation,
   { deadlineAt, clock }: OwnOperationContext,
 ): Promise<unknown> {
-  let timer: NodeJS.Timeout | undefined;
-  const deadline = new Promise((_, reject) => {
-    timer = setTimeout(
-      () => reject(new UnfinishedError(name)),
-      Math.max(0, deadlineAt - clock.now()) + graceMs,
-    ).unref();
-  });
   try {
-    return await Promise.race([call(), deadline]);
+    return await within(
+      call,
+      Math.max(0, deadlineAt - clock.now()) + graceMs,
+      () => new UnfinishedError(name),
+    );
   } catch (error) {
     if (error instanceof OperationError) copyAsJson(error, `${place}: the error of ${name}`);
     // Only an Error has a stack with the file and the line.
     throw error instanceof Error ? error : new Error(`${place}: ${name} threw ${String(error)}`);
-  } finally {
-    clearTimeout(timer);
   }
 }

@@ -1,8 +1,9 @@
 import { add } from './api/add.js';
 import { changes } from './api/changes.js';
-import type { Feature } from './api/feature.js';
+import { forEachSpace, type SchemaFeature } from './api/feature.js';
 import { filters } from './api/filters.js';
 import { lists } from './api/lists.js';
+import { nodes } from './api/nodes.js';
 import { orders } from './api/orders.js';
 import { relations } from './api/relations.js';
 import { remove, removeMany } from './api/remove.js';
@@ -12,19 +13,12 @@ import { rowClassOf, type Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
 
 /** Their names are fixed: `graphqlNamesOf` lists them. */
-export const firstFeatures: readonly Feature[] = [
-  rows,
-  relations,
-  lists,
-  filters,
-  orders,
-  add,
-  update,
-  remove,
+export const firstFeatures: readonly SchemaFeature[] = [
+  forEachSpace(rows, relations, lists, filters, orders, add, update, remove),
 ];
 
 /** They are added after the operations of a project, and allocate their names, so that a valid project stays valid. */
-export const laterFeatures: readonly Feature[] = [updateMany, removeMany, changes];
+export const laterFeatures: readonly SchemaFeature[] = [forEachSpace(updateMany, removeMany, changes), nodes];
 
 /** The spaces of the schema that is being built, or was built last. */
 let currentSpaces: readonly Space[] = [];

@@ -210,7 +210,10 @@ const nodeStatus = z
     }),
   );
 
-export const parseNodeStatus = (reply: unknown): NodeStatus => parseAs(nodeStatus, reply, 'a node status');
+const compiledStatus = z.compile(nodeStatus);
+
+export const parseNodeStatus = (reply: unknown): NodeStatus =>
+  parseAs(compiledStatus, reply, 'a node status');
 
 /** Throws an error that names every missing or invalid field. Unknown fields are ignored: nodes are upgraded before gateways. */
 export function parseAs<T>(type: z.ZodType<T>, reply: unknown, what: string): T {

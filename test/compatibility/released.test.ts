@@ -21,7 +21,8 @@ import { type Stage, startStage } from './stage.js';
 
 /** What later releases have promised differently, with the reason. */
 const exceptions: Readonly<Record<string, RegExp>> = {
-  'Relay needs the name Node': /^(Node was removed|.* from \[?Node\b.* to \[?ClusterNode\b.*)\.$/,
+  'Relay needs the name Node':
+    /^(Node changed from an Object type to an Interface type|.* from \[?Node\b.* to \[?ClusterNode\b.*)\.$/,
   'mutations can fail one by one since 0.2.0': /^Mutation\.\w+ changed type from (\w+)! to \1\.$/,
   'an error code has a new name since 0.2.0': /^error code IDENTITY_UNAVAILABLE$/,
 };

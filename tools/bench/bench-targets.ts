@@ -26,6 +26,7 @@ export class LoadError extends Error {
 }
 
 export const gatewayName = 'this gateway';
+export const directName = 'this gateway, direct';
 export const baselineName = 'mercurius+jit';
 /** As many as a busy front-end server has. For each shard, so that its batches are as large as without sharding. */
 const connectionsPerShard = 32;
@@ -35,12 +36,14 @@ interface Server {
   /** Below `dist`. */
   readonly script: string;
   readonly args?: readonly string[];
+  readonly settings?: Readonly<Record<string, string>>;
 }
 
 const gateway: Server = { name: gatewayName, script: 'bundled/employee-gateway.js', args: ['serve'] };
 const servers: readonly Server[] = [
   { name: baselineName, script: 'tools/bench/peers/mercurius-jit.js' },
   gateway,
+  { ...gateway, name: directName, settings: { DIRECT_EXECUTION: 'on' } },
   { name: 'Apollo Server', script: 'tools/bench/peers/apollo-fastify.js' },
 ];
 
@@ -75,14 +78,14 @@ async function startServers(
   const load = await LoadProcess.start(join(packageRoot, 'dist/tools/bench/load-process.js'));
   releases.push(() => load.stop());
   const targets: BenchTarget[] = [];
-  for (const [index, { name, script, args = [] }] of wanted.entries()) {
+  for (const [index, { name, script, args = [], settings }] of wanted.entries()) {
     const port = String(ports[index]);
     const command = {
       name,
       program: process.execPath,
       args: [join(packageRoot, 'dist', script), ...args],
       cwd: directory,
-      environment: { ...environmentFor(cluster), ...environment, PORT: port },
+      environment: { ...environmentFor(cluster), ...settings, ...environment, PORT: port },
       logPath: join(directory, `${name.replaceAll(' ', '-')}.log`),
     };
     const server = await startNode(command, leash);

@@ -1,6 +1,6 @@
 import { type Paint, alignColumns } from '../../src/terminal.js';
 import { percentile } from '../testkit/percentile.js';
-import { baselineName, gatewayName } from './bench-targets.js';
+import { baselineName, directName, gatewayName } from './bench-targets.js';
 import { type DeliveryResults, cursorCount } from './changes/delivery.js';
 import { probeFilters } from './changes/probes.js';
 import type { ClusterResults } from './leader-cpu.js';
@@ -36,11 +36,13 @@ export function renderResults(results: readonly Results[], paint: Paint): string
 
 /** The last line. */
 export function renderSummary(results: readonly Results[]): string {
-  const ratios = results
-    .filter(({ target }) => target === gatewayName)
-    .map(({ workload, ratio }) => `${workload} ${ratio.median.toFixed(2)}`);
+  const ratiosOf = (name: string): string =>
+    results
+      .filter(({ target }) => target === name)
+      .map(({ workload, ratio }) => `${workload} ${ratio.median.toFixed(2)}`)
+      .join(', ');
   const responses = results.reduce((sum, each) => sum + each.responses, 0);
-  return `Throughput of ${gatewayName} relative to ${baselineName}: ${ratios.join(', ')}. ${format(responses)} responses, all correct`;
+  return `Throughput of ${gatewayName} relative to ${baselineName}: ${ratiosOf(gatewayName)}. With DIRECT_EXECUTION: ${ratiosOf(directName)}. ${format(responses)} responses, all correct`;
 }
 
 export function renderFanOut(results: FanOutResults): string {

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import type { Plugin } from 'vite';
 import { pageScriptHashOf, pageScriptOf } from '../../src/http/pages/page-script.js';
 import { compressFolder, type Sizes } from './compress.js';
-import { addPlaygroundFiles } from './playground-files.js';
+import { billOfMaterials } from './libraries.js';
+import { addPlaygroundFiles, playground } from './playground-files.js';
 import { sourceHashOf } from './source-hash.js';
 
 /**
@@ -71,7 +72,7 @@ async function bundle(
       renderBuiltUrl: (file, { hostType }) =>
         hostType === 'html' ? `./pages/${page}/${file}` : { relative: true },
     },
-    plugins: [inlineScript(pageScriptOf(page))],
+    plugins: [inlineScript(pageScriptOf(page)), billOfMaterials(page === 'playground' ? [playground] : [])],
     // Warnings concern libraries only; errors are thrown.
     logLevel: 'silent',
     build: {

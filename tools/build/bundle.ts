@@ -6,7 +6,7 @@ import { readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { packageRoot } from '../../src/package-root.js';
-import { licenses } from './licenses.js';
+import { billOfMaterials, licenses } from './libraries.js';
 
 const dist = join(packageRoot, 'dist');
 const bundled = join(dist, 'bundled');
@@ -22,6 +22,13 @@ const external = [
   // Optional for type-graphql, and unused.
   'class-validator',
 ];
+
+const alias = {
+  // Each use of an export of its CommonJS build calls three getters.
+  graphql$: 'graphql/index.mjs',
+  // In a bundle it does not find Node's SHA-256, and Apollo Server would hash each document in JavaScript.
+  '@apollo/utils.createhash': join(dist, 'tools/build/create-hash.js'),
+};
 
 async function isStale(): Promise<boolean> {
   const builtAt = await timeOf(join(bundled, program));
@@ -42,9 +49,8 @@ async function bundle(): Promise<void> {
     input: join(dist, 'src/cli', program),
     platform: 'node',
     external,
-    // Each use of an export of its CommonJS build calls three getters.
-    resolve: { alias: { graphql$: 'graphql/index.mjs' } },
-    plugins: [sourceMaps, licenses],
+    resolve: { alias },
+    plugins: [sourceMaps, licenses, billOfMaterials()],
   });
   try {
     await build.write({

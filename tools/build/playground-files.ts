@@ -9,9 +9,10 @@ import { promisify } from 'node:util';
  * The last release of GraphQL Playground, of 2021. As a dependency it would install 446 packages, but its built files need none of
  * them. They are downloaded by version and checksum, and used unchanged.
  */
-const playground = {
+export const playground = {
   name: 'graphql-playground-react',
   version: '1.7.28',
+  license: 'MIT',
   sha512: 'YPR33Ph9kuKlFOMpc8mKGsL/fOiX0ltgzV1BokXYNsBLtTVQnhdCSKQuZg80CcxWKD8syNuWXDkGZSAdFkwmRg==',
   files: [
     'package/LICENSE',

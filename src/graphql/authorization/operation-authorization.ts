@@ -6,7 +6,6 @@ import {
   GraphQLError,
   GraphQLIncludeDirective,
   GraphQLSkipDirective,
-  isObjectType,
   type DocumentNode,
   type FieldNode,
   type GraphQLField,
@@ -19,10 +18,12 @@ import {
 import type { Identity } from '../../auth/identity.js';
 import type { ValidOperation } from '../documents.js';
 import {
+  appliesTo,
   collectFields,
   fragmentsOf,
+  keyOfSelections,
+  objectTypesOf,
   selectionsInside,
-  type CollectedFields,
 } from '../execution/collect-fields.js';
 import { InputCoordinates } from './input-coordinates.js';
 import type { FieldPermissions } from './permission-table.js';
@@ -44,15 +45,12 @@ export function createOperationAuthorizer(
   return ({ document, operation, variables: given }, identity) => {
     // Most identities have every permission that the operation could need, whatever its variables are.
     if (hasAll(identity, maxRequiredPermissions(operation, document))) return null;
-    const type = schema.getRootType(operation.operation);
     // Execution reports invalid variables.
     const { coerced } = getVariableValues(schema, operation.variableDefinitions ?? [], given ?? {});
-    if (type == null || coerced === undefined) return null;
-    const fragments = fragmentsOf(document);
+    if (coerced === undefined) return null;
     const isIncluded = (selection: SelectionNode) => !isSkipped(selection, coerced);
-    const collect = (sets: readonly SelectionSetNode[]) => collectFields(sets, fragments, isIncluded);
     const inputs = new InputCoordinates();
-    for (const selected of selectedFields(type, [operation.selectionSet], collect)) {
+    for (const selected of selectedFields(schema, { document, operation }, isIncluded)) {
       for (const coordinate of coordinatesOf(selected, coerced, inputs)) {
         const required = fieldPermissions.get(coordinate) ?? [];
         const permission = required.find((each) => !identity.permissions.has(each));
@@ -96,23 +94,39 @@ interface SelectedField {
   readonly root: FieldNode;
 }
 
-/** The fields in selection sets, at every depth. Validation ensures that those with one response key have equal arguments. */
+/**
+ * The fields of an operation at every depth, for each type that an object can have. Validation ensures that those with one response
+ * key have equal arguments.
+ */
 function* selectedFields(
-  type: GraphQLObjectType,
-  sets: readonly SelectionSetNode[],
-  collect: (sets: readonly SelectionSetNode[]) => CollectedFields,
-  outer?: FieldNode,
+  schema: GraphQLSchema,
+  { document, operation }: Pick<ValidOperation, 'document' | 'operation'>,
+  isIncluded: (selection: SelectionNode) => boolean = () => true,
 ): Generator<SelectedField> {
-  for (const merged of collect(sets).values()) {
-    const [node] = merged;
-    const field = node && type.getFields()[node.name.value];
-    // `__typename`, `__schema` and `__type` need no permission.
-    if (node === undefined || field === undefined) continue;
-    const root = outer ?? node;
-    yield { type, field, node, root };
-    const inner = getNamedType(field.type);
-    if (isObjectType(inner)) yield* selectedFields(inner, selectionsInside(merged), collect, root);
+  const scope = { schema, fragments: fragmentsOf(document) };
+  const seen = new Set<string>();
+  function* visit(
+    type: GraphQLObjectType,
+    sets: readonly SelectionSetNode[],
+    outer?: FieldNode,
+  ): Generator<SelectedField> {
+    const key = keyOfSelections(type, sets);
+    if (seen.has(key)) return;
+    seen.add(key);
+    const applies = (selection: SelectionNode) => appliesTo(type, selection, scope) && isIncluded(selection);
+    for (const merged of collectFields(sets, scope.fragments, applies).values()) {
+      const [node] = merged;
+      const field = node && type.getFields()[node.name.value];
+      // `__typename`, `__schema` and `__type` need no permission.
+      if (node === undefined || field === undefined) continue;
+      const root = outer ?? node;
+      yield { type, field, node, root };
+      for (const inner of objectTypesOf(getNamedType(field.type), schema))
+        yield* visit(inner, selectionsInside(merged), root);
+    }
   }
+  const type = schema.getRootType(operation.operation);
+  if (type != null) yield* visit(type, [operation.selectionSet]);
 }
 
 /** A root field, and the input fields and enum values in the arguments of any field: of literals, variables and defaults. */
@@ -143,16 +157,12 @@ export function createMaxRequiredPermissions(
   const cache = new WeakMap<OperationDefinitionNode, ReadonlySet<string>>();
 
   function find(operation: OperationDefinitionNode, document: DocumentNode): ReadonlySet<string> {
-    const type = schema.getRootType(operation.operation);
     const required = new Set<string>();
     const add = (coordinate: string): void => {
       for (const permission of fieldPermissions.get(coordinate) ?? []) required.add(permission);
     };
-    if (type == null) return required;
-    const fragments = fragmentsOf(document);
-    const collect = (sets: readonly SelectionSetNode[]) => collectFields(sets, fragments);
     const inputs = new InputCoordinates();
-    for (const { field, node, root } of selectedFields(type, [operation.selectionSet], collect)) {
+    for (const { type, field, node, root } of selectedFields(schema, { document, operation })) {
       if (node === root) add(`${type.name}.${field.name}`);
       for (const argument of field.args) {
         const given = node.arguments?.find(({ name }) => name.value === argument.name);

@@ -1,8 +1,13 @@
 import {
+  isAbstractType,
+  isObjectType,
   Kind,
   type DocumentNode,
   type FieldNode,
   type FragmentDefinitionNode,
+  type GraphQLNamedType,
+  type GraphQLObjectType,
+  type GraphQLSchema,
   type SelectionNode,
   type SelectionSetNode,
 } from 'graphql';
@@ -48,6 +53,37 @@ export function collectFields(
   return fields;
 }
 
+/** The name of the type that a fragment is for; undefined for a field, and for a fragment without a condition. */
+export function typeConditionOf(selection: SelectionNode, fragments: Fragments): string | undefined {
+  if (selection.kind === Kind.FIELD) return undefined;
+  const fragment = selection.kind === Kind.INLINE_FRAGMENT ? selection : fragments.get(selection.name.value);
+  return fragment?.typeCondition?.name.value;
+}
+
+/**
+ * DoesFragmentTypeApply() of the specification; true for a field. Whatever looks at the arguments of collected fields needs it:
+ * fields for different types can have one response key, and other names and arguments.
+ */
+export function appliesTo(
+  type: GraphQLObjectType,
+  selection: SelectionNode,
+  { schema, fragments }: { readonly schema: GraphQLSchema; readonly fragments: Fragments },
+): boolean {
+  const name = typeConditionOf(selection, fragments);
+  if (name === undefined || name === type.name) return true;
+  const condition = schema.getType(name);
+  return isAbstractType(condition) && schema.isSubType(condition, type);
+}
+
+/** The object types that a value of this type can have; none for a leaf. */
+export function objectTypesOf(
+  type: GraphQLNamedType | null,
+  schema: GraphQLSchema,
+): readonly GraphQLObjectType[] {
+  if (isAbstractType(type)) return schema.getPossibleTypes(type);
+  return isObjectType(type) ? [type] : [];
+}
+
 function add(fields: Map<string, FieldNode[]>, field: FieldNode): void {
   const responseKey = (field.alias ?? field.name).value;
   const merged = fields.get(responseKey);
@@ -58,3 +94,7 @@ function add(fields: Map<string, FieldNode[]>, field: FieldNode): void {
 /** The selection sets of fields with the same response key. */
 export const selectionsInside = (merged: readonly FieldNode[]): readonly SelectionSetNode[] =>
   merged.flatMap(({ selectionSet }) => selectionSet ?? []);
+
+/** Equal for the same selections on the same type. Below nested interfaces, there are exponentially many ways to them. */
+export const keyOfSelections = (type: GraphQLObjectType, sets: readonly SelectionSetNode[]): string =>
+  `${type.name} ${sets.map(({ loc }) => loc?.start).join()}`;

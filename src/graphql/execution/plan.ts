@@ -9,7 +9,6 @@ import {
   isListType,
   isNonNullType,
   isObjectType,
-  Kind,
   SchemaMetaFieldDef,
   TypeMetaFieldDef,
   type DocumentNode,
@@ -25,7 +24,13 @@ import {
   type SelectionNode,
   type SelectionSetNode,
 } from 'graphql';
-import { collectFields, fragmentsOf, selectionsInside, type Fragments } from './collect-fields.js';
+import {
+  collectFields,
+  fragmentsOf,
+  selectionsInside,
+  typeConditionOf,
+  type Fragments,
+} from './collect-fields.js';
 import { planArguments, planVariables, type InputValues } from './inputs.js';
 
 /*
@@ -152,10 +157,7 @@ export const metaFields: ReadonlyMap<string, GraphQLField<unknown, unknown>> = n
 /** @throws NotPlannable where a directive, or a condition on the type, decides about a selection */
 function assertAlwaysApplies(selection: SelectionNode, type: GraphQLObjectType, fragments: Fragments): void {
   if (selection.directives !== undefined && selection.directives.length > 0) throw new NotPlannable();
-  if (selection.kind === Kind.FIELD) return;
-  const { typeCondition } =
-    selection.kind === Kind.INLINE_FRAGMENT ? selection : (fragments.get(selection.name.value) ?? {});
-  if (typeCondition !== undefined && typeCondition.name.value !== type.name) throw new NotPlannable();
+  if ((typeConditionOf(selection, fragments) ?? type.name) !== type.name) throw new NotPlannable();
 }
 
 function planField(

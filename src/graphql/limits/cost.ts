@@ -1,5 +1,6 @@
 import {
   getNamedType,
+  isCompositeType,
   isObjectType,
   Kind,
   valueFromASTUntyped,
@@ -9,12 +10,21 @@ import {
   type GraphQLObjectType,
   type GraphQLSchema,
   type OperationDefinitionNode,
+  type SelectionNode,
   type SelectionSetNode,
   type ValueNode,
 } from 'graphql';
 import type { Items } from '../../records/api/feature.js';
 import type { ValidOperation } from '../documents.js';
-import { collectFields, fragmentsOf, selectionsInside, type Fragments } from '../execution/collect-fields.js';
+import {
+  appliesTo,
+  collectFields,
+  fragmentsOf,
+  keyOfSelections,
+  objectTypesOf,
+  selectionsInside,
+  type Fragments,
+} from '../execution/collect-fields.js';
 import { metaFields } from '../execution/plan.js';
 import { fieldCostsOf, type FieldCosts } from './field-costs.js';
 
@@ -23,7 +33,7 @@ type Variables = Readonly<Record<string, unknown>>;
 /**
  * Estimates the cost of an operation before execution: 1 for each value in the response, and more for some fields
  * (field-costs.ts). A list multiplies the cost of its items by the requested size. The cost of a subscription is that of one
- * event. Skipped fields count too.
+ * event. Skipped fields count too, and an interface or a union counts as its most expensive type.
  */
 export function createCostEstimator(schema: GraphQLSchema): (operation: ValidOperation) => number {
   const costs = fieldCostsOf(schema);
@@ -51,6 +61,17 @@ function multiply(one: Amount, other: Amount): Amount {
   return (given) => valueOf(one, given) * valueOf(other, given);
 }
 
+function largest(amounts: readonly Amount[]): Amount {
+  if (amounts.every((amount) => typeof amount === 'number')) return Math.max(...amounts);
+  // Nested interfaces share their amounts, which must not be computed for each way to them.
+  const known = new WeakMap<Variables, number>();
+  return (given) => {
+    const value = known.get(given) ?? Math.max(...amounts.map((amount) => valueOf(amount, given)));
+    known.set(given, value);
+    return value;
+  };
+}
+
 const valueOf = (amount: Amount, given: Variables): number =>
   typeof amount === 'number' ? amount : amount(given);
 
@@ -70,6 +91,7 @@ function amountOf(
 }
 
 interface EstimatorOptions {
+  readonly schema: GraphQLSchema;
   readonly costs: FieldCosts;
   readonly fragments: Fragments;
   /** Default values of variables. */
@@ -78,21 +100,23 @@ interface EstimatorOptions {
 
 class Estimator {
   readonly #costs: FieldCosts;
-  readonly #fragments: Fragments;
+  readonly #scope: Pick<EstimatorOptions, 'schema' | 'fragments'>;
   readonly #defaults: ReadonlyMap<string, unknown>;
   /** A field of a fragment is estimated wherever that is spread. */
   readonly #filterCosts = new Map<FieldNode, Amount>();
+  readonly #ofPossibleTypes = new Map<string, Amount>();
 
-  constructor({ costs, fragments, defaults }: EstimatorOptions) {
+  constructor({ schema, costs, fragments, defaults }: EstimatorOptions) {
     this.#costs = costs;
-    this.#fragments = fragments;
+    this.#scope = { schema, fragments };
     this.#defaults = defaults;
   }
 
   /** The cost of merged selection sets. `sizes`: of list fields whose size the parent field determines. */
   estimate(sets: readonly SelectionSetNode[], type: GraphQLObjectType, sizes: Sizes): Amount {
     let sum: Amount = 0;
-    for (const merged of collectFields(sets, this.#fragments).values()) {
+    const applies = (selection: SelectionNode) => appliesTo(type, selection, this.#scope);
+    for (const merged of collectFields(sets, this.#scope.fragments, applies).values()) {
       sum = add(sum, this.#estimateField(merged, { type, sizes }));
     }
     return sum;
@@ -113,12 +137,25 @@ class Estimator {
     } = this.#costs.get(`${type.name}.${field.name.value}`) ?? {};
     const size = sizes.get(field.name.value) ?? (items === undefined ? 1 : this.#sizeOf(items, field));
     const valueType = valueTypeOf(type, field.name.value);
-    if (!isObjectType(valueType)) return add(work, size);
+    if (!isCompositeType(valueType)) return add(work, size);
     const sizesInside = Object.entries(itemsOf).map(
       ([name, itemsInside]) => [name, this.#sizeOf(itemsInside, field)] as const,
     );
-    const inside = this.estimate(selectionsInside(merged), valueType, new Map(sizesInside));
+    const sets = selectionsInside(merged);
+    const inside = isObjectType(valueType)
+      ? this.estimate(sets, valueType, new Map(sizesInside))
+      : largest([
+          0,
+          ...objectTypesOf(valueType, this.#scope.schema).map((each) => this.#estimateOnce(sets, each)),
+        ]);
     return add(add(work, filter ? this.#filterCost(filter, field) : 0), multiply(size, add(1, inside)));
+  }
+
+  #estimateOnce(sets: readonly SelectionSetNode[], type: GraphQLObjectType): Amount {
+    const key = keyOfSelections(type, sets);
+    const amount = this.#ofPossibleTypes.get(key) ?? this.estimate(sets, type, new Map());
+    this.#ofPossibleTypes.set(key, amount);
+    return amount;
   }
 
   #filterCost(costOf: (filter: unknown) => number, field: FieldNode): Amount {
@@ -139,6 +176,8 @@ class Estimator {
       const sizes = requested
         .map((read) => (typeof read === 'function' ? read(given) : read))
         .filter((size) => size != null)
+        // One object stands for a list of one.
+        .map((size) => (typeof size === 'object' ? [size].flat().length : size))
         // The resolver rejects any other value.
         .map((size) => (typeof size === 'number' && size >= 0 && size <= max ? size : max));
       return sizes.length === 0 ? otherwise : Math.max(...sizes);

@@ -13,7 +13,7 @@ import { Names } from '../model/names.js';
 import type { Space } from '../model/space.js';
 import type { Input } from '../query/inputs.js';
 
-/** The estimated size of a list: the value of an argument in `by`, up to `max`, or `otherwise`. */
+/** The estimated size of a list: the value or the length of an argument in `by`, up to `max`, or `otherwise`. */
 export interface Items {
   readonly by?: readonly string[];
   readonly max: number;
@@ -75,26 +75,35 @@ export interface Addition {
   readonly members: Members;
 }
 
-/** What one feature of the API adds for one space: types, resolvers, permissions and costs. */
-export type Feature = (
-  space: Space,
-  api: { readonly spaces: readonly Space[]; readonly names: Names },
-) => Addition | readonly Addition[];
+interface Api {
+  readonly spaces: readonly Space[];
+  /** Has all that the schema has so far. */
+  readonly names: Names;
+}
 
-/** `names` of these features has all that the schema has so far. */
+/** What one feature of the API adds for one space: types, resolvers, permissions and costs. */
+export type Feature = (space: Space, api: Api) => Addition | readonly Addition[];
+
+/** A feature that is about all spaces. */
+export type SchemaFeature = (api: Api) => Addition | readonly Addition[];
+
+export const forEachSpace =
+  (...features: readonly Feature[]): SchemaFeature =>
+  (api) =>
+    api.spaces.flatMap((space) => features.flatMap((feature) => feature(space, api)));
+
 export function addFeatures(
   schema: GraphQLSchema,
   spaces: readonly Space[],
-  features: readonly Feature[],
+  features: readonly SchemaFeature[],
 ): GraphQLSchema {
-  const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
-  const names = new Names([
-    ...Object.keys(schema.getTypeMap()),
-    ...roots.flatMap((root) => Object.keys(root?.getFields() ?? {}).map((field) => `${root?.name}.${field}`)),
-  ]);
-  const additions = spaces.flatMap((space) =>
-    features.flatMap((feature) => feature(space, { spaces, names })),
+  const names = new Names(
+    Object.values(schema.getTypeMap()).flatMap((type) => [
+      type.name,
+      ...Object.keys(isObjectType(type) ? type.getFields() : {}).map((field) => `${type.name}.${field}`),
+    ]),
   );
+  const additions = spaces.length === 0 ? [] : features.flatMap((feature) => feature({ spaces, names }));
   // Generated definitions are valid, and checking those of many spaces takes long.
   return extend(schema, additions, { assumeValidSDL: true });
 }

@@ -116,6 +116,8 @@ function createRowClass(space: Space): typeof Row {
         return read(this);
       },
     });
+  // Tells graphql-js the type of a row in an interface or a union.
+  define('__typename', () => names.type);
   if (!hasSerialIds(space)) define('id', (row) => formatId(idOf(space, row)));
   for (const field of fields) if (!isId(field)) define(field.graphqlName, (row) => outputOf(row, field));
   return SpaceRow;

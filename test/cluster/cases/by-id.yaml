@@ -62,3 +62,26 @@ cases:
   an unknown node is invalid:
     request: '{ planets(read: { node: "c1" }) { nodes { id } } }'
     errors: [{ code: BAD_USER_INPUT }]
+  a node is found by its nodeId, whatever its key is:
+    - request: '{ planet(id: 3) { nodeId } account(id: "a:b%") { nodeId } slot(id: "7:12%3A30") { nodeId } }'
+      data: { planet: { nodeId: $planet }, account: { nodeId: $account }, slot: { nodeId: $slot } }
+    - request: |
+        query ($planet: ID!, $account: ID!, $slot: ID!) {
+          a: node(nodeId: $planet) { ...all } b: node(nodeId: $account) { ...all } c: node(nodeId: $slot) { ...all }
+          none: node(nodeId: "Planet:999") { ...all }
+        }
+        fragment all on Node { __typename ... on Planet { name } ... on Account { level } ... on Slot { id_ } }
+      data:
+        a: { __typename: Planet, name: Earth }
+        b: { __typename: Account, level: 2 }
+        c: { __typename: Slot, id_: lunch }
+        none: null
+  entities are found in the order of their representations:
+    request: 'query ($all: [_Any!]!) { _entities(representations: $all) { ... on Planet { name } ... on Slot { id_ } } }'
+    variables:
+      all:
+        - { __typename: Planet, id: '4' }
+        - { __typename: Slot, id: '8:12%3A30' }
+        - { __typename: Planet, id: '999' }
+        - { __typename: Planet, id: 1 }
+    data: { _entities: [{ name: Mars }, { id_: talk }, null, { name: Mercury }] }

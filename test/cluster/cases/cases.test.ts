@@ -66,6 +66,7 @@ describe.each(kinds)('$name', ({ traits, start }) => {
       JWT_AUDIENCE: audience,
       JWT_ROLE_PERMISSIONS: roles.join(';'),
       RATE_LIMIT: '0',
+      FEDERATION: 'on',
     });
     ({ url } = keep(gateway));
   });

@@ -1,15 +1,12 @@
 import { createHash } from 'node:crypto';
-import type { ApolloServerPlugin } from '@apollo/server';
+import type { ApolloServerPlugin, GraphQLRequestListener } from '@apollo/server';
 import { ApolloServerPluginCacheControl } from '@apollo/server/plugin/cacheControl';
 import { GraphQLError } from 'graphql';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { withPermissions } from '../../support/fakes/identities.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
-import type { Operation } from '../http/transports.js';
 
-/*
- * Plugins of Apollo Server get every operation over HTTP, and change nothing that a client receives.
- */
+/* Plugins of Apollo Server get every operation over HTTP. */
 
 const calls: unknown[][] = [];
 
@@ -66,7 +63,7 @@ describe('the request life cycle', () => {
   afterAll(() => gateway.stop());
   beforeEach(() => void calls.splice(0));
 
-  test('is complete for each operation, also if it was sent before', async () => {
+  test('is complete for each operation, but a document is parsed and validated once', async () => {
     const query = 'query Name { employee(id: 1) { name } }';
     const expected = [
       ['requestDidStart', query],
@@ -84,7 +81,7 @@ describe('the request life cycle', () => {
     ];
     await gateway.post(query);
     await gateway.post(query);
-    expect(calls).toEqual([...expected, ...expected]);
+    expect(calls).toEqual([...expected, ...expected.toSpliced(2, 4)]);
   });
 
   test.each([
@@ -108,14 +105,21 @@ describe('the request life cycle', () => {
     expect(calls).toContainEqual(['didEncounterErrors', [code]]);
   });
 
+  const send = (body: object) =>
+    fetch(`${gateway.url}/graphql`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    });
+
   test('has the text of a persisted query', async () => {
     const query = 'query Persisted { __typename }';
     const sha256Hash = createHash('sha256').update(query).digest('hex');
     const extensions = { persistedQuery: { version: 1, sha256Hash } };
-    await send(gateway, { query, extensions });
+    await send({ query, extensions });
     calls.splice(0);
-    await send(gateway, { query: '', extensions });
-    expect(calls).toContainEqual(['parsingDidStart', query]);
+    await send({ extensions });
+    expect(calls).toContainEqual(['didResolveSource', query]);
   });
 });
 
@@ -141,127 +145,79 @@ test('a plugin can refuse an operation, change a response, and be one of those t
   const served = await gateway.post('{ topology { term } }');
   expect(served.body).toEqual({ data: { topology: { term: 1 } } });
   expect(served.headers.get('cache-control')).toBe('max-age=5, public');
+  expect(served.headers.get('vary')).toBe('authorization');
   expect(served.headers.get('x-plugin')).toBe('yes');
   const refused = await gateway.post('query Forbidden { __typename }');
   expect(refused.status).toBe(418);
   expect(refused.body).toEqual({ errors: [{ message: 'Not today', extensions: { code: 'CLOSED' } }] });
 });
 
-const persisted = (sha256Hash: string) => ({ persistedQuery: { version: 1, sha256Hash } });
-const known = 'query Known { __typename }';
-const add = 'addEmployee(input: {id: 3, name: "A", position: "B", salary: 1}) { employee { id } }';
-const many = (count: number, part: (index: number) => string) =>
-  Array.from({ length: count }, (_, index) => part(index)).join(' ');
+const withHooks = (hooks: GraphQLRequestListener<object>) => [{ requestDidStart: async () => hooks }];
+const add = 'mutation { addEmployee(input: {id: 3, name: "A", position: "B", salary: 1}) { bookmark } }';
 
-interface Case {
-  readonly settings?: Parameters<typeof startGateway>[0];
-  /** Sent one after the other. */
-  readonly operations: readonly Partial<Operation>[];
-}
-
-const cases: Readonly<Record<string, Case>> = {
-  results: {
-    operations: [
-      { query: '{ employees(first: 1) { nodes { id name } pageInfo { endCursor } totalCount } }' },
-      { query: 'query ($id: ID!) { employee(id: $id) { salary } }', variables: { id: 2 } },
-      { query: `mutation { ${add} }` },
-      { query: `mutation { ${add} again: ${add} }` },
+test('a plugin sees the caller and the HTTP request', async () => {
+  const seen: unknown[] = [];
+  await using gateway = await startGateway({
+    authenticator: withPermissions('cluster:read'),
+    plugins: [
+      {
+        async requestDidStart({ request: { http }, contextValue: { caller, cacheKey } }) {
+          seen.push(caller.subject, caller.has('cluster:read'), caller.has('cluster:manage'), cacheKey);
+          seen.push(http?.method, http?.headers.get('X-Client'));
+        },
+      },
     ],
-  },
-  'partial errors': {
-    operations: [{ query: '{ employee(id: 1) { name } other: employee(id: "x") { name } }' }],
-  },
-  'invalid documents and variables': {
-    operations: [
-      { query: '{' },
-      { query: '' },
-      {},
-      { query: '{ nothing topolgy { term } }' },
-      { query: `{ ${many(20, (n) => `f${n}`)} }` },
-      { query: 'query ($id: ID!) { employee(id: $id) { id } }' },
-      { query: 'query ($n: Int) { employees(first: $n) { totalCount } }', variables: { n: 'x' } },
-      { query: 'query A { __typename } query B { __typename }' },
-      { query: 'query A { __typename }', operationName: 'B' },
-      { query: 'subscription { leadershipChanged { term } }' },
-      { query: `mutation { ${add} }`, extensions: { idempotencyKey: 7 } },
-    ],
-  },
-  'limits of documents': {
-    operations: [
-      { query: `{ ${many(2_500, () => 'topology { term }')} }` },
-      { query: `{ ${'topology { '.repeat(15)} term ${'}'.repeat(15)} }` },
-      { query: `{ ${many(60, (n) => `p${n}: employees(first: 200) { nodes { id } }`)} }` },
-    ],
-  },
-  'persisted queries': {
-    operations: [
-      { extensions: persisted('unknown') },
-      { query: known, extensions: persisted('wrong') },
-      { query: known, extensions: persisted(createHash('sha256').update(known).digest('hex')) },
-      { extensions: persisted(createHash('sha256').update(known).digest('hex')) },
-    ],
-  },
-  'trusted documents': {
-    settings: { settings: { trustedManifest: { mode: 'enforce', texts: new Map([['id', known]]) } } },
-    operations: [{ query: known }, { query: '{ __typename }' }, { extensions: persisted('id') }],
-  },
-  authorization: {
-    settings: { authenticator: withPermissions('employees:read') },
-    operations: [
-      { query: '{ employees { nodes { name salary } } }' },
-      { query: '{ employees(orderBy: {field: SALARY}) { totalCount } }' },
-      { query: '{ topology { term } }' },
-      { query: `mutation { ${add} }` },
-    ],
-  },
-  'a schema that is not public': {
-    settings: { settings: { introspection: false } },
-    operations: [{ query: '{ __schema { queryType { name } } }' }, { query: '{ topolgy { term } }' }],
-  },
-};
-
-async function send({ url }: GatewayUnderTest, operation: Partial<Operation>, accept = '*/*') {
-  const response = await fetch(`${url}/graphql`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', 'x-request-id': 'same', accept },
-    body: JSON.stringify({ operationName: null, ...operation }),
   });
-  const { status, headers } = response;
-  const kept = ['content-type', 'allow', 'retry-after'].map((name) => headers.get(name));
-  return { status, headers: kept, text: await response.text() };
-}
+  await gateway.post('{ __typename }', {}, { 'x-client': 'shop' });
+  const key = expect.stringMatching(/someone.*cluster:read/);
+  expect(seen).toEqual(['someone', true, false, key, 'POST', 'shop']);
+});
 
-describe('with and without plugins, the bytes are the same', () => {
-  test.each(Object.entries(cases))('%s', async (_name, { settings, operations }) => {
-    await using plain = await startGateway({ rows: [...rows], ...settings });
-    await using plugged = await startGateway({ rows: [...rows], ...settings, plugins: [recorder] });
-    for (const operation of operations) {
-      expect(await send(plugged, operation)).toEqual(await send(plain, operation));
-      const accept = 'application/graphql-response+json';
-      expect(await send(plugged, operation, accept)).toEqual(await send(plain, operation, accept));
-    }
+test('a request that a plugin has changed is checked again', async () => {
+  await using gateway = await startGateway({
+    rows: [...rows],
+    authenticator: withPermissions('employees:read'),
+    plugins: [
+      {
+        async requestDidStart({ request }) {
+          if (request.query === '{ __typename }') request.query = '{ topology { term } }';
+          else request.variables = { id: 2 };
+        },
+      },
+    ],
   });
+  const { status, body } = await gateway.post('{ __typename }');
+  expect([status, body.errors?.[0]?.extensions['permission']]).toEqual([403, 'cluster:read']);
+  const changed = await gateway.post('query ($id: ID!) { employee(id: $id) { name } }', { id: 1 });
+  expect(changed.body).toEqual({ data: { employee: { name: 'Jane Smith' } } });
+});
 
-  test('internal errors are masked', async () => {
-    await using plain = await startGateway();
-    await using plugged = await startGateway({ plugins: [recorder] });
-    for (const { replicaSet } of [plain, plugged]) {
-      replicaSet.beforeCall = () => {
-        throw new Error('hunter2');
-      };
-    }
-    const query = '{ employee(id: 1) { id } topology { term } }';
-    const masked = await send(plugged, { query });
-    expect(masked).toEqual(await send(plain, { query }));
-    expect(masked.text).toContain('Internal server error');
-    expect(plugged.logged()).toContain('hunter2');
+test('a document that a plugin refuses while it is parsed is refused each time', async () => {
+  await using gateway = await startGateway({
+    plugins: withHooks({ parsingDidStart: () => Promise.reject(new Error('hunter2')) }),
   });
+  for (const { status, body } of [
+    await gateway.post('{ __typename }'),
+    await gateway.post('{ __typename }'),
+  ]) {
+    expect([status, body.errors?.[0]?.message]).toEqual([500, 'Internal server error']);
+  }
+  expect(gateway.logged()).toContain('hunter2');
+});
 
-  test('the rate limit holds', async () => {
-    await using gateway = await startGateway({ settings: { rateLimit: 1 }, plugins: [recorder] });
-    expect((await send(gateway, { query: known })).status).toBe(200);
-    const refused = await send(gateway, { query: known });
-    expect([refused.status, refused.headers[2]]).toEqual([429, '1']);
-    expect(refused.text).toContain('RATE_LIMITED');
-  });
+test.each([
+  ['fails', 'INTERNAL_SERVER_ERROR', () => Promise.reject(new Error('hunter2'))],
+  ['never ends', 'DEADLINE_EXCEEDED', () => new Promise<void>(() => {})],
+])('if a hook after a mutation %s, the error says that it was applied', async (_, code, willSendResponse) => {
+  const settings = { requestTimeoutMs: 500 };
+  await using gateway = await startGateway({ settings, plugins: withHooks({ willSendResponse }) });
+  expect((await gateway.post(add)).body.errors).toMatchObject([{ extensions: { code, applied: true } }]);
+});
+
+test('the gateway does not start if a plugin cannot, or with direct execution', async () => {
+  const plugins = [{ serverWillStart: () => Promise.reject(new Error('no key')) }];
+  await expect(startGateway({ plugins })).rejects.toThrow(/Cannot start the plugins.*no key/s);
+  await expect(startGateway({ plugins, settings: { directExecution: true } })).rejects.toThrow(
+    /DIRECT_EXECUTION is on/,
+  );
 });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
 import { DisposeStack } from '../../../src/dispose-stack.js';
 import { createHttpServer } from '../../../src/http/server.js';
-import { loadOperations } from '../../../src/operations/load.js';
+import { loadProject } from '../../../src/operations/load.js';
 import { useCluster } from '../../support/cluster.js';
 import { unsharded } from '../../support/fakes/fake-replica-set.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';
@@ -56,7 +56,7 @@ async function serve(requestTimeoutMs: number): Promise<string> {
   releases.push(() => replicaSet.stop());
   const server = createHttpServer({
     spaces,
-    operations: await loadOperations({ path: join(import.meta.dirname, 'config.yaml'), spaces }),
+    ...(await loadProject({ path: join(import.meta.dirname, 'config.yaml'), spaces })),
     shards: unsharded(replicaSet),
     clock: systemClock,
     logger: pino({ level: 'error' }, { write: (line) => log.push(line) }),

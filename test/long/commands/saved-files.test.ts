@@ -238,3 +238,22 @@ test('a save without a leader is applied after the next election', async () => {
   for (const pid of pids) process.kill(pid, 'SIGCONT');
   await untilAllNodesServe('isbn');
 });
+
+test('plugins.ts is served when it is created, changed and removed, and the last good one after a mistake', async () => {
+  const path = `${place.directory}/plugins.ts`;
+  const save = (version: string) => () =>
+    writeFile(
+      path,
+      `export default [{ requestDidStart: async ({ response }) => void response.http.headers.set('x-plugin', '${version}') }];`,
+    );
+  const served = async () => (await fetch(`${place.url}/graphql?query={__typename}`)).headers.get('x-plugin');
+  for (const version of ['one', 'two']) {
+    await accept(save(version));
+    expect(await served()).toBe(version);
+  }
+  const failing = "export default [{ serverWillStart() { throw new Error('No key'); } }];";
+  expect(await outputAfter(launched, () => writeFile(path, failing))).toMatch(/No key[^]*Not reloaded/);
+  expect(await served()).toBe('two');
+  await accept(() => rm(path));
+  expect(await served()).toBeNull();
+});

@@ -25,7 +25,7 @@ test('npm run bench gets correct responses from every server under every workloa
       .split('\n')
       .map((line) => line.split(/ {2,}/)[0]),
   );
-  const targets = ['mercurius+jit', 'this gateway', 'Apollo Server'];
+  const targets = ['mercurius+jit', 'this gateway', 'this gateway, direct', 'Apollo Server'];
   const workloads = [
     'point read',
     'list of 20',

@@ -77,6 +77,16 @@ test('It has the licenses of the libraries in its bundle', async () => {
   expect(await packed.read('dist/bundled/licenses.md')).toMatch(/^## fastify \S+ \(MIT\)\n\nMIT License/m);
 });
 
+test.each([
+  ['bundled', /^pkg:npm\/%40apollo\/server@\d/],
+  ['pages/graphiql', /^pkg:npm\/react@\d/],
+  ['pages/playground', /^pkg:npm\/graphql-playground-react@\d/],
+])('It has a bill of materials of dist/%s', async (folder, library) => {
+  const { bomFormat, components } = JSON.parse(await packed.read(`dist/${folder}/sbom.cdx.json`));
+  expect(bomFormat).toBe('CycloneDX');
+  expect(components).toContainEqual(expect.objectContaining({ purl: expect.stringMatching(library) }));
+});
+
 test('It promises only versions of Node that can require() an ES module', async () => {
   expect(JSON.parse(await packed.read('package.json')).engines).toEqual({
     node: '^20.19.0 || ^22.12.0 || >=24',

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { buildGatewaySchema, printGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { ImportedFiles } from '../../../src/operations/imported-files.js';
-import { loadOperations } from '../../../src/operations/load.js';
+import { loadProject } from '../../../src/operations/load.js';
 import { writeSpaceTypes } from '../../../src/operations/space-types.js';
 import { declare, spaces } from '../../support/spaces.js';
 
@@ -39,7 +39,7 @@ function link(name: string, target: string): void {
 /** Saves files in operations/, and resolves to the result of each query. */
 async function load(files: Readonly<Record<string, string | Buffer>>): Promise<object> {
   save(files);
-  const operations = await loadOperations(project(), { imported, warn: (text) => warnings.push(text) });
+  const { operations } = await loadProject(project(), { imported, warn: (text) => warnings.push(text) });
   return Object.fromEntries(await Promise.all(operations.map(async ({ name, run }) => [name, await run()])));
 }
 
@@ -206,13 +206,13 @@ test('a file that waits forever is a mistake', async () => {
   onTestFinished(() => void vi.useRealTimers());
   vi.stubGlobal('expire', () => vi.runAllTimers());
   await expect(load({ 'a.ts': 'await new Promise(expire);' })).rejects.toThrow(
-    'operations/a.ts: an await has not ended within 30 s',
+    /operations\/a\.ts.*: an await has not ended within 30 s/,
   );
 });
 
 const printWith = async (values: readonly string[]) => {
   const declared = declare({ tasks: { fields: [{ name: 'status', type: 'string', values }] } });
-  const operations = await loadOperations({ ...project(), spaces: declared });
+  const { operations } = await loadProject({ ...project(), spaces: declared });
   return printGatewaySchema(buildGatewaySchema(declared, [], operations));
 };
 
@@ -229,7 +229,9 @@ test('a space that a mutation lists twice gets each write once', async () => {
     'a.ts': `import { mutation, t } from 'employee-gateway';
       export const a = mutation({ returns: t.int, writes: ['employees', 'employees'] }, () => {}, () => 1);`,
   });
-  const [operation] = await loadOperations(project(), { imported, warn: () => {} });
+  const {
+    operations: [operation],
+  } = await loadProject(project(), { imported, warn: () => {} });
   expect(operation?.writes.map(({ name }) => name)).toEqual(['employees']);
 });
 
@@ -267,7 +269,7 @@ test('all mistakes are reported at once, each with its file and line', async () 
       - operations/e.ts:3: nothing is not defined
       - operations/f.mjs:2: Broken
       - operations/g.ts:2: g.returns.space: must be one of employees, not staff
-      - operations/g.ts:2: g.permission.0: must be one of employees:read, employees:write, salaries:read, cluster:read, cluster:manage, not all
+      - operations/g.ts:2: g.permission.0: must be one of employees:read, employees:write, salaries:read, cluster:read, cluster:manage, subgraph:compose, not all
       - operations/g.ts:2: g: Unrecognized key: "permissions"
       - operations/h.ts:2: h.args.one: must be a type for arguments, such as t.string or t.input(…)
       - operations/h.ts:2: h.returns: must be a type for results, such as t.string or t.object(…)
@@ -278,4 +280,33 @@ test('all mistakes are reported at once, each with its file and line', async () 
       - operations/k.ts:2: Employee is already defined by the gateway
       - operations/m.ts:2: Query.twice is already defined by operations/l.ts:2]
   `);
+});
+
+const loadPlugins = async (text: string, name = 'plugins.ts') => {
+  save({ [`../${name}`]: text });
+  return (await loadProject(project(), { imported, warn: (warning) => warnings.push(warning) })).plugins;
+};
+
+test.each([
+  ['plugins.ts', 'export default [{ n: 1 as number }, false, null];'],
+  ['plugins.js', '\uFEFFexport const plugins = [{ n: 1 }];\r\n'],
+  ['plugins.js', 'module.exports = [{ n: 1 }];'],
+])('%s has the plugins: %j', async (name, text) => {
+  expect(await loadPlugins(text, name)).toEqual([{ n: 1 }]);
+});
+
+test.each([
+  ['export default {};', 'plugins.ts: export a list'],
+  ['export default [{}, () => ({})];', 'plugins.ts: item 2 of the list is no plugin: call it'],
+  ['export default [Promise.resolve({})];', 'await it'],
+  ["\nthrow new Error('No key');", 'plugins.ts:2: No key'],
+])('a mistake in the plugins is reported: %j', async (text, problem) => {
+  await expect(loadPlugins(text)).rejects.toThrow(problem);
+});
+
+test('a plugins.ts that is created later is a change, and without a list it is a warning', async () => {
+  await load({});
+  expect(await loadPlugins('export const other = 1;')).toEqual([]);
+  expect(imported.findChanged()).toEqual([join(folder, 'plugins.ts')]);
+  expect(warnings).toEqual([expect.stringContaining('plugins.ts is not used')]);
 });

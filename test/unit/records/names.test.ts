@@ -53,6 +53,8 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
   const names = [...types.map(({ name }) => name), ...Object.keys(queries).map((name) => `Query.${name}`)];
   const givingWay = [
     'Query.topologies',
+    'Query.node',
+    'Node',
     'ChangeKind',
     'ThingChange',
     'DeclarationProblem',

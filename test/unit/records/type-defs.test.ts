@@ -82,5 +82,5 @@ test('no input has the bucket, no update the sharding key, and relations over sh
     Object.keys(Object(buildSchema(text).getType(type)).getFields()).toSorted();
   expect(fieldsOf('NewBillInput')).toEqual(['id', 'total', 'userId']);
   expect(fieldsOf('UpdateBillInput')).toEqual(['expected', 'id', 'idempotencyKey', 'total']);
-  expect(text).toMatch(/^type Post \{[^}]*^ {2}user: User$/m);
+  expect(text).toMatch(/^type Post implements Node \{[^}]*^ {2}user: User$/m);
 });

@@ -1,0 +1,35 @@
+/* Reads the gateway at the given URL as the hooks of Relay do, and prints what its store has after each step. */
+import { register } from 'node:module';
+import relay from 'relay-runtime';
+import { createEnvironment } from './environment.js';
+
+// As a bundler does: the artifacts import each other without `.js`.
+const resolve = `export const resolve = (id, context, next) => next(id.replace(/[.]graphql$/, '$&.js'), context);`;
+register(`data:text/javascript,${encodeURIComponent(resolve)}`);
+
+const artifactOf = async (name) => (await import(`./src/__generated__/${name}.graphql.js`)).default;
+const environment = createEnvironment(process.argv[2]);
+const fetchQuery = (query, variables) => relay.fetchQuery(environment, query, variables).toPromise();
+const read = (fragment, key) => environment.lookup(relay.getSingularSelector(fragment, key)).data;
+
+function refetch(fragment, key, variables) {
+  const { operation, identifierInfo } = fragment.metadata.refetch;
+  const id = read(fragment, key)[identifierInfo.identifierField];
+  return fetchQuery(operation, { ...variables, [identifierInfo.identifierQueryVariableName]: id });
+}
+
+const [query, ofTrack, ofArtist] = await Promise.all(
+  ['fragmentsQuery', 'fragments_track', 'fragments_tracks'].map(artifactOf),
+);
+const { artist, track } = await fetchQuery(query, {});
+const namesOfTracks = () => read(ofArtist, artist).tracks.edges.map(({ node }) => node.name);
+const firstPage = namesOfTracks();
+await refetch(ofArtist, artist, { cursor: read(ofArtist, artist).tracks.pageInfo.endCursor });
+const bothPages = namesOfTracks();
+const body = JSON.stringify({
+  query: 'mutation { updateTrack(input: { id: 1, name: "Help!" }) { bookmark } }',
+});
+await fetch(process.argv[2], { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+await refetch(ofTrack, track, {});
+const names = { artist: artist.name, track: track.name };
+process.stdout.write(JSON.stringify({ names, firstPage, bothPages, refetched: namesOfTracks() }));
