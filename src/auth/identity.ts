@@ -6,6 +6,8 @@ export interface Identity {
   readonly subject: string;
   /** Such as `employees:read`: field-permissions.ts has them all. */
   readonly permissions: { has(permission: string): boolean };
+  /** Those of the token. Null if no rules by row apply, because the gateway needs no token. */
+  readonly claims: Readonly<Record<string, unknown>> | null;
   /** In milliseconds since 1970; null for no expiry. */
   readonly expiresAt: number | null;
 }
@@ -24,13 +26,14 @@ export interface Authenticator {
 }
 
 /** The identity of a connection before authentication. */
-export const unauthenticated: Identity = { subject: '', permissions: new Set(), expiresAt: null };
+export const unauthenticated: Identity = { subject: '', permissions: new Set(), claims: {}, expiresAt: null };
 
 /** Gives all permissions to every client, if no authentication is configured. */
 export const allowAll: Authenticator = {
   identify: ({ address }) => ({
     subject: clientNetworkOf(address),
     permissions: { has: () => true },
+    claims: null,
     expiresAt: null,
   }),
 };

@@ -47,6 +47,7 @@ export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Au
     const identity: Identity = {
       subject,
       permissions: permissionsOf(rolesIn(claims, rolesClaim), rolePermissions),
+      claims,
       expiresAt,
     };
     if (version !== null) cache.set(digest, { identity, expiresAt, version });

@@ -2,6 +2,7 @@ import type {
   ApolloServerOptionsWithGateway,
   ApolloServerPlugin,
   GraphQLRequest,
+  GraphQLRequestContext,
   GraphQLRequestListener,
 } from '@apollo/server';
 import type { DocumentNode, ExecutionResult, GraphQLError, GraphQLSchema } from 'graphql';
@@ -9,6 +10,7 @@ import type { GatewayContext } from './context.js';
 import { headOf } from './errors/http-error.js';
 import { executePrepared } from './execute-prepared.js';
 import type { Pipeline } from './pipeline.js';
+import { cacheKeyOf } from './plugins.js';
 import type { OperationRequest, PreparedOperation } from './prepare-operation.js';
 
 /* The pipeline checks each request before Apollo Server gets it. This file makes the life cycle follow that result. */
@@ -21,6 +23,8 @@ export class CheckedRequest {
   readonly context: GatewayContext;
   readonly hasPlugins: boolean;
   result: PreparedOperation | readonly GraphQLError[];
+  /** What a plugin has thrown. Apollo Server replaces it with an error that has neither its message nor its stack. */
+  failure: Error | null = null;
 
   constructor(result: CheckedRequest['result'], context: GatewayContext, hasPlugins: boolean) {
     this.result = result;
@@ -106,9 +110,13 @@ export function applyChecks(pipeline: Pipeline): ApolloServerPlugin<ApolloContex
   return {
     async requestDidStart(requestContext) {
       const { result, hasPlugins } = requestContext.contextValue.checked;
+      if (hasPlugins) separateResponses(requestContext);
       if (hasPlugins || !('document' in result)) return following;
       skipValidation(requestContext, result);
       return answering;
+    },
+    async unexpectedErrorProcessingRequest({ requestContext, error }) {
+      requestContext.contextValue.checked.failure = error;
     },
   };
 }
@@ -116,6 +124,19 @@ export function applyChecks(pipeline: Pipeline): ApolloServerPlugin<ApolloContex
 /** Apollo Server parses and validates only if it has no document. Its own store would be a second cache, with keys to compute. */
 const skipValidation = (requestContext: object, { document }: PreparedOperation): void =>
   void Object.assign(requestContext, { document });
+
+/** Apollo's response cache shares its entries between all callers by default, which would defeat permissions. Its keys begin with `fqc:`. */
+function separateResponses(requestContext: GraphQLRequestContext<ApolloContext>): void {
+  const { cache, contextValue } = requestContext;
+  const own = (key: string) =>
+    key.startsWith('fqc:') ? key + cacheKeyOf(contextValue.checked.context) : key;
+  const separated: typeof cache = {
+    get: (key) => cache.get(own(key)),
+    set: (key, value, options) => cache.set(own(key), value, options),
+    delete: (key) => cache.delete(own(key)),
+  };
+  Object.assign(requestContext, { cache: separated });
+}
 
 const isChanged = (request: GraphQLRequest, prepared: PreparedOperation): boolean =>
   request.query !== prepared.contextValue.tracker.text ||

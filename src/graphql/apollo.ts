@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApolloServer, HeaderMap, type HTTPGraphQLRequest } from '@apollo/server';
 import {
   ApolloServerPluginCacheControlDisabled,
@@ -73,8 +74,10 @@ export class Apollo {
   }
 
   /** Never rejects. */
-  stop(): Promise<void> {
-    return within(() => this.#server.stop(), hookTimeoutMs, hookTimeout).catch((error: unknown) =>
+  async stop(): Promise<void> {
+    // Usage reporting records an operation one turn after its response, and only until the stop.
+    await nextTurn();
+    await within(() => this.#server.stop(), hookTimeoutMs, hookTimeout).catch((error: unknown) =>
       this.#server.logger.error(`Cannot stop the plugins: ${messageOf(error)}`),
     );
   }
@@ -93,10 +96,19 @@ export class Apollo {
         : this.#server.executeOperation(checked.requestOf(given), { contextValue: { checked } }));
       if (body.kind !== 'single') throw new TypeError('A plugin has made a response of several parts');
       tracker.end(body.singleResult.errors);
-      return { status: http.status ?? 200, headers: http.headers, result: body.singleResult };
+      // A plugin has refused the request, and named no status.
+      const isRefused =
+        http.status === 500 && body.singleResult.errors?.[0]?.extensions?.['code'] === 'BAD_REQUEST';
+      return {
+        status: isRefused ? 400 : (http.status ?? 200),
+        headers: http.headers,
+        result: body.singleResult,
+      };
     } catch (thrown) {
       const error =
-        thrown instanceof GraphQLError ? thrown : new GraphQLError('', { originalError: asError(thrown) });
+        thrown instanceof GraphQLError
+          ? thrown
+          : new GraphQLError('', { originalError: checked.failure ?? asError(thrown) });
       if (idempotencyKeys.applied.size > 0) error.extensions[appliedKey] = true;
       return { status: 500, headers: [], result: { errors: this.#pipeline.formatErrors([error], tracker) } };
     }

@@ -9,12 +9,15 @@ export type Plugin = ApolloServerPlugin<GatewayContext & PluginContext>;
 /** @deprecated The plugins of a clone. They come before those in `plugins.ts` of a project: docs/apollo.md. */
 export const plugins: readonly Plugin[] = [];
 
+/** An own operation can depend on the subject, and on any claim. */
+export const cacheKeyOf = ({ identity, store }: GatewayContext): string =>
+  JSON.stringify([identity.subject, store.key, identity.claims]);
+
 /** What plugins get as `contextValue`. */
 export const pluginContextOf = (context: GatewayContext): GatewayContext & PluginContext => ({
   ...context,
   caller: callerOf(context.identity),
-  // An own operation can depend on the subject.
-  cacheKey: JSON.stringify([context.identity.subject, context.store.key]),
+  cacheKey: cacheKeyOf(context),
 });
 
 /** @throws OperatorError if there are plugins that nothing would call */

@@ -7,7 +7,7 @@ import type { Operation } from './api.js';
 import { parseOperation, type OwnOperation } from './declaration.js';
 import type { ImportedFiles } from './imported-files.js';
 import { ProjectImporter } from './importer.js';
-import { findPluginFiles, parsePlugins } from './plugins.js';
+import { findPluginFiles, parsePlugins, problemWithPlugin } from './plugins.js';
 import { shareGraphQL } from './shared-graphql.js';
 import { findSources } from './sources.js';
 import { findNameConflicts } from './type-defs.js';
@@ -78,6 +78,8 @@ async function loadPlugins(
   const result = await loadFile(file, importer, parsePlugins);
   if (typeof result === 'string') throw new OperatorError('Invalid plugins', [result]);
   if (result === null) warn(`${basename(file)} is not used: for Apollo Server, export default [plugin]`);
+  for (const [at, problem] of (result ?? []).map(problemWithPlugin).entries())
+    if (problem !== null) warn(`${basename(file)}: plugin ${at + 1} ${problem}`);
   return result ?? [];
 }
 

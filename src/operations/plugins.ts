@@ -28,3 +28,11 @@ export function parsePlugins(exported: unknown): readonly object[] | null {
     throw new Error(`item ${at + 1} of the list is no plugin: ${advice}`);
   });
 }
+
+const hooks = ['serverWillStart', 'requestDidStart', 'unexpectedErrorProcessingRequest', 'startupDidFail'];
+
+/** Why a plugin does nothing, such as one for another server; null if it has a hook, or is one of Apollo's own. */
+export const problemWithPlugin = (plugin: object): string | null =>
+  [...hooks, '__internal_plugin_id__'].some((hook) => hook in plugin)
+    ? null
+    : `does nothing: it needs one of the hooks ${hooks.join(', ')}`;

@@ -36,6 +36,7 @@ beforeAll(async () => {
       identify: ({ authorization }) => ({
         subject: authorization ?? '',
         permissions: new Set((authorization === 'guest' ? 'employees:write' : permissions).split(',')),
+        claims: {},
         expiresAt: null,
       }),
     },

@@ -202,7 +202,7 @@ test('a document that a plugin refuses while it is parsed is refused each time',
   ]) {
     expect([status, body.errors?.[0]?.message]).toEqual([500, 'Internal server error']);
   }
-  expect(gateway.logged()).toContain('hunter2');
+  expect(gateway.logged()).toMatch(/hunter2[^"]+plugins\.test\.ts/);
 });
 
 test.each([

@@ -65,6 +65,7 @@ async function serve(requestTimeoutMs: number): Promise<string> {
       identify: ({ authorization }) => ({
         subject: 'clerk',
         permissions: { has: (name) => name !== authorization },
+        claims: {},
         expiresAt: null,
       }),
     },

@@ -127,11 +127,15 @@ test('a plugin sees the caller, and refuses with an error of its own copy of gra
   });
 });
 
-test('the response cache gives a response only to its own caller', async () => {
-  await saveRecipe('plugins.ts', 'responseCachePlugin');
+test.each([
+  ['with', (code: string) => code],
+  ['without', (code: string) => code.replace('contextValue.cacheKey', "''")],
+])('the response cache %s cacheKey gives a response only to its own caller', async (_, edit) => {
+  await saveRecipe('plugins.ts', 'responseCachePlugin', edit);
   const { url } = await serve(withTokens());
+  const hr = await tokenOf('ann', 'hr');
   const ask = async (role: string) =>
-    post(`${url}/graphql`, '{ employee(id: 2) { salary } }', await tokenOf('ann', role));
+    post(`${url}/graphql`, '{ employee(id: 2) { salary } }', role === 'hr' ? hr : await tokenOf('ann', role));
   expect((await ask('hr')).headers.has('age')).toBe(false);
   const { headers, body } = await ask('hr');
   expect([headers.has('age'), headers.get('vary')]).toEqual([true, 'authorization']);

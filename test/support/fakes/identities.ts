@@ -2,7 +2,7 @@ import type { Authenticator, Identity } from '../../../src/auth/identity.js';
 import { permissions } from '../spaces.js';
 
 export function identityWith(...given: readonly string[]): Identity {
-  return { subject: 'someone', permissions: new Set(given), expiresAt: null };
+  return { subject: 'someone', permissions: new Set(given), claims: {}, expiresAt: null };
 }
 
 /** Authenticates every request, with only these permissions. */

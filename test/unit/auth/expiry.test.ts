@@ -16,7 +16,7 @@ afterEach(() => {
 });
 
 function watch(expiresAt: number | null): void {
-  const identity: Identity = { subject: 'ada', permissions: new Set(), expiresAt };
+  const identity: Identity = { subject: 'ada', permissions: new Set(), claims: {}, expiresAt };
   onExpiry(identity, () => (expired += 1), { clock: systemClock, signal: closed.signal });
 }
 

@@ -310,3 +310,8 @@ test('a plugins.ts that is created later is a change, and without a list it is a
   expect(imported.findChanged()).toEqual([join(folder, 'plugins.ts')]);
   expect(warnings).toEqual([expect.stringContaining('plugins.ts is not used')]);
 });
+
+test('a plugin without a hook is a warning', async () => {
+  await loadPlugins('export default [{ requestDidStart() {} }, { requestDidstart() {} }];');
+  expect(warnings).toEqual([expect.stringContaining('plugins.ts: plugin 2 does nothing')]);
+});

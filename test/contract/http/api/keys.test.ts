@@ -14,6 +14,7 @@ beforeEach(async () => {
       identify: ({ authorization }) => ({
         subject: 'reader',
         permissions: { has: (name) => name !== authorization },
+        claims: {},
         expiresAt: null,
       }),
     },

@@ -15,7 +15,12 @@ const believer: Authenticator = {
   identify: ({ authorization }) =>
     new Promise((resolve) => {
       const finish = () =>
-        resolve({ subject: authorization ?? '', permissions: new Set(permissions), expiresAt: null });
+        resolve({
+          subject: authorization ?? '',
+          permissions: new Set(permissions),
+          claims: {},
+          expiresAt: null,
+        });
       if (!authentications.emit('pending', finish)) finish();
     }),
 };
