@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseDeclaration } from '../records/declaration/declaration.js';
+import { withServableRules } from '../records/declaration/declared-rules.js';
 import type { Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
 import { checkRecordsSettings, hasRecordsRole, recordsSettingsOf } from './former-role.js';
@@ -112,7 +113,11 @@ function defineRecords(
   const isPlain = !hasRole && (!elects || spaces.every(({ isExisting }) => isExisting));
   // Nodes without the role do not read the declaration.
   const ofTemplates = isPlain ? [] : warnOfTemplates(declared[0], 'spaces');
-  return { spaces, warnings: [...warnings, ...ofTemplates], isPlain };
+  const served = spaces.map((space) => withServableRules(space, spaces, { isPlain }));
+  const closed = served.flatMap(({ name, ruleMistakes }) =>
+    ruleMistakes.map((mistake) => `${mistake}; ${name} is closed`),
+  );
+  return { spaces: served, warnings: [...closed, ...warnings, ...ofTemplates], isPlain };
 }
 
 /** The gateway and older nodes take these texts as they are. Tarantool has no way to escape the braces. */

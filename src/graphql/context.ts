@@ -5,6 +5,7 @@ import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import type { OwnOperationContext } from '../operations/resolver.js';
+import { createRulePermissions } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import { createStores } from '../records/store/store.js';
@@ -45,6 +46,18 @@ export interface ContextOptions {
   readonly observers?: readonly OperationObserver[];
 }
 
+/** Makes the function that lets the permissions of an identity also answer for rules. It returns the same object each time. */
+export function createRuledIdentities(spaces: readonly Space[]): (identity: Identity) => Identity {
+  if (spaces.every(({ rules }) => rules.size === 0)) return (identity) => identity;
+  const [withRules, known] = [createRulePermissions(spaces), new WeakMap<Identity, Identity>()];
+  return (identity) => {
+    if (identity.claims === null) return identity;
+    const ruled = known.get(identity) ?? { ...identity, permissions: withRules(identity.permissions) };
+    known.set(identity, ruled);
+    return ruled;
+  };
+}
+
 /** `isReplaced`: see `LogSource`. */
 export function createContextFactory(
   options: ContextOptions,
@@ -57,17 +70,19 @@ export function createContextFactory(
     { permissions: permissionsWith(spaces), isReplaced },
   );
   const leadership = createLeadershipFeed(shards, clock);
+  const withRules = createRuledIdentities(spaces);
 
   return ({
     requestId,
     idempotencyKey,
     signal,
-    identity,
+    identity: given,
     transport,
     byGet,
     traceContext = null,
     tracker: begun,
   }) => {
+    const identity = withRules(given);
     const { subject } = identity;
     // Without a spread, which V8 does not optimize: this runs for every operation.
     const tracker =

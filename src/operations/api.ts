@@ -90,7 +90,7 @@ interface Writes<Name extends SpaceName> {
   newId(): Id<Name>;
 }
 
-/** All spaces, on the leader and with all fields. Those in `Written` can be changed. */
+/** All spaces, on the leader, as the caller's rules by row show them. Those in `Written` can be changed. */
 export type Database<Written extends SpaceName = never> = { readonly [Name in SpaceName]: Reads<Name> } & {
   readonly [Name in Written]: Writes<Name>;
 };
@@ -102,6 +102,8 @@ type Permission =
 export interface Caller {
   /** The subject of the token; without authentication, the network of the client. */
   readonly subject: string;
+  /** Those of the token; none without one. */
+  readonly claims: Readonly<Record<string, unknown>>;
   has(permission: Permission): boolean;
 }
 
@@ -118,6 +120,8 @@ interface Declaration<Args extends Types, Result> {
   readonly returns: Type<Result>;
   /** All are required. The default is to read every space and field, and to write the spaces in `writes`. */
   readonly permission?: Permission | readonly Permission[];
+  /** With `all`, the function reads and writes without the caller's rules by row. Then `permission` is required. */
+  readonly rows?: 'all';
   /** The limit for the reads of one call: `get` costs 1, `find` 10, `count` 100; nested filters add to it. The default is 200. */
   readonly cost?: number;
 }

@@ -18,7 +18,7 @@ import { maxSteps, type InputAt, type Step } from '../records/query/write.js';
 import { maxRows, type OwnOperation } from './declaration.js';
 import { InputPaths, type GivenRow } from './input-paths.js';
 import { assertKeys, checkFilter, checkNewRow, checkValues, idOf, withAllArguments } from './inputs.js';
-import { fromPlainRow, toPlainRow } from './values.js';
+import { fromPlainRow, toPlainRows } from './values.js';
 
 interface OrderStep {
   readonly field: string;
@@ -115,7 +115,7 @@ function readsOf(
       read(1, async () => {
         const key = paths.parse({ space, values: { id } }, () => idOf(space, id));
         const row = await store.read(rowById(space, key, leaderMode));
-        return row && toPlainRow(space, row);
+        return row && (await toPlainRows(space, [row], store))[0];
       }),
     find: (options: FindOptions = {}) =>
       read(callCost + filterCostOf(options.filter, space, spaces), () => find(space, options, context)),
@@ -140,13 +140,13 @@ async function find(space: Space, options: FindOptions, context: RecordContext):
     first: first ?? maxRows,
     orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
   };
-  const request = parsePageRequest(space, args, { spaces });
+  const request = parsePageRequest(space, args, context);
   const key = after == null ? null : keyOf(fromPlainRow(space, after), request.scope.order);
   const page = await readPage({ ...request, after: key }, context.store, leaderMode);
   // A part of the rows would look like all of them.
   if (first == null && (await page.pageInfo.hasNextPage()))
     throw limitExceeded(`More than ${maxRows} ${space.names.many} match`, 'foundRows', maxRows);
-  return page.nodes.map((row) => toPlainRow(space, row));
+  return toPlainRows(space, page.nodes, context.store);
 }
 
 const toOrderBy = (space: Space, steps: readonly OrderStep[]): OrderBy | null =>

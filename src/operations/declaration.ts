@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { permissionsWith } from '../auth/field-permissions.js';
-import { privatePermissionsOf } from '../records/model/permissions.js';
+import { fieldPermissionsOf } from '../records/model/permissions.js';
 import { findSpace, type Space } from '../records/model/space.js';
 
 /** A checked `Type` of api.ts. */
@@ -28,6 +28,7 @@ export interface OwnOperation {
   readonly args: Shapes;
   readonly returns: Shape;
   readonly permissions: readonly string[];
+  readonly rows?: 'all' | undefined;
   readonly cost: number;
   readonly writes: readonly Space[];
   readonly run: ProjectFunction;
@@ -84,6 +85,7 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
       .default({}),
     returns: shapeOf('object', spaces),
     permission: z.preprocess((given) => [given].flat(), permissions).optional(),
+    rows: z.literal('all', "must be 'all', or omitted").optional(),
     cost: z.int().nonnegative().default(defaultCost),
     writes: isMutation
       ? z.array(
@@ -94,7 +96,13 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
   });
   return z.object({
     name: graphqlName,
-    declaration,
+    declaration: declaration.refine(
+      ({ rows, permission }) => rows === undefined || permission !== undefined,
+      {
+        path: ['permission'],
+        error: "is required with rows: 'all'; [] allows every client",
+      },
+    ),
     run: aFunction,
     result: isMutation ? aFunction : aFunction.optional(),
   });
@@ -130,5 +138,5 @@ export function parseOperation(
 /** The permissions for everything that a function can do. A client that has them gains nothing through it. */
 const reachOf = (writes: readonly Space[], spaces: readonly Space[]): readonly string[] => [
   ...writes.map(({ name }) => `${name}:write`),
-  ...spaces.flatMap(({ name, fields }) => [`${name}:read`, ...privatePermissionsOf(fields)]),
+  ...spaces.flatMap(({ name, fields }) => [`${name}:read`, ...fieldPermissionsOf(fields)]),
 ];

@@ -6,6 +6,7 @@ import { beginMutation, type MutationCall } from '../records/api/mutation.js';
 import type { RecordContext } from '../records/context.js';
 import { IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/model/errors.js';
 import { rowClassOf } from '../records/model/row.js';
+import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
 import type { Step } from '../records/query/write.js';
 import {
@@ -18,7 +19,7 @@ import {
 import { OperationError, type Caller } from './api.js';
 import { UnitOfWork } from './database.js';
 import type { OwnOperation } from './declaration.js';
-import { copyAsJson, parseArguments, parseResult, toPlainRow } from './values.js';
+import { copyAsJson, parseArguments, parseResult, toPlainRows } from './values.js';
 
 export interface OwnOperationContext extends RecordContext {
   readonly identity: Identity;
@@ -51,7 +52,9 @@ export function resolverOf(
 ): GraphQLFieldResolver<unknown, OwnOperationContext, Input> {
   const { root, name, place, returns } = operation;
   const path = `${place}: the result of ${name}`;
-  return async (_source, given, context, info) => {
+  return async (_source, given, ofCaller, info) => {
+    const context =
+      operation.rows === 'all' ? { ...ofCaller, store: ofCaller.store.withAllRows() } : ofCaller;
     const [call, args] = parseBoth(
       () => (root === 'Mutation' ? beginMutation(given, context, info) : null),
       () => parseArguments(operation.args, given),
@@ -67,8 +70,10 @@ export function resolverOf(
   };
 }
 
-export const callerOf = ({ subject, permissions }: Identity): Caller => ({
+export const callerOf = ({ subject, claims, permissions }: Identity): Caller => ({
   subject,
+  // A copy: the requests of a token share its claims.
+  claims: structuredClone(claims ?? {}),
   has: (permission) => permissions.has(permission),
 });
 
@@ -114,11 +119,11 @@ async function mutate(
   });
   if (rows === null)
     throw attempt.writes === null ? attempt.error : new IdempotencyKeyReusedError(idempotencyKey);
+  const rowsOf = (space: Space) => rows.filter((row) => row instanceof rowClassOf(space));
   const written = Object.fromEntries(
-    spaces.map((space) => [
-      space.name,
-      rows.filter((row) => row instanceof rowClassOf(space)).map((row) => toPlainRow(space, row)),
-    ]),
+    await Promise.all(
+      spaces.map(async (space) => [space.name, await toPlainRows(space, rowsOf(space), context.store)]),
+    ),
   );
   return beforeDeadline(() => operation.result?.(written, { args, bookmark }), operation, context);
 }

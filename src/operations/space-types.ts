@@ -82,7 +82,7 @@ const rowOf = ({ names, description, fields }: Space): string[] => [
     ...(fields.some(isId) ? [] : ['readonly id: string;']),
     ...fields.flatMap((field) => [
       ...comment(field.description),
-      `readonly ${field.graphqlName}: ${typeOf(field)};`,
+      `readonly ${field.graphqlName}: ${typeOf({ ...field, isNullable: field.isNullable || field.readRule !== null })};`,
     ]),
   ]),
 ];

@@ -7,6 +7,7 @@ import { outputOf, rowClassOf, type Row } from '../records/model/row.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { toStored, toStoredIn } from '../records/model/values.js';
 import type { Input } from '../records/query/inputs.js';
+import type { Store } from '../records/store/store.js';
 import { fieldScalars, fieldTypeOf } from '../records/values/field-types.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
@@ -18,12 +19,17 @@ import type { Shape, Shapes } from './declaration.js';
 export const toPlain = (value: unknown): unknown =>
   value instanceof Date || typeof value === 'bigint' ? toStored(value) : value;
 
-/** A value that does not fit its declaration throws when the function reads it. */
-export function toPlainRow({ fields }: Space, row: Row): Input {
+/** A field that a rule hides is null. A value that does not fit its declaration throws when the function reads it. */
+export async function toPlainRows(space: Space, rows: readonly Row[], store: Store): Promise<Input[]> {
+  const hidden = space.hasRules ? await Promise.all(rows.map((row) => store.hiddenIn(space, row))) : [];
+  return rows.map((row, at) => toPlainRow(space, row, hidden[at]));
+}
+
+export function toPlainRow({ fields }: Space, row: Row, hidden: readonly SpaceField[] = []): Input {
   const plain: Record<string, unknown> = { id: row.id };
   for (const field of fields) {
     try {
-      plain[field.graphqlName] = plainValueOf(row, field);
+      plain[field.graphqlName] = hidden.includes(field) ? null : plainValueOf(row, field);
     } catch {
       Object.defineProperty(plain, field.graphqlName, {
         enumerable: true,

@@ -8,13 +8,15 @@ import type {
   Scan,
   Target,
 } from '../records/protocol/reads.js';
+import { allOf } from '../records/query/filter.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { Tuple } from '../tarantool/msgpack.js';
-import { countRows, readList } from './lists.js';
+import { assertServed } from './choices.js';
+import { countRows, isEmpty, readList } from './lists.js';
 import { isCollated, sortKeys } from './merging.js';
 import { addRole, Refusal } from './session.js';
 import type { TableReader } from './table-reader.js';
-import { equalIteratorOf } from './table.js';
+import { equalIteratorOf, type Table } from './table.js';
 import { toKeyPart, toRow } from './wire.js';
 
 export type OpenReader = (target: Target) => Promise<TableReader>;
@@ -49,12 +51,19 @@ async function get(request: RowsRequest | ChangesRequest, open: OpenReader): Pro
   return rowsOf(reader, found);
 }
 
+/** Adds the rule of the caller to the filter. A rule alone needs no index: the reader limits the examined rows. @throws Refusal */
+function withAccess<Request extends ListRequest>(request: Request, table: Table): Request {
+  const filter = request.access === undefined ? request.filter : allOf([request.filter, request.access]);
+  if (!isEmpty(request.filter)) assertServed(table, filter);
+  return { ...request, filter };
+}
+
 /** With `merge`, the keys of the pages of several shards, it reads no rows. */
 async function readPage(scan: Scan, open: OpenReader) {
   const reader = await open(scan);
   const { table, buckets } = reader;
   if (scan.merge) return { ...rowsOf(reader, []), merged: sortKeys(table, scan, scan.merge.flat()) };
-  const rows = rowsOf(reader, await readList(reader, scan));
+  const rows = rowsOf(reader, await readList(reader, withAccess(scan, table)));
   return buckets === null ? rows : { ...rows, is_collated: isCollated(table, scan) };
 }
 
@@ -72,7 +81,7 @@ async function pages(scans: readonly Scan[], open: OpenReader): Promise<Replies[
 
 async function count(request: ListRequest, open: OpenReader): Promise<Replies['records.count']> {
   const reader = await open(request);
-  return { ...coverageOf(reader), count: await countRows(reader, request.filter) };
+  return { ...coverageOf(reader), count: await countRows(reader, withAccess(request, reader.table).filter) };
 }
 
 /** The name of a function, and its arguments. No reply stops early here, so each `after` is a key of this gateway. */

@@ -6,7 +6,7 @@ import { matcherOf, type RowFilter } from '../records/query/filter.js';
 import type { Key } from '../records/query/order.js';
 import { encodeValue, type Tuple } from '../tarantool/msgpack.js';
 import { bucketIn } from './buckets.js';
-import { assertServed, choicesOf, narrowestOf, type Ranges } from './choices.js';
+import { choicesOf, narrowestOf, type Ranges } from './choices.js';
 import { comparatorOf } from './order.js';
 import { scanRange } from './range-scan.js';
 import { narrownessOf, type Range } from './ranges.js';
@@ -22,7 +22,6 @@ const maxSorted = 2_000;
 
 /** Rejects like the reader. */
 export async function readList(reader: TableReader, scan: Scan): Promise<readonly Tuple[]> {
-  assertServed(reader.table, scan.filter);
   const matches = tupleMatcherOf(reader.table.space, scan.filter);
   const found: Tuple[] = [];
   for await (const tuple of candidatesOf(reader, scan)) {
@@ -34,7 +33,6 @@ export async function readList(reader: TableReader, scan: Scan): Promise<readonl
 /** Rejects like the reader. */
 export async function countRows(reader: TableReader, filter: RowFilter): Promise<number> {
   const { table } = reader;
-  assertServed(table, filter);
   if (isEmpty(filter)) return countAll(reader);
   const matches = tupleMatcherOf(table.space, filter);
   let count = 0;
@@ -66,7 +64,7 @@ function tupleMatcherOf(space: Space, filter: RowFilter): (tuple: Tuple) => bool
   return (tuple) => matches(new Row(toRow(space, tuple)));
 }
 
-const isEmpty = (filter: RowFilter): boolean =>
+export const isEmpty = (filter: RowFilter): boolean =>
   Object.entries(filter).every(
     ([key, conditions]) => !key.startsWith('$') && Object.keys(conditions).length === 0,
   );

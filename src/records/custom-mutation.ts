@@ -3,8 +3,8 @@ import { beginMutation, type MutationCall } from './api/mutation.js';
 import { parsePageRequest, readPage } from './api/page.js';
 import type { RecordContext } from './context.js';
 import { parseId } from './model/ids.js';
-import type { Row } from './model/row.js';
-import { findSpace } from './model/space.js';
+import { Row, rowClassOf } from './model/row.js';
+import { findSpace, type Space } from './model/space.js';
 import { toStoredIn } from './model/values.js';
 import { valuesIn, type Input } from './query/inputs.js';
 import { leaderMode } from './query/read-mode.js';
@@ -32,7 +32,7 @@ export class CustomMutation {
   async find(space: string, filter: Input): Promise<readonly Row[]> {
     const { spaces, store } = this.#context;
     const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxSteps + 1 }, { spaces });
-    return (await readPage(request, store, leaderMode)).nodes;
+    return this.#asShown(request.space, (await readPage(request, store, leaderMode)).nodes);
   }
 
   /**
@@ -54,6 +54,19 @@ export class CustomMutation {
       changes: toValues(changes),
       expected: toValues(expected),
     }));
-    return (await this.#call.apply({ origin, spaces: [declared], steps })).rows ?? [];
+    return this.#asShown(
+      declared,
+      (await this.#call.apply({ origin, spaces: [declared], steps })).rows ?? [],
+    );
+  }
+
+  /** Rows without the values that a rule hides. */
+  #asShown(space: Space, rows: readonly Row[]): Promise<readonly Row[]> {
+    const mask = async (row: Row): Promise<Row> => {
+      const hidden = await this.#context.store.hiddenIn(space, row);
+      const values = space.fields.map((field) => (hidden.includes(field) ? null : Row.raw(row, field)));
+      return hidden.length === 0 ? row : new (rowClassOf(space))(values);
+    };
+    return Promise.all(rows.map(mask));
   }
 }

@@ -11,6 +11,7 @@ import {
   type SourceLocation,
 } from 'graphql';
 import type { Identity } from '../../auth/identity.js';
+import { refusalOf } from '../../records/model/permissions.js';
 import type { PropertyResolver } from '../execution/plan.js';
 import type { FieldPermissions } from './permission-table.js';
 
@@ -72,10 +73,8 @@ export class DeniedFields {
   deny({ coordinate, permission, info }: DeniedField): null {
     this.#count += 1;
     if (this.#count <= maxErrors) {
-      const message = `${coordinate} needs the permission ${permission}`;
-      throw withoutStack(
-        () => new FieldDeniedError(message, info, { code: 'FORBIDDEN', coordinate, permission }),
-      );
+      const { message, extensions } = refusalOf(coordinate, permission);
+      throw withoutStack(() => new FieldDeniedError(message, info, extensions));
     }
     this.#omitted.omittedErrors += 1;
     this.#omitted.withheld += 1;

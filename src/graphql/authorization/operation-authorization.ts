@@ -16,6 +16,7 @@ import {
   type SelectionSetNode,
 } from 'graphql';
 import type { Identity } from '../../auth/identity.js';
+import { refusalOf } from '../../records/model/permissions.js';
 import type { ValidOperation } from '../documents.js';
 import {
   appliesTo,
@@ -67,10 +68,12 @@ function hasAll({ permissions }: Identity, required: ReadonlySet<string>): boole
 }
 
 function forbidden(coordinate: string, permission: string, node: FieldNode): GraphQLError {
-  return new GraphQLError(`${coordinate} needs the permission ${permission}`, {
+  const { message, extensions } = refusalOf(coordinate, permission);
+  const path = [(node.alias ?? node.name).value];
+  return new GraphQLError(message, {
     nodes: node,
-    path: [(node.alias ?? node.name).value],
-    extensions: { code: 'FORBIDDEN', coordinate, permission, http: { status: 403 } },
+    path,
+    extensions: { ...extensions, http: { status: 403 } },
   });
 }
 

@@ -1,4 +1,4 @@
-import { privatePermissionsOf } from '../model/permissions.js';
+import { fieldPermissionsOf, privatePermissionsOf } from '../model/permissions.js';
 import { canBeGenerated, inputFieldsOf, isRequired, type Space, type SpaceField } from '../model/space.js';
 import { parseNewRow, parseNewRows } from '../query/inputs.js';
 import type { Feature } from './feature.js';
@@ -7,7 +7,7 @@ import { lines, text, typed } from './sdl.js';
 
 /** `addEmployee` and `addEmployees`. */
 export const add: Feature = (space) => {
-  if (space.isReadOnly) return [];
+  if (!space.hasMutations) return [];
   const { one, many, type, types, code } = space.names;
   return [
     defineMutation(space, {
@@ -33,6 +33,7 @@ export const add: Feature = (space) => {
 };
 
 const newRowsOf = (space: Space) => ({
+  kind: 'add' as const,
   fields: lines(inputFieldsOf(space), (field) => newField(space, field)),
   // The error `_EXISTS` reveals all fields of a unique key, also those that the input omits.
   requires: privatePermissionsOf(space.unique.flat()),
@@ -41,11 +42,12 @@ const newRowsOf = (space: Space) => ({
 
 /** A refusal reveals that a unique value is taken. An existing space can have a unique index that is not declared. */
 export const newValuePermissionsOf = (field: SpaceField): readonly string[] =>
-  field.isUnique || field.isExisting ? privatePermissionsOf([field]) : [];
+  field.isUnique ? privatePermissionsOf([field]) : fieldPermissionsOf(field.isExisting ? [field] : []);
 
 function newField(space: Space, field: SpaceField): string {
   const description = canBeGenerated(space, field) ? generationOf(field) : limitsOf(field);
-  return `${text(description)} ${typed(field)}${isRequired(space, field) ? '!' : ''}`;
+  const preset = field.preset === null ? null : `The default is the claim \`${field.preset}\` of the token.`;
+  return `${text(description, preset)} ${typed(field)}${isRequired(space, field) ? '!' : ''}`;
 }
 
 function generationOf({ isSerial, type }: SpaceField): string {

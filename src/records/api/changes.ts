@@ -54,7 +54,7 @@ enum ${name} {
 }`;
 
 const defineChange = (
-  { names, isSync, shardingKey }: Space,
+  { names, isSync, shardingKey, hasRules }: Space,
   { name, kind }: { name: string; kind: string },
 ): string => `
 "A committed change of one ${names.one}. Relations of its rows are read when it is sent."
@@ -68,7 +68,7 @@ type ${name} {
   "The ${names.one} after the change. Null for REMOVED."
   ${names.changedRow}: ${names.type}
   """
-  The ${names.one} before the change. Null for ADDED. Do not select its \`id\` with a normalized cache, such as that of
+  The ${names.one} before the change. Null for ADDED${hasRules ? ', and for a row that has gone, if a rule can hide rows from the client' : ''}. Do not select its \`id\` with a normalized cache, such as that of
   Apollo Client: the cache would overwrite the current values with these. The change has the same \`id\`.
   """
   previous: ${names.type}

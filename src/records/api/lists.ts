@@ -55,11 +55,7 @@ extend type Query {
         requires: [readOf(space.name)],
         cost: listCostOf(space, spaces),
         resolve: (_source, args: PageArgs & ReadArgs, context: RecordContext, info) =>
-          readPage(
-            parsePageRequest(space, args, { spaces }),
-            context.store,
-            startReading(args, context, info),
-          ),
+          readPage(parsePageRequest(space, args, context), context.store, startReading(args, context, info)),
       },
       [`${type}Connection.totalCount`]: { cost: { work: countCost } },
       'PageInfo.hasNextPage': { cost: { work: callCost } },

@@ -3,8 +3,14 @@ import { parseBoth } from '../../errors.js';
 import { asObject } from '../../json.js';
 import type { RecordContext } from '../context.js';
 import { capitalize, Names } from '../model/names.js';
-import { writeOf } from '../model/permissions.js';
-import { changeableFieldsOf, type Space, type SpaceField } from '../model/space.js';
+import { inSomeRows, writeOf } from '../model/permissions.js';
+import {
+  changeableFieldsOf,
+  rulePathOf,
+  type RuleKind,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
 import { parseIdempotencyKey } from '../query/idempotency-keys.js';
 import { parseItems, type Input, type ParseStep } from '../query/inputs.js';
 import { maxSteps, type Step, type Write, type Written } from '../query/write.js';
@@ -61,6 +67,8 @@ export function beginMutation(
 
 /** A generated mutation. Its argument `input` and its payload have one row, or with `items` a list. */
 export interface Mutation {
+  /** Its rule narrows `write`. */
+  readonly kind: RuleKind;
   /** Such as `addEmployee`. Its types are named after it. */
   readonly name: string;
   /** The descriptions of the mutation, of its input, and of the rows in its payload. */
@@ -99,16 +107,20 @@ type ${payload} { ${text(about.rows)} ${items ? `${many}: [${type}!]!` : `${one}
       ...(requiresFor &&
         membersOf(changeableFieldsOf(space), (field) => [
           `${item ?? input}.${field.graphqlName}`,
-          { requires: requiresFor(field) },
+          {
+            requires: [...requiresFor(field), ...inSomeRows(field.writeRule)],
+            nullRequires: mutation.kind === 'update' ? inSomeRows(field.writeRule) : [],
+          },
         ])),
     },
   };
 }
 
 /** What makes a mutation of one row by its id into one of a list. */
-export function manyOf(space: Space, verb: string, parse: ParseStep): Omit<Mutation, 'fields'> {
+export function manyOf(space: Space, verb: RuleKind, parse: ParseStep): Omit<Mutation, 'fields'> {
   const { many, type, types } = space.names;
   return {
+    kind: verb,
     name: verb + types,
     about: {
       field: `Like \`${verb}${type}\`, for several ${many} in one transaction.`,
@@ -122,11 +134,12 @@ export function manyOf(space: Space, verb: string, parse: ParseStep): Omit<Mutat
   };
 }
 
-function fieldOf(space: Space, { items, requires = [], parse }: Mutation): Member {
+function fieldOf(space: Space, { kind, items, requires = [], parse }: Mutation): Member {
   const { one, many } = space.names;
   const [origin, spaces] = [{ kind: items ? 'list' : 'row' } as const, [space]];
+  const rules = [rulePathOf(space, 'write'), rulePathOf(space, kind)];
   return {
-    requires: [writeOf(space.name), ...requires],
+    requires: [writeOf(space.name), ...rules.flatMap(inSomeRows), ...requires],
     cost: { work: callCost },
     async resolve(_source, { input }: { input: Input }, context: RecordContext, info) {
       const [call, steps] = parseBoth(

@@ -10,6 +10,7 @@ import { parseFilter } from '../query/parse-filter.js';
 import { encodeChangesCursor } from '../query/position.js';
 import type { ReadMode } from '../query/read-mode.js';
 import type { Read, Readable, Results } from '../query/read.js';
+import type { Store } from '../store/store.js';
 import type { StoredValue } from '../values/stored-value.js';
 
 export const defaultPageSize = 20;
@@ -39,20 +40,23 @@ export interface PageRequest {
   readonly before: Key | null;
 }
 
-/** Filters can lead to `spaces`. `refersTo` restricts the list to the rows that refer to one row. @throws BadInputError */
-export function parsePageRequest(
-  space: Space,
-  args: PageArgs,
-  {
-    spaces,
-    refersTo = null,
-  }: { readonly spaces?: readonly Space[]; readonly refersTo?: Reference | null } = {},
-): PageRequest {
+interface PageOptions {
+  /** Those that filters can lead to. */
+  readonly spaces?: readonly Space[];
+  /** The rule of the caller can complete the filter that an order needs. */
+  readonly store?: Pick<Store, 'ruleOf'>;
+  /** Restricts the list to the rows that refer to one row. */
+  readonly refersTo?: Reference | null;
+}
+
+/** @throws BadInputError */
+export function parsePageRequest(space: Space, args: PageArgs, options: PageOptions = {}): PageRequest {
+  const { spaces, store, refersTo = null } = options;
   const { first, last, after, before, orderBy } = args;
   if (first != null && last != null) throw new BadInputError('last', 'must not be given together with first');
   const given = parseFilter(space, args.filter, spaces);
   const filter = refersTo === null ? given : withEqual(given, refersTo.field, refersTo.id);
-  const order = parseOrder(space, orderBy, filter);
+  const order = parseOrder(space, orderBy, filter, store?.ruleOf(space));
   // Conditions on the reference match all rows of a relation or none, so cursors do not depend on them.
   const listed = refersTo === null ? given : { ...given, [refersTo.field.name]: { eq: refersTo.id } };
   const scope = new LazyScope(order, listed);

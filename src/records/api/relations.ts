@@ -1,5 +1,5 @@
 import type { RecordContext } from '../context.js';
-import { privatePermissionsOf, readOf } from '../model/permissions.js';
+import { privatePermissionsOf, readOf, selectPermissionsOf } from '../model/permissions.js';
 import { Row } from '../model/row.js';
 import { alwaysHasTarget, findSpace, type Space } from '../model/space.js';
 import { filterKeysOf, type RelationKey } from '../query/filter-keys.js';
@@ -8,6 +8,7 @@ import { membersOf, type Feature, type Member } from './feature.js';
 import { listCostOf, pageArguments } from './lists.js';
 import { parsePageRequest, readPage, type PageArgs } from './page.js';
 import { rootModeOf } from './read-options.js';
+import { whereShown } from './rows.js';
 import { lines } from './sdl.js';
 
 /** References in both directions: `Employee.department` and `Department.employees`. The store combines their reads. */
@@ -24,10 +25,7 @@ export const relations: Feature = (space, { spaces }) => {
     typeDefs: keys.length === 0 ? '' : `extend type ${type} { ${lines(keys, define)} }`,
     members: membersOf(keys, (key) => [
       `${type}.${key.name}`,
-      {
-        requires: relationPermissionsOf(key),
-        ...(key.isList ? listOf(space, key, spaces) : targetOf(key, spaces)),
-      },
+      key.isList ? listOf(space, key, spaces) : targetOf(space, key, spaces),
     ]),
   };
 };
@@ -37,23 +35,26 @@ export const relationPermissionsOf = ({ space, field }: RelationKey): readonly s
   ...privatePermissionsOf([field]),
 ];
 
-function targetOf({ space, field }: RelationKey, spaces: readonly Space[]): Member {
-  const target = findSpace(space, spaces);
+function targetOf(space: Space, { space: name, field }: RelationKey, spaces: readonly Space[]): Member {
+  const target = findSpace(name, spaces);
   return {
-    resolve(row: Row, _args, context: RecordContext, info) {
+    requires: [readOf(name), ...selectPermissionsOf(field)],
+    ...whereShown(space, field, (row: Row, _args, context: RecordContext, info) => {
       const id = Row.idPart(row, field);
       return id === null ? null : context.store.read(rowById(target, id, rootModeOf(context, info)));
-    },
+    }),
   };
 }
 
-function listOf({ key }: Space, { space, field }: RelationKey, spaces: readonly Space[]): Member {
-  const source = findSpace(space, spaces);
+function listOf({ key }: Space, relation: RelationKey, spaces: readonly Space[]): Member {
+  const [source, { field }] = [findSpace(relation.space, spaces), relation];
   return {
+    requires: relationPermissionsOf(relation),
     cost: listCostOf(source, spaces),
     resolve(row: Row, args: PageArgs, context: RecordContext, info) {
       const request = parsePageRequest(source, args, {
         spaces,
+        store: context.store,
         refersTo: { field, id: Row.idPart(row, key[0]) },
       });
       return readPage(request, context.store, rootModeOf(context, info));

@@ -6,11 +6,11 @@ import { defineMutation, manyOf, type Mutation } from './mutation.js';
 import { canUpdate, expectedIn } from './update.js';
 
 /** `removeEmployee`. */
-export const remove: Feature = (space) => (space.isReadOnly ? [] : defineMutation(space, removalOf(space)));
+export const remove: Feature = (space) => (space.hasMutations ? defineMutation(space, removalOf(space)) : []);
 
 /** `removeEmployees`. */
 export const removeMany: Feature = (space, { names }) =>
-  space.isReadOnly
+  !space.hasMutations
     ? []
     : defineMutation(space, { ...removalOf(space), ...manyOf(space, 'remove', parseRemoval) }, names);
 
@@ -18,6 +18,7 @@ function removalOf(space: Space): Mutation {
   const { one, type, code } = space.names;
   const inUse = space.referrers.length === 0 ? '' : `, and with ${code}_IN_USE if other rows refer to it`;
   return {
+    kind: 'remove',
     name: `remove${type}`,
     about: {
       field: `Removes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist${inUse}.`,

@@ -1,12 +1,14 @@
+import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from '../context.js';
 import { parseId } from '../model/ids.js';
-import { privatePermissionsOf, readOf } from '../model/permissions.js';
+import { readOf, selectPermissionsOf } from '../model/permissions.js';
 import { isSentAsStored, outputOf, Row } from '../model/row.js';
+import { partsOf } from '../model/rule.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from '../model/space.js';
 import { rowById } from '../query/read.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { membersOf, type Feature } from './feature.js';
-import { readOptions, startReading, type ReadArgs } from './read-options.js';
+import { membersOf, type Feature, type Member } from './feature.js';
+import { readOptions, rootModeOf, startReading, type ReadArgs } from './read-options.js';
 import { lines, text, typed, weaknessesOf } from './sdl.js';
 
 const semanticNonNull = /* GraphQL */ `
@@ -37,7 +39,7 @@ extend type Query {
       [`${type}.id`]: { resolve: ({ id }: Row) => id },
       ...membersOf(space.fields, (field) => [
         `${type}.${field.graphqlName}`,
-        { requires: privatePermissionsOf([field]), resolve: readerOf(field) },
+        { requires: selectPermissionsOf(field), ...whereShown(space, field, readerOf(field)) },
       ]),
       [`Query.${one}`]: {
         requires: [readOf(space.name)],
@@ -49,6 +51,23 @@ extend type Query {
     },
   };
 };
+
+type RowResolver = (row: Row, args: unknown, context: RecordContext, info: GraphQLResolveInfo) => unknown;
+
+/** Makes a member null, without an error, in the rows in which the rule of a field hides it. */
+export function whereShown(space: Space, field: SpaceField, resolve: RowResolver): Member {
+  const rule = space.rules.get(field.readRule ?? '');
+  if (rule === undefined) return { resolve };
+  const resolveIfShown: RowResolver = (row, args, context, info) => {
+    const ifShown = (isShown: boolean) => (isShown ? resolve(row, args, context, info) : null);
+    const shown = context.store.shows(space, field, row, rootModeOf(context, info));
+    return shown instanceof Promise ? shown.then(ifShown) : ifShown(shown);
+  };
+  return {
+    resolve: resolveIfShown,
+    cost: { work: partsOf(rule).filter(({ kind }) => kind === 'relation').length },
+  };
+}
 
 /** With `read`, the execution needs no resolver call for each row. */
 function readerOf(field: SpaceField): (row: Row) => unknown {
@@ -63,6 +82,8 @@ function outputField(field: SpaceField): string {
   const isNullable = field.isNullable || (field.isExisting && !field.isKey);
   // So must one that an enum has dropped, or that only a newer gateway knows.
   const nonNull = field.values === null ? '!' : ' @semanticNonNull';
+  if (field.readRule !== null)
+    return `${text(description, 'Null in the rows in which a rule hides it.')} ${typed(field)}`;
   if (permission === null) return `${text(description)} ${typed(field)}${isNullable ? '' : nonNull}`;
   return `${text(description, `Requires the permission ${permission}. Without it, the field is null and the response has an error.`)} ${typed(field)}`;
 }

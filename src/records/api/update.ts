@@ -7,7 +7,8 @@ import { defineMutation, limitsOf, manyOf, type Mutation } from './mutation.js';
 import { lines, text, typed } from './sdl.js';
 
 /** A space whose fields are all in its key has nothing to update. */
-export const canUpdate = (space: Space): boolean => !space.isReadOnly && changeableFieldsOf(space).length > 0;
+export const canUpdate = (space: Space): boolean =>
+  space.hasMutations && changeableFieldsOf(space).length > 0;
 
 /** `updateEmployee`, and the input `expected`. */
 export const update: Feature = (space) =>
@@ -22,6 +23,7 @@ export const updateMany: Feature = (space, { names }) =>
 function updateOf(space: Space): Mutation {
   const { one, type, code } = space.names;
   return {
+    kind: 'update',
     name: `update${type}`,
     about: {
       field: `Changes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist, and with ${code}_CHANGED if it does not match \`expected\`.`,

@@ -12,6 +12,7 @@ import {
 import { formerSingularOf, hasDoubtfulSingular } from '../model/plurals.js';
 import { relationNameOf, type Referrer, type Space, type SpaceField } from '../model/space.js';
 import { isEntry, type Entry, type Report } from './declared-entries.js';
+import { withRules } from './declared-rules.js';
 import { parseSpace } from './declared-space.js';
 import { nameEnums } from './declared-values.js';
 import { checkFirstRows } from './first-rows.js';
@@ -62,7 +63,8 @@ export function parseDeclaration(given: unknown): Declaration {
   );
   const declared = parsed.map(({ space }) => space);
   const named = declared.map((space) => withFreeSingular(space, asObject(given[space.name]), declared));
-  const spaces = addReferrers(nameEnums(named), names, report);
+  const related = addReferrers(nameEnums(named), names, report);
+  const spaces = related.map((space) => withRules(space, asObject(given[space.name]), related));
   for (const { space, rows } of parsed) checkFirstRows(space, rows, report);
   const warnings = spaces.flatMap(({ name, names: { one } }, at) =>
     named[at] === declared[at] &&

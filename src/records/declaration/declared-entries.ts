@@ -23,6 +23,9 @@ export const isEntry = (value: unknown): value is Entry =>
 export const isIdentifier = (name: unknown): name is string =>
   typeof name === 'string' && name.length <= 60 && /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/i.test(name);
 
+export const isPermission = (name: unknown): name is string =>
+  typeof name === 'string' && /^[\w-]+:[\w-]+$/.test(name);
+
 /** Reports unknown keys and values of a wrong type, and returns the rest. */
 export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, report: Report): Values<K>;
 export function checkKeys(given: Entry, known: Keys, path: string, report: Report): Entry {

@@ -1,3 +1,4 @@
+import { asObject } from '../../json.js';
 import { avoiding, camelCase } from '../model/names.js';
 import type { SpaceField } from '../model/space.js';
 import { toNormal } from '../model/values.js';
@@ -11,6 +12,7 @@ import {
   identifierRule,
   isEntry,
   isIdentifier,
+  isPermission,
   type Report,
   type Values,
 } from './declared-entries.js';
@@ -30,16 +32,19 @@ const fieldKeys = {
   multiline: 'boolean',
   name: 'any',
   permission: 'string',
+  read: 'any',
   references: 'string',
   type: 'any',
   unique: 'boolean',
   values: 'list',
+  write: 'any',
 } as const;
 
 const serialKeys = { description: 'string', name: 'any', type: 'any' } as const;
 
-/** Without `permission`: ids and cursors have the values of a key. */
+/** Without `permission` and rules: ids and cursors have the values of a key. */
 const primaryKeyKeys = {
+  default: 'any',
   description: 'string',
   index: 'boolean',
   inverse: 'string',
@@ -84,8 +89,10 @@ export function parseField(given: unknown, place: FieldPlace, report: Report): S
   report(`${path}.name`, name === null && identifierRule);
   const typeProblem = problemWithType(keys, place);
   report(`${path}.type`, typeProblem);
-  const isPermission = permission === undefined || /^[\w-]+:[\w-]+$/.test(permission);
-  report(`${path}.permission`, !isPermission && 'must have the form salaries:read');
+  report(
+    `${path}.permission`,
+    permission !== undefined && !isPermission(permission) && 'must have the form salaries:read',
+  );
   // Checks of limits and values would report the same mistake again.
   if (typeProblem !== null || !isTypeName(type)) return null;
   const unlimited = fieldOf({ ...keys, name: name ?? '', type }, place);
@@ -121,9 +128,9 @@ function parseValues(keys: FieldKeys, field: SpaceField, path: string, report: R
 
 function fieldOf(
   keys: FieldKeys & Pick<SpaceField, 'name' | 'type'>,
-  { index, space, outlineOf }: FieldPlace,
+  { index, path, space, outlineOf }: FieldPlace,
 ): SpaceField {
-  const { name, type, references = null, permission = null, description = null } = keys;
+  const { name, type, references = null, description = null } = keys;
   const isKey = space.key.includes(index);
   const isWholeKey = isKey && space.key.length === 1;
   return {
@@ -144,9 +151,24 @@ function fieldOf(
     collation: keys.collation === 'unicode_ci' ? keys.collation : null,
     values: null,
     enumName: null,
-    permission,
+    ...accessOf(keys, path),
     description,
     default: null,
+  };
+}
+
+/** declared-rules.ts checks the rules, and the preset. */
+function accessOf(
+  keys: FieldKeys,
+  path: string,
+): Pick<SpaceField, 'permission' | 'readRule' | 'writeRule' | 'preset'> {
+  const [{ permission: only, ...others }, { claim }] = [asObject(keys.read), asObject(keys.default)];
+  const isLongForm = keys.permission === undefined && isPermission(only) && Object.keys(others).length === 0;
+  return {
+    permission: isLongForm ? only : (keys.permission ?? null),
+    readRule: 'read' in keys && !isLongForm ? `${path}.read` : null,
+    writeRule: 'write' in keys ? `${path}.write` : null,
+    preset: typeof claim === 'string' && claim !== '' ? claim : null,
   };
 }
 
@@ -161,7 +183,8 @@ function problemWithType({ type, references }: FieldKeys, { outlineOf }: FieldPl
 }
 
 function parseDefault(given: unknown, field: SpaceField, path: string, report: Report): StoredValue {
-  if (given == null) return null;
+  if (given == null || isEntry(given)) return null;
+  report(path, field.isKey && 'can only name a claim in a key: { claim: sub }');
   const problem = problemWith(given, field);
   report(path, problem);
   report(path, (field.isNullable || field.isUnique) && 'is not for a nullable or unique field');

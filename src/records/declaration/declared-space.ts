@@ -17,18 +17,24 @@ import type { FirstRows } from './first-rows.js';
 /* One space of a declaration. See declaration.ts. */
 
 const spaceKeys = {
+  add: 'any',
   description: 'string',
   existing: 'boolean',
   fields: 'any',
   indexes: 'list',
   is_sync: 'boolean',
   key: 'list',
+  mutations: 'boolean',
   plural: 'string',
+  read: 'any',
   read_only: 'boolean',
+  remove: 'any',
   rows: 'list',
   sharding_key: 'list',
   singular: 'string',
   unique: 'list',
+  update: 'any',
+  write: 'any',
 } as const;
 const maxFields = 100;
 /** Tarantool's limit per space. */
@@ -92,7 +98,10 @@ export function parseSpace(name: string, all: Entry, report: Report): ParsedSpac
   const firstRows = isComplete ? parseRows(fields, rows, `${path}.rows`, report) : [];
   if (names === null) return null;
   const space = { name, names, description, isExisting, isReadOnly, isSync, fields, ...indexes };
-  return { space: { ...space, ...sharding, referrers: [] }, rows: firstRows };
+  // declaration.ts completes these, which need the other spaces.
+  const later = { referrers: [], rules: new Map(), hasRules: false, ruleMistakes: [] };
+  const hasMutations = !isReadOnly && keys.mutations !== false;
+  return { space: { ...space, ...sharding, ...later, hasMutations }, rows: firstRows };
 }
 
 function parseNames(

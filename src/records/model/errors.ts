@@ -39,6 +39,7 @@ export const recordErrorMessages = {
   _NOT_FOUND: 'does not exist',
   _CHANGED: 'is not as expected: another client has changed it',
   _IN_USE: 'is in use: other rows refer to it',
+  _FORBIDDEN: 'cannot be written like this with your token',
 } as const;
 
 /** Every code that `RecordError` has for a space. */
@@ -93,6 +94,14 @@ export class ScanUnfinishedError extends StoreError {
 export class ScanTooLongError extends StoreError {
   constructor(max: number) {
     const message = `With LINEARIZABLE at most ${max} rows are examined: ${narrowing}, or read with LEADER`;
+    super('LIMIT_EXCEEDED', message, { limit: 'examinedRows', max });
+  }
+}
+
+/** The relations in the rules of a write lead to more rows than a transaction may examine. Nothing was applied. */
+export class RuleTooExpensiveError extends StoreError {
+  constructor(max: number) {
+    const message = `The rules of a write may examine ${max} rows at most: index the fields that their relations test`;
     super('LIMIT_EXCEEDED', message, { limit: 'examinedRows', max });
   }
 }

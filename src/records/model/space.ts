@@ -1,6 +1,7 @@
 import type { TypeName } from '../values/field-types.js';
 import type { Limits, StoredValue } from '../values/stored-value.js';
 import { avoiding, snakeCase, type SpaceNames } from './names.js';
+import type { Rule } from './rule.js';
 
 export interface SpaceField extends Required<Limits> {
   /** In the declaration and in Tarantool. */
@@ -31,6 +32,11 @@ export interface SpaceField extends Required<Limits> {
   /** The GraphQL type of a field with `values`. */
   readonly enumName: string | null;
   readonly permission: string | null;
+  /** The paths of its rules, which its space has. */
+  readonly readRule: string | null;
+  readonly writeRule: string | null;
+  /** The claim whose value a new row gets if none is given. */
+  readonly preset: string | null;
   readonly description: string | null;
   /** Null if the field has no default. */
   readonly default: StoredValue;
@@ -46,6 +52,14 @@ export interface Space {
   /** True if another program owns it: it is never created or altered. */
   readonly isExisting: boolean;
   readonly isReadOnly: boolean;
+  /** False if the API has no generated mutations for it. */
+  readonly hasMutations: boolean;
+  /** Those of the space and of its fields, by their paths. */
+  readonly rules: ReadonlyMap<string, Rule>;
+  /** True if the nodes refuse calls that say nothing about rules. Also for `read: { permission }`, which is kept as `permission`. */
+  readonly hasRules: boolean;
+  /** With any, the space is closed. Each begins with its path. */
+  readonly ruleMistakes: readonly string[];
   /** False if writes are acknowledged before a majority of the nodes has them. */
   readonly isSync: boolean;
   readonly fields: Fields;
@@ -78,6 +92,22 @@ export function findSpace(name: string, spaces: readonly Space[]): Space {
   return found;
 }
 
+/** @throws Error if no field has this name */
+export function findField(name: string, space: Space): SpaceField {
+  const found = space.fields.find((field) => field.name === name);
+  if (found === undefined) throw new Error(`${space.name} has no field ${name}`);
+  return found;
+}
+
+export const ruleKinds = ['read', 'write', 'add', 'update', 'remove'] as const;
+export type RuleKind = (typeof ruleKinds)[number];
+
+/** Null if the space has no such rule. */
+export function rulePathOf({ name, rules }: Space, kind: RuleKind): string | null {
+  const path = `spaces.${name}.${kind}`;
+  return rules.has(path) ? path : null;
+}
+
 /** True if GraphQL has the field only as `id`. */
 export const isId = ({ graphqlName }: SpaceField): boolean => graphqlName === 'id';
 
@@ -100,7 +130,7 @@ export const changeableFieldsOf = (space: Space): readonly SpaceField[] =>
 export function mutationNamesOf(space: Space): readonly string[] {
   const { type, types } = space.names;
   const update = changeableFieldsOf(space).length > 0 ? [`update${type}`] : [];
-  return space.isReadOnly ? [] : [`add${type}`, `add${types}`, ...update, `remove${type}`];
+  return space.hasMutations ? [`add${type}`, `add${types}`, ...update, `remove${type}`] : [];
 }
 
 /** Every set of fields whose values only one row can have. */
@@ -118,9 +148,13 @@ export function canBeGenerated({ key, shardingKey }: Space, field: SpaceField): 
   return field.isSerial || field.type === 'uuid' || (field.isExisting && isInteger && shardingKey === null);
 }
 
-/** True if a new row must have a value. */
+/** True if the input of a new row must have a value. */
 export const isRequired = (space: Space, field: SpaceField): boolean =>
-  !field.isNullable && field.default === null && field !== space.bucketField && !canBeGenerated(space, field);
+  !field.isNullable &&
+  field.default === null &&
+  field.preset === null &&
+  field !== space.bucketField &&
+  !canBeGenerated(space, field);
 
 /** The value of `orderBy.field` for a field with an index. */
 export const orderNameOf = (field: SpaceField): string =>
@@ -136,4 +170,6 @@ export const relationNameOf = ({ graphqlName }: SpaceField): string => graphqlNa
 export const alwaysHasTarget = (space: Space, field: SpaceField, target: Space): boolean =>
   !field.isNullable &&
   field.permission === null &&
+  field.readRule === null &&
+  rulePathOf(target, 'read') === null &&
   [space, target].every(({ isExisting, shardingKey }) => !isExisting && shardingKey === null);

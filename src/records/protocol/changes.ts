@@ -14,7 +14,7 @@ import { rowClassOf, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import type { Conditions } from '../query/filter.js';
 import { parsePosition, type Position } from '../query/position.js';
-import type { Target } from './reads.js';
+import { targetOf, type Target } from './reads.js';
 import { list, parseFields } from './replies.js';
 
 /* The change log of a space, which `records.get` also serves: read/changes.lua. */
@@ -45,6 +45,8 @@ export type TextTest = readonly [field: string, conditions: Conditions, text: st
 
 export interface ChangesRequest extends Target {
   readonly changes: SegmentRequest | { readonly tests: readonly TextTest[] };
+  /** As for rows by id. */
+  readonly access?: true;
 }
 
 /** The log of one space on one replica set. */
@@ -76,13 +78,13 @@ const matchFields = z.object({ matches: z.array(z.boolean()).optional() });
 export const getSegment = async (log: Log, request: SegmentRequest): Promise<Segment> =>
   parseSegment(log.space, await readLog(log, request));
 
-/** The end of a shard's log, with one call. Rejects like `ReplicaSet.read`, and with the error of a rejection. */
+/** The end of a log, with one call. Rejects like `ReplicaSet.read`, and with the error of a rejection. */
 export async function getEnd(
   replicaSet: Pick<ReplicaSet, 'read'>,
-  { space, buckets }: { readonly space: Space; readonly buckets: string | true },
+  { space, buckets }: { readonly space: Space; readonly buckets?: string | true },
   options: WriteOptions,
 ): Promise<{ readonly position: Position; readonly buckets: string | undefined }> {
-  const request: ChangesRequest = { space: space.name, changes: {}, buckets };
+  const request: ChangesRequest = { ...targetOf(space), changes: {}, ...(buckets && { buckets }) };
   const reply = await replicaSet.read('records.get', [request], { ...options, target: { kind: 'leader' } });
   const segment = parseSegment(space, reply);
   return { buckets: segment.buckets, position: segment.start };
@@ -106,7 +108,7 @@ async function readLog(
   { space, replicaSet, clock, isShard, signal }: Log,
   changes: ChangesRequest['changes'],
 ): Promise<Reply> {
-  const request: ChangesRequest = { space: space.name, changes, ...(isShard && { buckets: true }) };
+  const request: ChangesRequest = { ...targetOf(space), changes, ...(isShard && { buckets: true }) };
   for (;;) {
     try {
       return await replicaSet.read('records.get', [request], {

@@ -34,10 +34,14 @@ export interface Target {
 
 export interface RowsRequest extends Target {
   readonly ids: readonly Id[];
+  /** For a space with rules: says that the gateway tests the rows. */
+  readonly access?: true;
 }
 
 export interface ListRequest<Place = readonly unknown[]> extends Target {
   readonly filter: RowFilter;
+  /** For a space with rules: the rows that exist for the caller. Nodes before version 0.5 refuse it. */
+  readonly access?: RowFilter;
   /** A key, or `scanned_to` as a node has sent it. */
   readonly after: Place | null;
   /** Nodes before version 0.4 refuse a whole call that has one. */
@@ -55,6 +59,8 @@ export interface Scan<Place = Key> extends ListRequest<Place> {
   readonly descending: boolean;
   readonly before: Key | null;
   readonly limit: number;
+  /** Further spaces for `positions`. */
+  readonly logs?: readonly string[];
   /** Lists of keys, each in the order of the scan. The node merges them, and reads no rows. */
   readonly merge?: readonly (readonly Place[])[];
 }
@@ -110,7 +116,10 @@ export type RowsReply = WithRows<z.output<typeof rowsFields>>;
 export type ListReply = z.output<typeof listFields> & { readonly answeredBy: string };
 type CountReply = ListReply & { readonly count: number };
 export type PageReply = ListReply &
-  WithRows<z.output<typeof pageFields>> & { readonly position: Position | null };
+  WithRows<z.output<typeof pageFields>> & {
+    readonly position: Position | null;
+    readonly positions: Readonly<Record<string, unknown>>;
+  };
 
 /** The request and the reply of each kind of read that can take several calls. */
 export interface Lists {
@@ -128,8 +137,12 @@ export interface Wanted<Request> {
   readonly request: Request;
 }
 
+/** For a request whose rows the gateway tests itself. */
+export const targetOf = ({ name: space, hasRules }: Space): Pick<RowsRequest, 'space' | 'access'> =>
+  hasRules ? { space, access: true } : { space };
+
 export function pageRequestOf(read: Read<'page'>): PageRequest {
-  const { space, filter, order, descending, after, before, limit } = read;
+  const { space, filter, rule, order, descending, after, before, limit, dependencies: logs } = read;
   const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
     field: field.name,
     descending: descending !== isReversed,
@@ -145,14 +158,17 @@ export function pageRequestOf(read: Read<'page'>): PageRequest {
     after,
     before,
     limit,
+    ...(rule && { access: rule }),
+    ...(logs?.[0] !== undefined && { logs }),
     ...((thenBy !== undefined || needsBudget(space, filter)) && { budget: fullBudget }),
   };
 }
 
-export const countRequestOf = ({ space, filter }: Read<'count'>): ListRequest => ({
+export const countRequestOf = ({ space, filter, rule }: Read<'count'>): ListRequest => ({
   space: space.name,
   filter,
   after: null,
+  ...(rule && { access: rule }),
   ...(needsBudget(space, filter) && { budget: fullBudget }),
 });
 
@@ -194,7 +210,13 @@ export async function getPages(
     if (space === undefined) throw new TypeError('A reply with more pages than its request');
     if (page.too_expensive != null) return new FilterTooExpensiveError(page.too_expensive);
     const rows = page.merged === undefined ? parseRows(space, page.rows) : [];
-    return Object.assign(page, { rows, answeredBy, position: parsePosition(fields.positions[space.name]) });
+    const { positions: ends } = fields;
+    return Object.assign(page, {
+      rows,
+      answeredBy,
+      position: parsePosition(ends[space.name]),
+      positions: ends,
+    });
   });
 }
 

@@ -10,6 +10,7 @@ import {
   RecordError,
   recordErrorCodesOf,
   recordErrorMessages,
+  RuleTooExpensiveError,
 } from '../model/errors.js';
 import { formatId } from '../model/ids.js';
 import { avoiding, camelCase, pascalCase } from '../model/names.js';
@@ -52,6 +53,7 @@ export function errorOf(reply: Reply, write: RejectedWrite): Error {
   if (code === 'ROW_TOO_LARGE') return new BytesExceededError('rowBytes', max);
   if (code === replyTooLarge) return new BytesExceededError('mutationBytes', max);
   if (code === 'TOO_MANY_WRITES') return new BadInputError(path, `would change more than ${maxSteps} rows`);
+  if (code === 'TOO_MANY_EXAMINED') return new RuleTooExpensiveError(max);
   if (code === 'NOT_AVAILABLE') return new NotAvailableError(rejection);
   // A batch ends at its first rejected step, whose place only the first problem has.
   const all = [rejection, ...others].map((each) =>
@@ -117,6 +119,7 @@ const conflicts = [
   { code: 'NOT_FOUND', reason: 'does not exist' },
   { code: 'CHANGED', reason: 'has changed in the meantime' },
   { code: 'IN_USE', reason: 'is still in use' },
+  { code: 'FORBIDDEN', reason: 'is not allowed' },
 ] as const;
 
 const fieldsOf = ({ field }: Rejection): readonly string[] =>
@@ -128,6 +131,7 @@ function inputErrorOf(rejection: Rejection, write: RejectedWrite): InputError {
   if (conflict === undefined)
     return { field: inputAt(place, null), code: 'INVALID', reason: refusalOf(rejection, write) };
   const { code, reason } = conflict;
+  if (code === 'FORBIDDEN') return { field: inputAt(place, null), code, reason };
   const step = write.steps[place];
   const idField = step !== undefined && newRowOf(step) !== null ? step.space.key[0].graphqlName : 'id';
   const [name = code === 'CHANGED' ? 'expected' : idField, ...others] = fieldsOf(rejection);

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { z } from 'zod';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Permissions } from '../model/permissions.js';
@@ -47,7 +48,24 @@ export type WriteRequest = ReturnType<typeof requestOf> & {
 /** `deadline` is wall-clock time, and a fallback: the node prefers the one on its own clock, which the replica set adds. */
 export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attempt, deadline: number) {
   const sender = { repeatable_by: repeatableBy, request_id: idempotencyKey, deadline };
-  return Object.assign(encodeWrite(write), sender);
+  return Object.assign(encodeWrite(write), sender, write.access && { access: encodeAccess(write.access) });
+}
+
+/** Equal rules of steps are sent once. `rows` has the number of each step's rule, from 1. */
+function encodeAccess({ read, write }: NonNullable<Write['access']>) {
+  const texts = write.map((rule) => JSON.stringify(rule));
+  const distinct = new Map(write.map((rule, at) => [texts[at], rule]));
+  const order = [...distinct.keys()];
+  return { read, write: [...distinct.values()], rows: texts.map((text) => order.indexOf(text) + 1) };
+}
+
+/** Presets come from the token, and a retry can have another. Null without any, so that the arguments identify the retry. */
+function identityOfGiven(write: Write): string | null {
+  if (!write.steps.some((step) => 'given' in step)) return null;
+  const rows = write.steps.map((step) =>
+    step.kind === 'add' ? withoutTrailingNulls(step.given ?? step.values) : null,
+  );
+  return hash('sha256', JSON.stringify(rows), 'base64');
 }
 
 const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
@@ -83,7 +101,7 @@ function encodeGiven({ origin, steps }: Write): Operation {
 /** `identity` identifies a retry instead of `arguments`, if these were computed. */
 function encodeWrite(write: Write): Operation & { readonly identity: string | null } {
   const { origin, spaces, steps } = write;
-  if (!isComputed(origin)) return Object.assign(encodeGiven(write), { identity: null });
+  if (!isComputed(origin)) return Object.assign(encodeGiven(write), { identity: identityOfGiven(write) });
   const names = spaces.map(({ name }) => name);
   const identity = JSON.stringify([
     origin.name,

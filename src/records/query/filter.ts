@@ -1,6 +1,7 @@
+import type { Id } from '../model/ids.js';
 import { camelCase } from '../model/names.js';
 import { fits, Row } from '../model/row.js';
-import type { Space, SpaceField } from '../model/space.js';
+import { findField, type Space, type SpaceField } from '../model/space.js';
 import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
 import { isFloat } from '../values/number-types.js';
 import { operators } from '../values/operators.js';
@@ -16,6 +17,8 @@ export interface Related {
   readonly by: string;
   readonly is_list: boolean;
   readonly filter: RowFilter;
+  /** The rule of `space` for the caller, if it has rules. Never inside a rule. */
+  readonly access?: RowFilter;
 }
 
 interface Combinations {
@@ -32,6 +35,47 @@ export const everyRow: RowFilter = {};
 
 export const combined = (others: Combinations, fields: Record<string, Conditions> = {}): RowFilter =>
   Object.assign(fields, others);
+
+export const noRow: RowFilter = combined({ $or: [] });
+
+/** Like `notOf`, it knows `everyRow` and `noRow`, and returns these where it can. */
+export function anyOf(filters: readonly RowFilter[]): RowFilter {
+  const $or = filters.filter((filter) => filter !== noRow);
+  if ($or.includes(everyRow)) return everyRow;
+  return $or.length > 1 ? combined({ $or }) : ($or[0] ?? noRow);
+}
+
+export const notOf = ($not: RowFilter): RowFilter =>
+  $not === everyRow ? noRow : $not === noRow ? everyRow : combined({ $not });
+
+export function withId({ key }: Space, id: Id): RowFilter {
+  const parts = [id].flat();
+  return Object.fromEntries(key.map(({ name }, at) => [name, { eq: parts[at] ?? null }]));
+}
+
+/** The relations of a filter, without those inside them. */
+export const relationsIn = ({ $and = [], $or = [], $not, $related = [] }: RowFilter): readonly Related[] => [
+  ...$related,
+  ...[...$and, ...$or, ...($not ? [$not] : [])].flatMap(relationsIn),
+];
+
+/** Puts another filter in the place of each of them. */
+export function replaceRelations(filter: RowFilter, replace: (related: Related) => RowFilter): RowFilter {
+  if (relationsIn(filter).length === 0) return filter;
+  const { $and = [], $or, $not, $related = [], ...fields } = filter;
+  const inner = (part: RowFilter) => replaceRelations(part, replace);
+  const others = combined({ ...($or && { $or: $or.map(inner) }), ...($not && { $not: inner($not) }) });
+  return allOf([fields, ...$and.map(inner), others, ...$related.map(replace)]);
+}
+
+/** A row of `space` is related to those of `other` whose field `far` equals its field `near`. */
+export function endsOf(
+  space: Space,
+  { by, is_list: isList }: Related,
+  other: Space,
+): readonly [near: SpaceField, far: SpaceField] {
+  return isList ? [space.key[0], findField(by, other)] : [findField(by, space), other.key[0]];
+}
 
 export const namedOperators = operators.map((operator) => ({
   ...operator,
@@ -81,17 +125,27 @@ export function needsBudget({ fields }: Space, filter: RowFilter): boolean {
   });
 }
 
-/** Makes a function that tells whether a row matches, as read/filter.lua does. @throws TypeError for a relation */
-export function matcherOf(space: Space, filter: RowFilter): (row: Row) => boolean {
+/** `holding` has the relations of the filter that the row has. */
+type Matcher = (row: Row, holding?: ReadonlySet<Related>) => boolean;
+
+/** Makes a function that tells whether a row matches, as read/filter.lua does. It throws a TypeError if it lacks `holding`. */
+export function matcherOf(space: Space, filter: RowFilter): Matcher {
   const { $and = [], $or, $not, $related } = filter;
-  if ($related !== undefined) throw new TypeError('A filter that needs other rows');
   const ofFields = fieldsMatcherOf(space, filter);
   const all = $and.map((part) => matcherOf(space, part));
   const any = $or?.map((part) => matcherOf(space, part));
   const excluded = $not && matcherOf(space, $not);
-  if (any !== undefined) all.push((row) => any.some((matches) => matches(row)));
-  if (excluded !== undefined) all.push((row) => !excluded(row));
-  return all.length === 0 ? ofFields : (row) => ofFields(row) && all.every((matches) => matches(row));
+  if (any !== undefined) all.push((row, holding) => any.some((matches) => matches(row, holding)));
+  if (excluded !== undefined) all.push((row, holding) => !excluded(row, holding));
+  if ($related !== undefined) {
+    all.push((_row, holding) => {
+      if (holding === undefined) throw new TypeError('A filter that needs other rows');
+      return $related.every((related) => holding.has(related));
+    });
+  }
+  return all.length === 0
+    ? ofFields
+    : (row, holding) => ofFields(row) && all.every((matches) => matches(row, holding));
 }
 
 function fieldsMatcherOf({ fields }: Space, filter: RowFilter): (row: Row) => boolean {

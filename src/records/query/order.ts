@@ -6,7 +6,7 @@ import { hasType, toStored } from '../model/values.js';
 import { idTypeOf } from '../values/field-types.js';
 import { isFloat } from '../values/number-types.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
-import type { RowFilter } from './filter.js';
+import { everyRow, noRow, type RowFilter } from './filter.js';
 
 /** An order that an index serves. */
 export interface Order {
@@ -74,9 +74,14 @@ export interface OrderBy {
 
 export const maxOrderFields = 4;
 
-/** @throws BadInputError if no index serves the first field with this filter, or for too many or repeated fields */
-export function parseOrder(space: Space, given: OrderBy | null | undefined, filter: RowFilter): Order {
-  const first = findOrder(space, given?.field ?? 'ID', filter);
+/** @throws BadInputError if no index serves the first field with this filter and the caller's rule, or for too many or repeated fields */
+export function parseOrder(
+  space: Space,
+  given: OrderBy | null | undefined,
+  filter: RowFilter,
+  rule = everyRow,
+): Order {
+  const first = findOrder(space, given?.field ?? 'ID', { filter, rule });
   if (given?.thenBy == null) return first;
   const isReversedBy = new Map<SpaceField, boolean>();
   for (const { field: name, direction } of stepsOf(given)) {
@@ -106,10 +111,16 @@ function stepsOf(given: OrderBy): readonly OrderBy[] {
   return steps;
 }
 
-function findOrder(space: Space, name: string, filter: RowFilter): Order {
+function findOrder(
+  space: Space,
+  name: string,
+  { filter, rule }: { filter: RowFilter; rule: RowFilter },
+): Order {
   const orders = ordersOf(space).get(name);
   if (orders === undefined) throw new Error(`There is no order ${name}`);
-  const found = orders.find(({ fixed }) => fixed.every((field) => filter[field.name]?.['eq'] !== undefined));
+  const isFixed = ({ name: key }: SpaceField): boolean =>
+    (filter[key]?.['eq'] ?? rule[key]?.['eq'] ?? rule[key]?.['in']) !== undefined || rule === noRow;
+  const found = orders.find(({ fixed }) => fixed.every(isFixed));
   if (found !== undefined) return found;
   throw new BadInputError('orderBy.field', `can be ${name} only if the filter has ${conditionOf(orders)}`);
 }

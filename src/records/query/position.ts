@@ -20,8 +20,13 @@ export function parsePosition(value: unknown): Position | null {
   return Number.isSafeInteger(number) && number >= 0 && Number.isSafeInteger(at) ? { number, at } : null;
 }
 
-/** Of a sharded space, by the name of the shard. A shard that is missing had no buckets at that time. */
+/**
+ * Of a sharded space, by the name of the shard; a shard that is missing had no buckets at that time. Of a space whose rules have
+ * relations, by the name of the related space, and its own as `ownLog`.
+ */
 export type Positions = ReadonlyMap<string, Position>;
+
+export const ownLog = '';
 
 /** The position of a shard whose changes are all new to a subscriber. */
 export const beginning: Position = { number: 0, at: 0 };

@@ -1,7 +1,7 @@
 import type { Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import { allOf, everyRow, type RowFilter } from './filter.js';
+import { everyRow, withId, type RowFilter } from './filter.js';
 import { keyOrderOf, type Key, type Order } from './order.js';
 import type { Position, Positions } from './position.js';
 import type { ReadMode } from './read-mode.js';
@@ -10,6 +10,8 @@ import type { ReadMode } from './read-mode.js';
 export interface Selection {
   readonly space: Space;
   readonly filter: RowFilter;
+  /** The `Store` sets it for a space with rules. It is no part of the filter: cursors and budgets do not depend on it. */
+  readonly rule?: RowFilter | undefined;
   readonly mode: ReadMode;
 }
 
@@ -23,6 +25,8 @@ interface Wanted {
     readonly after: Key | null;
     readonly before: Key | null;
     readonly limit: number;
+    /** The spaces whose rows decide what the rules show. The position then has their logs, too. */
+    readonly dependencies?: readonly string[];
   };
   count: unknown;
 }
@@ -43,7 +47,7 @@ export interface Results {
     /** The node that returned the last rows, or one for each shard. Null if no node was asked. */
     readonly answeredBy: string | null;
     /** The end of the change log when the first rows were read. Null if it is not known. With shards, it can cost a read. */
-    readonly position: Position | null | (() => Promise<Positions | null>);
+    readonly position: Position | Positions | null | (() => Promise<Positions | null>);
   };
   count: number;
 }
@@ -61,10 +65,11 @@ export const rowById = (space: Space, id: Id, mode: ReadMode): Read<'row'> => ({
 });
 
 /** The first rows by id. */
-export const firstRows = ({ space, filter, mode }: Selection, limit: number): Read<'page'> => ({
+export const firstRows = ({ space, filter, rule, mode }: Selection, limit: number): Read<'page'> => ({
   kind: 'page',
   space,
   filter,
+  rule,
   mode,
   order: keyOrderOf(space),
   descending: false,
@@ -73,9 +78,6 @@ export const firstRows = ({ space, filter, mode }: Selection, limit: number): Re
   limit,
 });
 
-/** The same question as a page: nodes apply a filter only to lists. */
-export function asPage({ space, filter, mode, id }: Read<'row'>): Read<'page'> {
-  const parts = [id].flat();
-  const byId = Object.fromEntries(space.key.map(({ name }, at) => [name, { eq: parts[at] ?? null }]));
-  return firstRows({ space, filter: allOf([byId, filter]), mode }, 1);
-}
+/** The same question as a page: nodes apply a rule only to lists. */
+export const asPage = (read: Read<'row'>): Read<'page'> =>
+  firstRows({ ...read, filter: withId(read.space, read.id) }, 1);

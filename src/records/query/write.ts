@@ -2,6 +2,7 @@ import type { Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
+import type { RowFilter } from './filter.js';
 
 /** The limit of steps in a write. They are one transaction, and a larger one would delay other requests. */
 export const maxSteps = 100;
@@ -11,8 +12,8 @@ export type FieldValues = Readonly<Record<string, StoredValue>>;
 
 /** What each kind of step needs. If the row does not have the `expected` values, nothing is changed. */
 interface Arguments {
-  /** In the order of the fields. Without an id, the cluster chooses one. */
-  add: { readonly values: readonly StoredValue[] };
+  /** In the order of the fields. Without an id, the cluster chooses one. `given`: the values before presets were filled in. */
+  add: { readonly values: readonly StoredValue[]; readonly given?: readonly StoredValue[] };
   update: { readonly id: Id; readonly changes: FieldValues; readonly expected: FieldValues };
   remove: { readonly id: Id; readonly expected: FieldValues };
 }
@@ -44,6 +45,13 @@ export interface Write {
   readonly steps: readonly Step[];
   /** The default uses the paths of the steps. */
   readonly inputAt?: InputAt;
+  /** The `Store` sets it if a written or referenced space has rules. */
+  readonly access?: {
+    /** By the names of these spaces: the rows that exist for the caller. */
+    readonly read: Readonly<Record<string, RowFilter>>;
+    /** For each step: what its row must match, before and after. */
+    readonly write: readonly RowFilter[];
+  };
 }
 
 /** The outcome of the first attempt at a write. */

@@ -2,11 +2,13 @@ import type { Clock } from '../../clock.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import { countRequestOf, pageRequestOf, type Lists } from '../protocol/reads.js';
-import { everyRow, matchesNothing } from '../query/filter.js';
-import { asPage, type Read, type ReadKind, type Results } from '../query/read.js';
+import { countRequestOf, pageRequestOf, type Lists, type PageReply } from '../protocol/reads.js';
+import { everyRow, matchesNothing, noRow } from '../query/filter.js';
+import { ownLog, parsePosition, type Position, type Positions } from '../query/position.js';
+import { asPage, type Read, type ReadKind, type Results, type Selection } from '../query/read.js';
 import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part } from './lists.js';
 import type { Operation } from './operation.js';
+import { compile } from './row-tests.js';
 import { ShardReader, type ListRead } from './shard-reader.js';
 import { ShardedReads } from './sharded/sharded-reads.js';
 
@@ -41,31 +43,39 @@ export class Reader {
 
   readonly #readers: Readers = {
     row: (read, operation) => {
-      if (read.filter !== everyRow)
-        return this.read(asPage(read), operation).then(({ rows }) => rows[0] ?? null);
-      if (this.#sharded === null) return this.#home.row(read, operation);
-      if (read.space.shardingKey !== null) return this.#sharded.find(read, operation);
-      return this.#sharded.atHome(read, operation).then((local) => this.#home.row(local, operation));
+      const { space, rule = everyRow } = read;
+      if (rule === everyRow) return this.#find(read, operation);
+      const { matches, relations } = compile(space, rule);
+      // Callers with different rules share a read by id, but only a node sees a row and its relations at one moment.
+      return relations.length === 0
+        ? this.#find(read, operation).then((row) => (row !== null && matches(row) ? row : null))
+        : this.read(asPage(read), operation).then(({ rows }) => rows[0] ?? null);
     },
     page: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
-      if (matchesNothing(read.filter)) return { rows: [], answeredBy: null, position: null };
+      if (isEmpty(read)) return { rows: [], answeredBy: null, position: null };
       if (this.#sharded !== null && read.space.shardingKey !== null)
         return this.#sharded.page(read, operation);
       const request = pageRequestOf(read);
       const result = await this.#home.list(read, request, operation);
-      if (!hasStopped({ request, result })) return result;
+      const position = request.logs ? positionsOf(read.space, request.logs, result) : result.position;
+      if (!hasStopped({ request, result }))
+        return position === result.position ? result : { ...result, position };
       const part = this.#partOf(read, { request, result }, operation);
       const { rows, last } = await mergePages([part], read.limit, async (runs) => concat(runs));
-      return { rows, answeredBy: last.answeredBy, position: result.position };
+      return { rows, answeredBy: last.answeredBy, position };
     },
     count: async (given, operation) => {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
-      return matchesNothing(read.filter)
-        ? 0
-        : sumCounts(await this.#ask(read, countRequestOf(read), operation));
+      return isEmpty(read) ? 0 : sumCounts(await this.#ask(read, countRequestOf(read), operation));
     },
   };
+
+  #find(read: Read<'row'>, operation: Operation): Promise<Row | null> {
+    if (this.#sharded === null) return this.#home.row(read, operation);
+    if (read.space.shardingKey !== null) return this.#sharded.find(read, operation);
+    return this.#sharded.atHome(read, operation).then((local) => this.#home.row(local, operation));
+  }
 
   /** Sends a request to the shards of a list. The parts cover each of its rows once. */
   async #ask<Kind extends keyof Lists>(
@@ -91,4 +101,17 @@ export class Reader {
     };
     return { ...part, resume };
   }
+}
+
+const isEmpty = ({ filter, rule }: Selection): boolean => rule === noRow || matchesNothing(filter);
+
+/** Null unless all logs are recorded. */
+function positionsOf(space: Space, related: readonly string[], { positions }: PageReply): Positions | null {
+  const found = new Map<string, Position>();
+  for (const name of [ownLog, ...related]) {
+    const position = parsePosition(positions[name === ownLog ? space.name : name]);
+    if (position === null) return null;
+    found.set(name, position);
+  }
+  return found;
 }

@@ -77,7 +77,7 @@ export class ShardReader<Found> {
     const max = protocol.maxIdsPerCall;
     if (reads.length > max) return Promise.all([readSlice(0, max), readSlice(max)]);
     const { target, resultOf } = this.#options;
-    const request = { space: space.name, ids: reads.map(({ item }) => item), ...target };
+    const request = Object.assign(protocol.targetOf(space), { ids: reads.map(({ item }) => item) }, target);
     let reply: protocol.RowsReply;
     try {
       reply = await protocol.getRows(this.#replicaSet, { space, request }, call);

@@ -1,26 +1,26 @@
 import type { ClosableGenerator } from '../../closable-generator.js';
-import { privatePermissionsOf, type Permissions } from '../model/permissions.js';
-import type { Space } from '../model/space.js';
-import type { RowFilter } from '../query/filter.js';
+import { privatePermissionsOf, readOf } from '../model/permissions.js';
+import type { Row } from '../model/row.js';
+import type { Space, SpaceField } from '../model/space.js';
+import { everyRow, type RowFilter } from '../query/filter.js';
 import { onlyPosition, type Position, type Positions } from '../query/position.js';
-import type { Read, ReadKind, Results } from '../query/read.js';
+import { leaderMode, type ReadMode } from '../query/read-mode.js';
+import type { Read, Readable, ReadKind, Results } from '../query/read.js';
 import type { Write, Written } from '../query/write.js';
-import { ChangeFeed, type LogSource } from './changes/feed.js';
+import { Access, type Caller } from './access.js';
+import { followDependent } from './changes/dependent-feed.js';
+import { ChangeFeed, waitLimitMs, type LogSource } from './changes/feed.js';
 import { changeOf, type RowChange } from './changes/row-change.js';
-import { rowMatcherOf } from './changes/row-matcher.js';
+import { rowMatcherOf, type PrepareRow } from './changes/row-matcher.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
 import type { Operation } from './operation.js';
 import { Reader, type Cluster } from './reader.js';
+import { testRow, type TestScope } from './row-tests.js';
 import { ShardedWrites, type IdDrawer } from './sharded/sharded-writes.js';
 import { createWriter, type Writer } from './writer.js';
 
-export interface Caller {
-  readonly subject: string | null;
-  readonly permissions: Permissions;
-}
-
 /** What the stores of one declaration have in common. */
-interface Shared {
+interface Shared extends Pick<Cluster, 'spaces' | 'clock'> {
   readonly reader: Reader;
   readonly writer: Writer;
   readonly shardedWrites: ShardedWrites | null;
@@ -30,8 +30,6 @@ interface Shared {
   /** Those of single fields. */
   readonly privatePermissions: readonly string[];
 }
-
-const unrestricted: Caller = { subject: null, permissions: { has: () => true } };
 
 interface StoreOptions extends Pick<LogSource, 'isReplaced'> {
   /** All that a caller can have. */
@@ -44,12 +42,15 @@ export function createStores(
   { permissions, isReplaced }: StoreOptions,
 ): (caller: Caller, operation: Operation) => Store {
   const { spaces, home, router, clock } = cluster;
-  const open = (caller: Caller, operation: Operation): Store => new Store(shared, caller, operation);
-  // A reference must hold, whether or not the caller can see its other end.
-  const openUnrestricted = (operation: Operation): Store => open(unrestricted, operation);
+  const reader = new Reader(cluster);
+  const openUnrestricted = (operation: Operation): Readable => ({
+    read: (read) => reader.read(read, operation),
+  });
   const shardedWrites = router && new ShardedWrites(router, { spaces, openUnrestricted });
   const shared: Shared = {
-    reader: new Reader(cluster),
+    spaces,
+    clock,
+    reader,
     writer: createWriter(cluster, shardedWrites),
     shardedWrites,
     feed: new ChangeFeed({ replicaSet: home, clock, isReplaced }),
@@ -57,27 +58,42 @@ export function createStores(
     permissions,
     privatePermissions: spaces.flatMap(({ fields }) => privatePermissionsOf(fields)),
   };
-  return open;
+  const needsAccess = spaces.some(
+    ({ hasRules, ruleMistakes, fields }) =>
+      hasRules || ruleMistakes.length > 0 || fields.some(({ preset }) => preset !== null),
+  );
+  // The requests of one token have the same caller.
+  const known = new WeakMap<Caller, Access>();
+  return (caller, operation) => {
+    const access = needsAccess ? (known.get(caller) ?? new Access(spaces, caller)) : null;
+    if (access !== null) known.set(caller, access);
+    return new Store(shared, caller, access, operation);
+  };
 }
 
 /**
  * The rows as one caller has them during one operation, and the only way to them. Callers share a call to a node only for the
- * reads that their stores pass on, and share anything made from rows only if their stores have the same `key`.
+ * reads that their stores pass on, and share anything made from rows only if their stores have the same `key`. A row has all its
+ * fields: ask `shows` before you pass one on.
  */
 export class Store {
   readonly #shared: Shared;
   readonly #caller: Caller;
+  /** Null if the declaration has no rules. */
+  readonly #access: Access | null;
   readonly #operation: Operation;
 
-  constructor(shared: Shared, caller: Caller, operation: Operation) {
+  constructor(shared: Shared, caller: Caller, access: Access | null, operation: Operation) {
     this.#shared = shared;
     this.#caller = caller;
+    this.#access = access;
     this.#operation = operation;
   }
 
   /** Equal for callers that get the same results. */
   get key(): string {
-    return JSON.stringify(this.#shared.permissions.filter((each) => this.#caller.permissions.has(each)));
+    const permissions = this.#shared.permissions.filter((each) => this.#caller.permissions.has(each));
+    return JSON.stringify([permissions, this.#access?.key]);
   }
 
   /** True if the operation has read a large page or row, so that its response can exceed the limit. */
@@ -87,20 +103,62 @@ export class Store {
 
   /** The store of the same caller for another operation, such as one event of a subscription. */
   during(operation: Operation): Store {
-    return new Store(this.#shared, this.#caller, operation);
+    return new Store(this.#shared, this.#caller, this.#access, operation);
   }
 
-  /** Rejects like `Reader.read`. */
+  /** The store of the same caller without its rules. Its errors still name no row that these can hide. */
+  withAllRows(): Store {
+    const [{ spaces }, own, { permissions }] = [this.#shared, this.#access, this.#caller];
+    if (own === null) return this;
+    const isPartial = (name: string) =>
+      spaces.some((space) => name === readOf(space.name) && own.rowsOf(space) !== everyRow);
+    const caller = {
+      ...this.#caller,
+      permissions: { has: (name: string) => permissions.has(name) && !isPartial(name) },
+    };
+    return new Store(this.#shared, caller, new Access(spaces, caller, 'all'), this.#operation);
+  }
+
+  /** The filter of the rows that exist for the caller. Throws like `Access`. */
+  ruleOf(space: Space): RowFilter {
+    return this.#access?.rowsOf(space) ?? everyRow;
+  }
+
+  /** Throws like `Access`, and rejects like `Reader.read`. */
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results[Kind]> {
-    return this.#shared.reader.read(read, this.#operation);
+    return this.#shared.reader.read(this.#access?.restrictRead(read) ?? read, this.#operation);
   }
 
-  /** A retry with the same key changes nothing, and gets the first outcome. Rejects like `Writer`. */
-  write(write: Write, idempotencyKey: string): Promise<Written> {
+  /** False if its rule hides a field in this row. Its `permission` is checked by GraphQL. */
+  shows(space: Space, field: SpaceField, row: Row, mode = leaderMode): boolean | Promise<boolean> {
+    const rule = this.#access?.filterOf(space, field.readRule) ?? everyRow;
+    return (
+      rule === everyRow ||
+      testRow(
+        space,
+        rule,
+        row,
+        this.#scope(() => this.#operation, mode),
+      )
+    );
+  }
+
+  /** The fields of a row that `shows` denies. */
+  async hiddenIn(space: Space, row: Row): Promise<readonly SpaceField[]> {
+    const ruled = space.fields.filter(({ readRule }) => readRule !== null);
+    const shown = await Promise.all(ruled.map(async (field) => this.shows(space, field, row)));
+    return ruled.filter((_, at) => shown[at] === false);
+  }
+
+  /** A retry with the same key changes nothing, and gets the first outcome. Throws like `Access`, and rejects like `Writer`. */
+  write(given: Write, idempotencyKey: string): Promise<Written> {
     const { subject, permissions } = this.#caller;
     const { writer, privatePermissions } = this.#shared;
-    // A replay reveals whether its values equal the first ones, so only the owner can replay what it may not read.
-    const repeatableBy = privatePermissions.every((each) => permissions.has(each)) ? null : subject;
+    const write = this.#access?.restrictWrite(given) ?? given;
+    // A replay returns the first rows, and reveals whether its values equal the first ones.
+    const isPersonal = this.#access?.isPersonal(write) === true;
+    const repeatableBy =
+      !isPersonal && privatePermissions.every((each) => permissions.has(each)) ? null : subject;
     return writer(write, { idempotencyKey, repeatableBy, permissions }, this.#operation);
   }
 
@@ -111,14 +169,54 @@ export class Store {
 
   /** The changes of matching rows after a position, or from now on, beyond the end of the operation. Throws like `ChangeFeed.subscribe`. */
   follow(space: Space, filter: RowFilter, after: Position | Positions | null): ClosableGenerator<RowChange> {
-    const { feed, shardedFeed } = this.#shared;
+    const { feed, shardedFeed, clock } = this.#shared;
+    const scope = this.#scope(() => ({ deadlineAt: clock.now() + waitLimitMs }), leaderMode);
+    const { prepare, rules, ...visible } = this.#viewOf(space, filter, scope);
+    const eventOf = (entry: Parameters<typeof changeOf>[0], all?: Positions) => changeOf(entry, visible, all);
+    const dependencies = this.#access?.dependenciesOf(space) ?? [];
+    if (dependencies.length > 0 && prepare !== undefined)
+      return followDependent(feed, { space, filter, rules, dependencies, after, prepare, eventOf }, scope);
+    return shardedFeed !== null && space.shardingKey !== null
+      ? shardedFeed.subscribe(space, after, eventOf, prepare)
+      : feed.subscribe(space, after && onlyPosition(after), eventOf, prepare);
+  }
+
+  /** What a subscriber sees of the rows of a space, once `prepare` has resolved for them. */
+  #viewOf(space: Space, filter: RowFilter, scope: TestScope) {
     const { matches, prepare } = rowMatcherOf(space, filter);
     const fields = space.fields.filter(
       ({ permission }) => permission === null || this.#caller.permissions.has(permission),
     );
-    const visible = { space, fields, matches };
-    return shardedFeed !== null && space.shardingKey !== null
-      ? shardedFeed.subscribe(space, after, (entry, all) => changeOf(entry, visible, all), prepare)
-      : feed.subscribe(space, after && onlyPosition(after), (entry) => changeOf(entry, visible), prepare);
+    const ruleOf = ({ readRule }: SpaceField) => this.#access?.filterOf(space, readRule) ?? everyRow;
+    const ruled = fields.filter((field) => ruleOf(field) !== everyRow);
+    const rules = [this.ruleOf(space), ...ruled.map(ruleOf)] as const;
+    if (rules.every((rule) => rule === everyRow)) return { space, fields, matches, prepare, rules };
+    const hidden = new WeakMap<Row, readonly SpaceField[]>();
+    const prepareRules: PrepareRow = async (row, testText) => {
+      await prepare?.(row, testText);
+      const [exists, ...shown] = await Promise.all(
+        rules.map(async (rule) => testRow(space, rule, row, scope)),
+      );
+      if (exists)
+        hidden.set(
+          row,
+          ruled.filter((_, at) => !shown[at]),
+        );
+    };
+    const hiddenIn = (row: Row) => hidden.get(row) ?? null;
+    return {
+      space,
+      fields,
+      matches,
+      prepare: prepareRules,
+      rules,
+      hiddenIn,
+      hidesRows: rules[0] !== everyRow,
+    };
+  }
+
+  #scope(operationOf: () => Operation, mode: ReadMode): TestScope {
+    const { spaces, reader } = this.#shared;
+    return { spaces, mode, source: { read: (read) => reader.read(read, operationOf()) } };
   }
 }

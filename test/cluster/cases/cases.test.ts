@@ -2,13 +2,14 @@ import { writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { inspect } from 'node:util';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { audience, issuer, TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { startGateway } from '../../support/gateway.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import { type Keep, kinds } from './kinds.js';
 import { response, runCase, type Send } from './steps.js';
-import { readSubjects, spacesOf, type Subject } from './table.js';
+import { readSubjects, spacesOf, type Step, type Subject } from './table.js';
 
 /* Runs every case of this folder against every kind of space. */
 
@@ -24,12 +25,17 @@ const allPermissions = new Set(
     ...fields.flatMap(({ permission }) => permission ?? []),
   ]),
 );
-/** Each permission is also a role. */
-const roles = [`all=${[...allPermissions].join()}`, ...[...allPermissions].map((each) => `${each}=${each}`)];
+/** Each permission is also a role. `all` lacks those that only rules name. */
+const named = new Set([
+  ...allPermissions,
+  ...(inspect(spaces, { depth: null }).match(/(?<=permission: ')[^']+/g) ?? []),
+]);
+const roles = [`all=${[...allPermissions].join()}`, ...[...named].map((each) => `${each}=${each}`)];
 
 let tokens: TokenIssuer;
 let tokenForAll: string;
-const tokenFor = (given: readonly string[]): Promise<string> => tokens.token({ claims: { roles: given } });
+const tokenFor = (given: readonly string[], claims = {}): Promise<string> =>
+  tokens.token({ claims: { ...claims, roles: given } });
 
 beforeAll(async () => {
   tokens = await TokenIssuer.start();
@@ -75,16 +81,20 @@ describe.each(kinds)('$name', ({ traits, start }) => {
   });
 
   const sendAs =
-    (permissions?: readonly string[]): Send =>
+    ({ permissions, claims }: Pick<Step, 'permissions' | 'claims'>): Send =>
     async (query, variables) => {
-      const token = permissions === undefined ? tokenForAll : await tokenFor(permissions);
+      const token =
+        (permissions ?? claims) === undefined ? tokenForAll : await tokenFor(permissions ?? ['all'], claims);
       return response.parse(await post(url, token, { query, variables }));
     };
 
   for (const subject of subjects) {
-    describe.runIf(fitsEngine(subject))(subject.file, () => {
-      for (const [name, steps] of Object.entries(subject.cases))
-        test(name, () => runCase(steps, traits, sendAs));
-    });
+    describe.runIf(fitsEngine(subject) && !traits.some((trait) => trait === subject.without))(
+      subject.file,
+      () => {
+        for (const [name, steps] of Object.entries(subject.cases))
+          test(name, () => runCase(steps, traits, sendAs));
+      },
+    );
   }
 });

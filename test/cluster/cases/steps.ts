@@ -121,11 +121,11 @@ function errorsWithoutRole({ errors }: Answer, { data }: Response): Answer['erro
 export async function runCase(
   steps: readonly Step[],
   traits: readonly Trait[],
-  sendAs: (permissions?: readonly string[]) => Send,
+  sendAs: (caller: Pick<Step, 'permissions' | 'claims'>) => Send,
 ): Promise<void> {
   const bound: Bound = {};
   for (const step of steps) {
-    const send = sendAs(step.permissions);
+    const send = sendAs(step);
     const exception = Object.entries(step.except).find(([key]) => traits.some((trait) => trait === key));
     const wanted = exception?.[1] ?? step;
     if ('list' in step) {

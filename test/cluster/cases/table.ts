@@ -36,6 +36,7 @@ const trait = z.enum(['existing', 'vinyl', 'sharded', 'plain', 'plain-unsharded'
 const common = {
   ...answer.shape,
   permissions: names.optional(),
+  claims: object.optional(),
   except: z.partialRecord(trait, answer).default({}),
 };
 
@@ -46,6 +47,7 @@ const step = z.union([
 
 const subject = z.strictObject({
   engine: z.literal('tarantool3').optional(),
+  without: trait.optional(),
   spaces: z.record(z.string(), space),
   cases: z.record(
     z.string(),

@@ -109,7 +109,8 @@ test('the gateway and the nodes agree on 1,000 random filters', async () => {
   for (let count = 0; count < 1_000; count += 1) {
     const given = some(space.fields, 2).map((field) => [field.name, Object.fromEntries(conditionsOf(field))]);
     const filter = parseFilter(space, Object.fromEntries(given));
-    const matching = rows.filter(matcherOf(space, filter)).map(({ id }) => id);
+    const matches = matcherOf(space, filter);
+    const matching = rows.filter((row) => matches(row)).map(({ id }) => id);
     expect(matching, JSON.stringify(filter)).toEqual((await select(filter)).map(({ id }) => id));
   }
 });

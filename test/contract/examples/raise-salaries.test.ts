@@ -14,6 +14,7 @@ const cluster = useCluster({
   adjust: (config) => {
     const { employees } = Object(config['roles_cfg'])['roles.records'].spaces;
     employees.fields.push({ name: 'email', type: 'string', is_nullable: true, permission: 'emails:read' });
+    employees.read = { not: { position: { claim: 'unseen' } } };
   },
 });
 let replicaSet: OpenReplicaSet;
@@ -36,7 +37,7 @@ beforeAll(async () => {
       identify: ({ authorization }) => ({
         subject: authorization ?? '',
         permissions: new Set((authorization === 'guest' ? 'employees:write' : permissions).split(',')),
-        claims: {},
+        claims: authorization === 'junior' ? { unseen: 'Manager' } : {},
         expiresAt: null,
       }),
     },
@@ -106,4 +107,9 @@ test('more than 100 employees, or an impossible salary, change nothing', async (
   expect(await ask('{ employees(filter: { salary: { eq: 10 } }) { totalCount } }')).toEqual({
     employees: { totalCount: 101 },
   });
+});
+
+test('a class finds only the rows that the rules show to its caller', async () => {
+  expect(await ask(raise('Manager', 0, 'hidden'), 'junior')).toEqual({ raiseSalaries: [] });
+  expect(await ask(raise('Manager', 0, 'shown'))).toMatchObject({ raiseSalaries: [{ name: 'John Doe' }] });
 });

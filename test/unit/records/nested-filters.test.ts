@@ -75,7 +75,7 @@ test.each<[object, number[], hasBudget: boolean]>([
 ])('%j matches the changes of %j', (given, ids, hasBudget) => {
   const rows = [new Row([1, 1, 'a']), new Row([2, 2, 'b']), new Row([3, null, 'c'])];
   const filter = parseFilter(things, given, null);
-  expect(rows.filter(matcherOf(things, filter)).map(({ id }) => id)).toEqual(ids);
+  expect(rows.filter((row) => matcherOf(things, filter)(row)).map(({ id }) => id)).toEqual(ids);
   expect(needsBudget(things, filter)).toBe(hasBudget);
 });
 

@@ -1,7 +1,14 @@
 import { setMaxListeners } from 'node:events';
 import { createGenerator, end, type ClosableGenerator } from '../../../closable-generator.js';
 import type { Space } from '../../model/space.js';
-import { getSegment, testTexts, type Entry, type Log, type SegmentRequest } from '../../protocol/changes.js';
+import {
+  getEnd,
+  getSegment,
+  testTexts,
+  type Entry,
+  type Log,
+  type SegmentRequest,
+} from '../../protocol/changes.js';
 import { CursorExpiredError, DeclarationReplacedError, type Position } from '../../query/position.js';
 import { ChangeLog } from './change-log.js';
 import type { PrepareRow } from './row-matcher.js';
@@ -12,6 +19,9 @@ export interface LogSource extends Omit<Log, 'space' | 'signal'> {
   /** Resolves to true if the gateway serves another declaration now. Waits while that is being decided. */
   readonly isReplaced?: (() => Promise<boolean>) | undefined;
 }
+
+/** Longer than an election, and than a gateway needs to notice a saved config.yaml. */
+export const waitLimitMs = 10_000;
 
 /** A space while it has subscribers. */
 interface Followed {
@@ -37,6 +47,8 @@ export class ChangeFeed {
   readonly #source: LogSource;
   readonly #followed = new Map<Space, Followed>();
   readonly #turns = new Turns();
+  /** Reads that are about to be sent. */
+  readonly #ends = new Map<Space, Promise<Position>>();
 
   constructor(source: LogSource) {
     this.#source = source;
@@ -68,6 +80,19 @@ export class ChangeFeed {
       throw new DeclarationReplacedError(subscriber.position ?? followed.log?.end);
     };
     return createGenerator(() => events.next().catch(fail), close);
+  }
+
+  /** The end of the log, not older than this call. Rejects like `getEnd`. */
+  endOf(space: Space): Promise<Position> {
+    const { replicaSet, clock } = this.#source;
+    const read = async (): Promise<Position> => {
+      await new Promise(setImmediate);
+      this.#ends.delete(space);
+      return (await getEnd(replicaSet, { space }, { deadlineAt: clock.now() + waitLimitMs })).position;
+    };
+    const reading = this.#ends.get(space) ?? read();
+    this.#ends.set(space, reading);
+    return reading;
   }
 
   async *#eventsOf<T>(

@@ -5,6 +5,8 @@ import type { Entry } from '../../protocol/changes.js';
 import { encodeChangesCursor, type Positions } from '../../query/position.js';
 
 type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
+/** `GONE` is REMOVED with only the id: a row that a rule hides now looks like one that was removed. */
+type Variant = ChangeKind | 'GONE';
 
 /** The event of a subscription. It has only the rows that match the subscriber's filter. */
 export class RowChange {
@@ -13,17 +15,19 @@ export class RowChange {
   readonly at: Date;
   readonly row: Row | null;
   readonly previous: Row | null;
+  readonly #either: Row | null;
 
-  constructor(cursor: string, entry: Entry, kind: ChangeKind) {
+  constructor(cursor: string, entry: Entry, variant: Variant) {
     this.cursor = cursor;
-    this.kind = kind;
+    this.kind = variant === 'GONE' ? 'REMOVED' : variant;
     this.at = new Date(entry.at / 1000);
-    this.row = kind === 'REMOVED' ? null : entry.row;
-    this.previous = kind === 'ADDED' ? null : entry.previous;
+    this.row = this.kind === 'REMOVED' ? null : entry.row;
+    this.previous = variant === 'ADDED' || variant === 'GONE' ? null : entry.previous;
+    this.#either = this.row ?? entry.previous;
   }
 
   get id(): number | string | undefined {
-    return (this.row ?? this.previous)?.id;
+    return this.#either?.id;
   }
 }
 
@@ -32,10 +36,14 @@ export interface Visible {
   readonly space: Space;
   readonly fields: readonly SpaceField[];
   readonly matches: (row: Row) => boolean;
+  /** Only with rules: the fields that they hide in a row, or null if they hide the row. */
+  readonly hiddenIn?: (row: Row) => readonly SpaceField[] | null;
+  /** True if a rule can hide rows. */
+  readonly hidesRows?: boolean;
 }
 
 /** Subscribers that get the same object share its execution: graphql/subscriptions.ts. */
-const events = new WeakMap<Entry, Partial<Record<ChangeKind, RowChange>>>();
+const events = new WeakMap<Entry, Partial<Record<Variant, RowChange>>>();
 
 /** Null if nothing has changed that the subscriber sees. */
 export function changeOf(entry: Entry, visible: Visible, positions?: Positions): RowChange | null {
@@ -50,13 +58,14 @@ export function changeOf(entry: Entry, visible: Visible, positions?: Positions):
   return known?.cursor === cursor ? known : (byKind[kind] = new RowChange(cursor, entry, kind));
 }
 
-function kindOf({ previous, row }: Entry, { fields, matches }: Visible): ChangeKind | null {
-  const [before, after] = [previous, row].map((each) => (each !== null && matches(each) ? each : null));
+function kindOf({ previous, row }: Entry, { fields, matches, hiddenIn, hidesRows }: Visible): Variant | null {
+  const exists = (each: Row | null): each is Row => each !== null && hiddenIn?.(each) !== null;
+  const [before, after] = [previous, row].map((each) => (exists(each) && matches(each) ? each : null));
   if (before == null) return after == null ? null : 'ADDED';
-  if (after == null) return 'REMOVED';
-  return fields.some(
-    (field) => !isDeepStrictEqual(Row.readOrDefault(before, field), Row.readOrDefault(after, field)),
-  )
+  if (after == null) return hidesRows === true && !exists(row) ? 'GONE' : 'REMOVED';
+  const shown = (each: Row, field: SpaceField) =>
+    hiddenIn?.(each)?.includes(field) ? null : Row.readOrDefault(each, field);
+  return fields.some((field) => !isDeepStrictEqual(shown(before, field), shown(after, field)))
     ? 'UPDATED'
     : null;
 }

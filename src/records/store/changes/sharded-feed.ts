@@ -13,12 +13,9 @@ import {
   type Positions,
 } from '../../query/position.js';
 import { positionsOf } from '../sharded/sharded-page.js';
-import { ChangeFeed, type LogSource } from './feed.js';
+import { ChangeFeed, waitLimitMs, type LogSource } from './feed.js';
 import { MergedLogs } from './merge.js';
 import type { PrepareRow } from './row-matcher.js';
-
-/** Longer than an election, and than a gateway needs to notice a saved config.yaml. */
-const waitLimitMs = 10_000;
 
 /** The changes of sharded spaces: each once, and those of a row in order, while buckets move. */
 export class ShardedFeed {

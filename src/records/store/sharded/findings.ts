@@ -2,7 +2,7 @@ import { keyOfId, type Id } from '../../model/ids.js';
 import { idOf, Row } from '../../model/row.js';
 import { findSpace, type Referrer, type Space, type SpaceField } from '../../model/space.js';
 import type { Finding } from '../../protocol/writes.js';
-import { everyRow, withEqual } from '../../query/filter.js';
+import { everyRow, withEqual, type RowFilter } from '../../query/filter.js';
 import { leaderMode } from '../../query/read-mode.js';
 import { firstRows, rowById, type Readable } from '../../query/read.js';
 import { idOfStep, newValueOf, type Step } from '../../query/write.js';
@@ -15,7 +15,10 @@ import { bucketOf, bucketOfRow, bucketOfStep } from './bucket-of.js';
 
 interface Search {
   readonly spaces: readonly Space[];
+  /** Sees every row: uniqueness and references must hold also for hidden ones. */
   readonly store: Readable;
+  /** By space: the rows that exist for the caller, where rules hide some. */
+  readonly visible: Readonly<Record<string, RowFilter>>;
   readonly bucketCount: number;
 }
 
@@ -50,17 +53,21 @@ export function readFindings(steps: readonly Step[], search: Search): Promise<re
   return Promise.all(steps.map(read));
 }
 
-async function locate(step: Step, { store, bucketCount }: Search): Promise<number | null> {
+async function locate(step: Step, { store, visible, bucketCount }: Search): Promise<number | null> {
   const { space } = step;
   const id = idOfStep(step);
   if (space.shardingKey === null || hasIdsWithBucket(space) || id === null) return null;
-  const row = await store.read(rowById(space, id, leaderMode));
+  const rule = step.kind === 'add' ? undefined : visible[space.name];
+  const row = await store.read({ ...rowById(space, id, leaderMode), rule });
   if (row === null) return null;
   const values = space.shardingKey.map((field) => Row.idPart(row, field));
   return bucketOf(space.shardingKey, values, bucketCount);
 }
 
-async function findMissing(step: Step, { spaces, store, bucketCount }: Search): Promise<readonly string[]> {
+async function findMissing(
+  step: Step,
+  { spaces, store, visible, bucketCount }: Search,
+): Promise<readonly string[]> {
   const bucket = bucketOfStep(step, bucketCount);
   const check = async (field: SpaceField): Promise<readonly string[]> => {
     const id = newValueOf(step, field);
@@ -68,7 +75,9 @@ async function findMissing(step: Step, { spaces, store, bucketCount }: Search): 
     const target = findSpace(field.references, spaces);
     // The transaction checks a row of the same bucket.
     if (bucket !== null && bucket === bucketOfRow(target, id, bucketCount)) return [];
-    return (await store.read(rowById(target, id, leaderMode))) === null ? [field.name] : [];
+    return (await store.read({ ...rowById(target, id, leaderMode), rule: visible[target.name] })) === null
+      ? [field.name]
+      : [];
   };
   return (await Promise.all(step.space.fields.map(check))).flat();
 }
@@ -86,6 +95,11 @@ async function isUsedBy(
       .map((step) => keyOfId(space, idOfStep(step))),
   );
   const filter = withEqual(everyRow, field, [id].flat()[0] ?? null);
-  const { rows } = await store.read(firstRows({ space, filter, mode: leaderMode }, written.size + 1));
+  const { rows } = await store.read(
+    firstRows(
+      { space, filter, rule: space.hasRules ? everyRow : undefined, mode: leaderMode },
+      written.size + 1,
+    ),
+  );
   return rows.some((row) => !written.has(keyOfId(space, idOf(space, row))));
 }

@@ -45,7 +45,7 @@ export class MergeOrder {
   /** The places of the keys, in this order. Null if only a node can compare them. */
   placesOf(keys: readonly SortKey[]): readonly number[] | null {
     if (!keys.every((key) => this.#canCompare(key))) return null;
-    return [...keys.entries()].toSorted(([, a], [, b]) => this.#compare(a, b)).map(([place]) => place);
+    return keys.map((_, place) => place).toSorted((a, b) => this.#compare(keys[a] ?? [], keys[b] ?? []));
   }
 
   /** An existing space can have values of another type, and any space NaN. */
@@ -59,8 +59,10 @@ export class MergeOrder {
 
   /** Nulls are the smallest values. */
   #compare(a: SortKey, b: SortKey): number {
-    for (const [at, { sign, compare }] of this.#parts.entries()) {
-      const [x, y] = [a[at], b[at]];
+    let at = 0;
+    for (const { sign, compare } of this.#parts) {
+      const x = a[at];
+      const y = b[at++];
       if (x === y) continue;
       const difference = x === null ? -1 : y === null ? 1 : (compare?.(x, y) ?? 0);
       if (difference !== 0) return sign * difference;

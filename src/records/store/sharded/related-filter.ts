@@ -1,7 +1,15 @@
 import { GraphQLError } from 'graphql';
 import { fits, Row } from '../../model/row.js';
 import { findSpace, isShardedById, type Space, type SpaceField } from '../../model/space.js';
-import { allOf, combined, type Conditions, type Related, type RowFilter } from '../../query/filter.js';
+import {
+  allOf,
+  combined,
+  endsOf,
+  type Conditions,
+  type Related,
+  type RowFilter,
+} from '../../query/filter.js';
+import type { Selection } from '../../query/read.js';
 import { maxListLength } from '../../values/operators.js';
 
 /** Of all relations of one filter. It is the number of values that a client can put in a filter itself. */
@@ -28,24 +36,13 @@ export function crossesShards(space: Space, filter: RowFilter, spaces: readonly 
   );
 }
 
-/** A row is related to those whose field `far` equals its field `near`. */
-function fieldsOf(
-  space: Space,
-  related: Related,
-  other: Space,
-): readonly [near: SpaceField, far: SpaceField] {
-  const reference = (related.is_list ? other : space).fields.find(({ name }) => name === related.by);
-  if (reference === undefined) throw new Error(`There is no reference ${related.by}`);
-  return related.is_list ? [space.key[0], reference] : [reference, other.key[0]];
-}
-
 const isShardedBy = ({ shardingKey }: Space, field: SpaceField): boolean =>
   shardingKey?.length === 1 && shardingKey[0].name === field.name;
 
 /** True if related rows are in one bucket, or both on the home shard. */
 function isWithinShard(space: Space, related: Related, other: Space): boolean {
   if (space.shardingKey === null) return other.shardingKey === null;
-  const [near, far] = fieldsOf(space, related, other);
+  const [near, far] = endsOf(space, related, other);
   return (
     isShardedBy(space, near) &&
     isShardedBy(other, far) &&
@@ -60,7 +57,7 @@ const restrictionOf = (far: SpaceField, conditions: Conditions = {}): readonly R
     .map(([operator, value]) => ({ [far.name]: { [operator]: value } }));
 
 /** Reads up to `limit` matching rows. */
-type ReadRows = (space: Space, filter: RowFilter, limit: number) => Promise<readonly Row[]>;
+type ReadRows = (selection: Omit<Selection, 'mode'>, limit: number) => Promise<readonly Row[]>;
 
 /** Replaces those relations in one filter by the values of the rows that they match. */
 export class RelationResolver {
@@ -101,10 +98,13 @@ export class RelationResolver {
     const other = findSpace(related.space, this.#spaces);
     const filter = await this.resolve(other, related.filter);
     if (isWithinShard(space, related, other)) return combined({ $related: [{ ...related, filter }] });
-    const [near, far] = fieldsOf(space, related, other);
+    const [near, far] = endsOf(space, related, other);
     const relevant = known.flatMap(({ [near.name]: conditions }) => restrictionOf(far, conditions));
     // Inside `$and`, the filter has a budget, as it has inside a relation.
-    const rows = await this.#readRows(other, combined({ $and: [filter, ...relevant] }), this.#rowsLeft + 1);
+    const rows = await this.#readRows(
+      { space: other, filter: combined({ $and: [filter, ...relevant] }), rule: related.access },
+      this.#rowsLeft + 1,
+    );
     this.#rowsLeft -= rows.length;
     if (this.#rowsLeft < 0) throw new TooManyRelatedRowsError(other);
     const referring = rows.filter((row) => fits(Row.readOrDefault(row, far), far));

@@ -70,7 +70,11 @@ export class ShardedReads {
   askerOf<Kind extends keyof Lists>(read: ListRead<Kind>, operation: Operation) {
     type Parts = readonly (Part<Kind> & Answer<Lists[Kind]['reply']>)[];
     const router = this.#router;
-    const bucket = bucketOfFilter(read.space, read.filter, router.bucketCount);
+    const bucket = bucketOfFilter(
+      read.space,
+      read.rule ? { ...read.filter, ...read.rule } : read.filter,
+      router.bucketCount,
+    );
     const only =
       bucket === null
         ? null
@@ -92,7 +96,7 @@ export class ShardedReads {
   page(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
     return readShardedPage(read, {
       ask: this.askerOf(read, operation),
-      askAll: (request) => this.askerOf({ ...read, filter: everyRow }, operation)(request),
+      askAll: (request) => this.askerOf({ ...read, filter: everyRow, rule: undefined }, operation)(request),
       askOne: (shard, request) =>
         this.#callerOf(read, request, operation)({ shard, buckets: true, needsLeader: false }),
     });
@@ -124,9 +128,9 @@ export class ShardedReads {
     const { spaces, readPage } = this.#options;
     const reading = this.#related.get(operation) ?? new Map<string, Promise<Results['page']>>();
     this.#related.set(operation, reading);
-    const resolver = new RelationResolver(spaces, async (other, ofOther, limit) => {
-      const read = firstRows({ space: other, filter: ofOther, mode }, limit);
-      const key = JSON.stringify([keyOfReadMode(mode), other.name, ofOther, limit]);
+    const resolver = new RelationResolver(spaces, async (other, limit) => {
+      const read = firstRows({ ...other, mode }, limit);
+      const key = JSON.stringify([keyOfReadMode(mode), other.space.name, other.filter, other.rule, limit]);
       const result = reading.get(key) ?? readPage(read, operation).finally(() => reading.delete(key));
       reading.set(key, result);
       return (await result).rows;

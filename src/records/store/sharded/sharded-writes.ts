@@ -37,7 +37,12 @@ export class ShardedWrites {
   async send(request: WriteRequest, write: Write, options: WriteOptions): Promise<Reply> {
     const [{ bucketCount }, { spaces, openUnrestricted }] = [this.#buckets, this.#source];
     const findings = write.steps.some((step) => needsFindings(step, spaces))
-      ? await readFindings(write.steps, { spaces, bucketCount, store: openUnrestricted({ ...options }) })
+      ? await readFindings(write.steps, {
+          spaces,
+          bucketCount,
+          visible: write.access?.read ?? {},
+          store: openUnrestricted({ ...options }),
+        })
       : null;
     const sendTo = (bucket: number) => this.#call({ ...request, bucket, findings }, write, options);
     const first = await sendTo(this.#firstBucket(request, write));

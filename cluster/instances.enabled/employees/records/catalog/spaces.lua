@@ -14,6 +14,8 @@ local validation = require('records.values.validation')
 local spaces = {
     -- {name -> space}, as declaration/declared_space.lua describes them.
     declared = {},
+    -- True if any has rules by row.
+    have_rules = false,
     -- The only space of version 0.2.
     FIRST = 'employees',
 }
@@ -30,7 +32,10 @@ local all_problems = {}
 local schema_version, share
 
 function spaces.configure(declared, found)
-    spaces.declared, mistakes, schema_version = declared, found, nil
+    spaces.declared, mistakes, schema_version, spaces.have_rules = declared, found, nil, false
+    for _, space in pairs(declared) do
+        spaces.have_rules = spaces.have_rules or space.has_rules
+    end
 end
 
 -- Returns the served space or nil, and its problems.

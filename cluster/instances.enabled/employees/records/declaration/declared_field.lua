@@ -12,12 +12,12 @@ local declared_field = {}
 
 local FIELD_KEYS = {
     collation = 'string', default = 'any', description = 'string', index = 'boolean', inverse = 'string', is_nullable = 'boolean',
-    max = 'number', min = 'number', multiline = 'boolean', name = 'any', permission = 'string', references = 'string', type = 'any',
-    unique = 'boolean', values = 'list',
+    max = 'number', min = 'number', multiline = 'boolean', name = 'any', permission = 'string', read = 'any', references = 'string',
+    type = 'any', unique = 'boolean', values = 'list', write = 'any',
 }
 local SERIAL_KEYS = {description = 'string', name = 'any', type = 'any'}
 local PRIMARY_KEY_KEYS = {
-    description = 'string', index = 'boolean', inverse = 'string', max = 'number', min = 'number', name = 'any',
+    default = 'any', description = 'string', index = 'boolean', inverse = 'string', max = 'number', min = 'number', name = 'any',
     references = 'string', type = 'any', unique = 'boolean', values = 'list',
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
@@ -96,9 +96,11 @@ local function field_of(given, place)
 end
 
 local function parse_default(given, field, path, report)
-    if given == nil then
+    -- The gateway fills in the claim that a map names.
+    if given == nil or entries.is_map(given) then
         return nil
     end
+    report(path, field.is_key and 'can only name a claim in a key: { claim: sub }')
     local problem, default = values.check_declared(field, given)
     report(path, problem)
     report(path, (field.is_nullable or field.is_unique) and 'is not for a nullable or unique field')

@@ -1,5 +1,5 @@
 -- One space of a declaration (declaration/declaration.lua): {name, singular, plural, existing, is_read_only, is_sync, fields, key,
--- sorted_by, unique, rows}. `key` is a list of fields. `sorted_by` has such a list for each secondary index, `unique` for
+-- sorted_by, unique, rows, has_rules}. `key` is a list of fields. `sorted_by` has such a list for each secondary index, `unique` for
 -- each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
 -- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
 -- one; and `bucket_field` if it is an existing one.
@@ -13,8 +13,9 @@ local values = require('records.values.values')
 local declared_space = {}
 
 local SPACE_KEYS = {
-    description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
-    plural = 'string', read_only = 'boolean', rows = 'list', sharding_key = 'list', singular = 'string', unique = 'list',
+    add = 'any', description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
+    mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean', remove = 'any', rows = 'list',
+    sharding_key = 'list', singular = 'string', unique = 'list', update = 'any', write = 'any',
 }
 -- Used by permissions, JavaScript objects, and an internal space.
 local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})
@@ -162,6 +163,18 @@ local function add_sharding(space, given, all, report)
     end
 end
 
+-- Only the gateway reads rules (src/records/declaration/declared-rules.ts). A node must know whether there are any.
+local function has_rules(given)
+    for _, entry in ipairs({given, unpack(given.fields)}) do
+        for _, kind in ipairs({'read', 'write', 'add', 'update', 'remove'}) do
+            if type(entries.table_of(entry)[kind]) ~= 'nil' then
+                return true
+            end
+        end
+    end
+    return false
+end
+
 -- `all` has the entries of all spaces. Returns nil if the space has no valid names or no valid field.
 function declared_space.parse(name, all, report)
     local path = 'spaces.' .. name
@@ -181,6 +194,7 @@ function declared_space.parse(name, all, report)
     if #space.fields == 0 then
         return nil
     end
+    space.has_rules = has_rules(given)
     add_indexes(space, given, path, report)
     local is_complete = #space.fields == #given.fields
     if is_complete and given.sharding_key ~= nil then

@@ -63,12 +63,12 @@ function gaps_of(compiled, is_small)
     local gaps = {}
     for _, one in ipairs(is_small and {} or compiled.fields) do
         local field, has_bounds = one.field, next(one.bounds) ~= nil
-        if not has_index(compiled, field) or (one.searches_text and not has_bounds) then
+        if not one.is_rule and (not has_index(compiled, field) or (one.searches_text and not has_bounds)) then
             table.insert(gaps, {space = compiled.space.name, name = field.name, can_index = has_bounds and not field.type.is_unordered})
         end
     end
     for _, clause in ipairs(compiled.clauses or {}) do
-        append(gaps, gaps_of_clause(clause, is_small))
+        append(gaps, clause.is_rule and {} or gaps_of_clause(clause, is_small))
     end
     return gaps
 end

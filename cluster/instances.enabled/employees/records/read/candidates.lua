@@ -65,7 +65,7 @@ local function all_rows(space, max)
 end
 
 -- The values of `far` in the matching rows of the other space, as ranges. Nil if that needs more than `max` rows.
-local function related_values(relation, max, meter)
+function candidates.related_values(relation, max, meter)
     local inner, ranges, is_seen = relation.filters[1], {are_values = true}, {}
     local found = candidates.find(inner, max, meter) or all_rows(relation.space, max)
     if found == nil then
@@ -88,7 +88,7 @@ local function of_relation(space, relation, max, meter)
         local first = index.columns[1]
         if first ~= nil and first.field == relation.near and first.collation == relation.handle.parts[1].collation then
             local known = meter:cache(relation.filters)
-            known.ranges = known.ranges or related_values(relation, max, meter)
+            known.ranges = known.ranges or candidates.related_values(relation, max, meter)
             return known.ranges and of_plan(space, {index = index, prefixes = {{}}, length = 0, ranges = known.ranges}, max, meter)
         end
     end

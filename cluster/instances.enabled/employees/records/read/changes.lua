@@ -8,6 +8,7 @@ local conditions = require('records.read.conditions')
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
 local fiber = require('fiber')
+local filter = require('records.read.filter')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
@@ -24,12 +25,13 @@ local LIMITS = {entries = 500, bytes = 2 ^ 20}
 -- Seconds.
 local MAX_WAIT = 5
 
-local REQUEST = validation.set({'space', 'changes', 'buckets'})
+local REQUEST = validation.set({'space', 'changes', 'buckets', 'access'})
 local CHANGES = validation.set({'from', 'wait', 'tests'})
 
 local function parse(request)
     validation.check_keys(request, REQUEST, 'a read')
     validation.check_keys(request.changes, CHANGES, 'a read of changes')
+    filter.require_access(spaces.declared[request.space] or {}, request.access)
     if spaces.declared[request.space] ~= nil and box.space[request.space] == nil then
         -- Dropped: its subscribers must get the reset.
         return {name = request.space, is_sent_as_stored = true}

@@ -8,6 +8,9 @@
 -- A compiled filter is {space, fields, by_number, clauses, size}. `fields` has the conditions of each field. A clause is
 -- {kind, filters}, of the kind 'or', 'not' or 'related'; the last is also the relation. `clauses` is nil if there are none.
 -- `size` counts the conditions that a row can be tested for. With a `coverage` (read/coverage.lua), only its rows match.
+--
+-- The rule of a caller (read/rules.lua) is added to its filter, so that indexes serve both. Its parts have `is_rule`; it is also
+-- compiled alone, as `rule`. Neither the budget nor the advice of a search concerns it.
 local conditions = require('records.read.conditions')
 local relations = require('records.read.relations')
 local validation = require('records.values.validation')
@@ -59,15 +62,24 @@ end
 
 -- Like matches(), and charges the budget for the row.
 function filter.examine(compiled, row, meter)
-    meter:charge('filter', math.max(1, compiled.size / CONDITIONS_PER_ROW))
+    if compiled.rule ~= nil and not filter.matches(compiled.rule, row, meter) then
+        return false
+    end
+    meter:charge('filter', compiled.is_rule and 0 or math.max(1, compiled.size / CONDITIONS_PER_ROW))
     return filter.matches(compiled, row, meter)
 end
 
-local function add_clause(compiled, clause, branches)
-    clause.filters = {}
+local new
+
+local function add_clause(compiled, clause, branches, access)
+    clause.filters, clause.is_rule = {}, compiled.is_rule
+    compiled.has_relations = compiled.has_relations or clause.kind == 'related'
     for i, branch in ipairs(branches) do
-        clause.filters[i] = filter.compile(clause.space or compiled.space, branch)
-        compiled.size = compiled.size + (clause.kind == 'related' and 1 or clause.filters[i].size)
+        local space = clause.space or compiled.space
+        local inner = compiled.is_rule and filter.compile_rule(space, branch)
+            or clause.kind == 'related' and filter.compile(space, branch, access) or new(space, branch)
+        clause.filters[i], compiled.has_relations = inner, compiled.has_relations or inner.has_relations
+        compiled.size = compiled.size + (clause.kind == 'related' and 1 or inner.size)
     end
     compiled.clauses = compiled.clauses or {}
     table.insert(compiled.clauses, clause)
@@ -86,6 +98,7 @@ local function add_field(compiled, field, operands)
         end
     end
     local one = conditions.compile(compiled.space, field, operands)
+    one.is_rule = compiled.is_rule and (earlier == nil or earlier.is_rule)
     one.operands, one.place = operands, earlier and earlier.place or #compiled.fields + 1
     compiled.fields[one.place], compiled.by_number[field.number] = one, one
     compiled.size = compiled.size + 1
@@ -107,7 +120,7 @@ local function add(compiled, given)
             add_clause(compiled, {kind = 'not'}, {value})
         elseif key == '$related' then
             for _, relation in ipairs(value) do
-                add_clause(compiled, relations.parse(space, relation), {relation.filter or {}})
+                add_clause(compiled, relations.parse(space, relation), {relation.filter or {}}, relation.access)
             end
         else
             validation.refuse('%s in a filter', tostring(key))
@@ -115,10 +128,34 @@ local function add(compiled, given)
     end
 end
 
-function filter.compile(space, given)
-    local compiled = {space = space, fields = {}, by_number = {}, ranges = {}, size = 0}
+function new(space, given, is_rule)
+    local compiled = {space = space, fields = {}, by_number = {}, ranges = {}, size = 0, is_rule = is_rule}
     if given ~= nil then
         add(compiled, given)
+    end
+    return compiled
+end
+
+-- An older gateway knows no rules, and would show all rows.
+function filter.require_access(space, access)
+    if space.has_rules and access == nil then
+        validation.explain(('%s has rules by row, which this gateway lacks: restart it with this config.yaml'):format(space.name))
+    end
+end
+
+-- Inside a rule, no other rule applies.
+function filter.compile_rule(space, given)
+    return new(space, given, true)
+end
+
+function filter.compile(space, given, access)
+    filter.require_access(space, access)
+    local compiled = new(space, given)
+    if access ~= nil and next(access) ~= nil then
+        local size = compiled.size
+        compiled.is_rule = true
+        add(compiled, access)
+        compiled.is_rule, compiled.size, compiled.rule = nil, size, filter.compile_rule(space, access)
     end
     return compiled
 end

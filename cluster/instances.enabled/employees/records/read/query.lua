@@ -33,13 +33,13 @@ local ROWS_PER_CLOCK_CHECK = 16
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
 
-local GET = validation.set({'space', 'ids', 'buckets'})
+local GET = validation.set({'space', 'ids', 'buckets', 'access'})
 -- Older gateways send `is_continued`, which is ignored.
 local PAGE = validation.set({
     'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget', 'is_continued',
-    'buckets', 'merge',
+    'buckets', 'merge', 'access', 'logs',
 })
-local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets'})
+local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access'})
 
 local function parse_space(request, known)
     validation.check_keys(request, known, 'a read')
@@ -50,6 +50,7 @@ end
 
 local function parse_ids(request)
     local space = parse_space(request, GET)
+    filter.require_access(space, request.access)
     if #request.ids > MAX_IDS then
         validation.refuse('a read of %d ids: %d are the most', #request.ids, MAX_IDS)
     end
@@ -69,6 +70,7 @@ local function new_scan(collector, compiled, order, request)
         before = wire.parse_key(order, request.before),
         filter = compiled,
         limit = request.limit,
+        logs = request.logs,
         coverage = coverage.parse(space, request.buckets),
     }
     compiled.coverage = scan.coverage
@@ -83,7 +85,7 @@ local function parse_page(request)
     local space = parse_space(request, PAGE)
     local following = request.then_by ~= nil and sorting.parse_names(request) or request['then']
     local order = plans.order_by(space, request.order, following)
-    local scan = new_scan(collectors.page, filter.compile(space, request.filter), order, request)
+    local scan = new_scan(collectors.page, filter.compile(space, request.filter, request.access), order, request)
     if scan.coverage ~= nil then
         merging.prepare(scan, request.merge)
     end
@@ -100,7 +102,7 @@ end
 
 local function parse_count(request)
     local space = parse_space(request, COUNT)
-    local compiled = filter.compile(space, request.filter)
+    local compiled = filter.compile(space, request.filter, request.access)
     return new_scan(collectors.count, compiled, plans.order_to_count(space, compiled), request)
 end
 
@@ -184,6 +186,9 @@ local function read_pages(scans, limits, is_linearizable)
             return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
         positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
+        for j = 1, scan.logs and #scan.logs or 0 do
+            positions[scan.logs[j]] = positions[scan.logs[j]] or recorder.position(scan.logs[j])
+        end
         scan.max_bytes = limits.bytes - bytes
         local page, of_page = coverage.read(collect, scan, limits, deadline, is_linearizable)
         if page.status ~= nil or page.exceeded ~= nil then

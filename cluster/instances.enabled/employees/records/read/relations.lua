@@ -1,4 +1,4 @@
--- Relations in filters. The gateway sends {space, by, is_list, filter}: `by` is the reference, a field of the other space if
+-- Relations in filters. The gateway sends {space, by, is_list, filter, access}: `by` is the reference, a field of the other space if
 -- `is_list`. A parsed relation is {space, near, far, handle}: a row is related to those rows of `space` whose field `far`
 -- equals its field `near`. `handle` is an index of `far`.
 local consistency = require('records.read.consistency')
@@ -10,7 +10,7 @@ local validation = require('records.values.validation')
 
 local relations = {}
 
-local KEYS = validation.set({'space', 'by', 'is_list', 'filter'})
+local KEYS = validation.set({'space', 'by', 'is_list', 'filter', 'access'})
 
 local function is_sharded_by(space, field)
     return space.sharding_key ~= nil and #space.sharding_key == 1 and space.sharding_key[1].name == field.name
@@ -39,7 +39,7 @@ function relations.parse(space, given)
     elseif handle == nil then
         validation.explain(('The leader has not created the index of %s.%s yet'):format(other.name, far.name))
     end
-    return {kind = 'related', space = other, near = near, far = far, handle = handle}
+    return {kind = 'related', space = other, is_list = given.is_list, near = near, far = far, handle = handle}
 end
 
 -- The value of `near` or `far` as a key for an index. Nil for null, and for a value of another type.

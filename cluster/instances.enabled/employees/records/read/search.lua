@@ -8,6 +8,7 @@ local candidates = require('records.read.candidates')
 local filter = require('records.read.filter')
 local iterators = require('records.read.iterators')
 local meters = require('records.read.meters')
+local rules = require('records.read.rules')
 local sorting = require('records.read.sorting')
 local wire = require('records.values.wire')
 
@@ -122,6 +123,18 @@ local function find(search, meter)
     end
 end
 
+-- A search keeps the results of relations while it yields, so a right can have been withdrawn before a row was written.
+local function find_permitted(search, meter)
+    local result, rule = find(search, meter), search.filter.rule
+    if meter.slices > 0 and rule ~= nil and rule.has_relations then
+        local done, holds = pcall(rules.hold, rule, result.rows)
+        if done and not holds then
+            error({status = 'not_applied', code = 'TRY_AGAIN', message = 'The rows of a rule have changed during the read'}, 0)
+        end
+    end
+    return result
+end
+
 local function reply_of(search, result, meter)
     local last = result.stopped_at
     for _, row in ipairs(result.rows) do
@@ -138,7 +151,7 @@ end
 -- linearizable read, or nil.
 function searches.run(search, limits)
     local meter = meters.new(search, limits)
-    local done, result = pcall(find, search, meter)
+    local done, result = pcall(find_permitted, search, meter)
     meter:close()
     if not done and type(result) ~= 'table' then
         error(result, 0)

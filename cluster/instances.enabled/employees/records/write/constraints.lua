@@ -63,8 +63,9 @@ local function find_duplicate(space, unique, row, previous)
     return nil
 end
 
-local function has_target(field, row)
-    return indexes.get(field.references, binary.pack({values.for_index(field, row[field.number])})) ~= nil
+local function has_target(field, row, guard)
+    local target = indexes.get(field.references, binary.pack({values.for_index(field, row[field.number])}))
+    return target ~= nil and (guard == nil or guard:shows(field.references, target))
 end
 
 -- Before the transaction: returns {field -> whether its target exists} for the references to the other engine, or nil.
@@ -81,26 +82,31 @@ function constraints.look_ahead(space, row)
     return known
 end
 
-local function is_dangling(space, field, row, known)
+local function is_dangling(space, field, row, known, guard)
     if known ~= nil and known[field] ~= nil then
         return not known[field]
     end
     -- A row may refer to itself.
-    return not has_target(field, row) and (field.references ~= space.name or values.key_of({field}, row) ~= values.key_of(space.key, row))
+    local is_other = field.references ~= space.name or values.key_of({field}, row) ~= values.key_of(space.key, row)
+    return is_other and not has_target(field, row, guard)
 end
 
 -- Returns one rejection for all duplicates and dangling references, or nil. `previous` is nil for a new row.
-function constraints.check(space, row, previous, known)
+function constraints.check(space, row, previous, known, guard)
     local obstacle = time_hints.obstacle(space, row)
     local rejection = obstacle and rejections.invalid(obstacle)
     for _, unique in ipairs(space.unique_keys) do
         local other = find_duplicate(space, unique, row, previous)
         if other ~= nil then
-            rejection = rejections.join(rejection, rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other), field = unique.name}))
+            local duplicate = rejections.of_row(space, '_EXISTS', {field = unique.name})
+            if guard == nil or guard:shows_other(space.name, other) then
+                duplicate.id = wire.id(space.key, other)
+            end
+            rejection = rejections.join(rejection, duplicate)
         end
     end
     for _, field in ipairs(space.fields) do
-        if field.references ~= nil and is_new({field}, row, previous) and is_dangling(space, field, row, known) then
+        if field.references ~= nil and is_new({field}, row, previous) and is_dangling(space, field, row, known, guard) then
             local missing = rejections.of_row(spaces.declared[field.references], '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
             rejection = rejections.join(rejection, missing)
         end

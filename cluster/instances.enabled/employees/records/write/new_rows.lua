@@ -83,7 +83,8 @@ end
 -- Returns the row, or nil and a rejection. `write.known` is from constraints.look_ahead().
 local function add_row(space, write)
     local row = table.copy(write.row)
-    local rejection = rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write.known))
+    local rejection = write.guard and write.guard:check(space, row)
+        or rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write.known, write.guard))
     if rejection ~= nil then
         return nil, rejection
     end
@@ -95,7 +96,10 @@ local function check_remaining(space, writes, rejection)
     local is_listed = {}
     for i, write in ipairs(writes) do
         local row = write.row
-        if i - 1 > rejection.place then
+        local forbidden = i - 1 > rejection.place and write.guard and write.guard:check(space, row)
+        if forbidden then
+            rejections.join(rejection, forbidden, i - 1)
+        elseif i - 1 > rejection.place then
             local has_target = table.copy(write.known or {})
             for _, field in ipairs(space.fields) do
                 if field.references == space.name then
@@ -103,7 +107,7 @@ local function check_remaining(space, writes, rejection)
                 end
             end
             rejections.join(rejection, check_unused(space, row, write), i - 1)
-            rejections.join(rejection, constraints.check(space, row, nil, has_target), i - 1)
+            rejections.join(rejection, constraints.check(space, row, nil, has_target, write.guard), i - 1)
         end
         local key = values.key_of(space.key, row)
         if key ~= nil then

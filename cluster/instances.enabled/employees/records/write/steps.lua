@@ -3,8 +3,9 @@
 --   arguments                     the set of their names. write/fingerprints.lua covers new ones by itself
 --   parse(space, arguments)       validates them before the transaction. Returns `parsed`, a list if it has several rows. At
 --                                 an invalid value, it returns what it has so far, and the result of rejections.of_value()
---   targets(space, parsed, list)  with sharding: adds its rows to the list, as write/targets.lua describes them
---   apply(space, parsed)          returns the reply, in the open transaction. The caller rolls back after a rejection
+--   targets(space, parsed, list)  with sharding or rules: adds its rows to the list, as write/targets.lua describes them
+--   apply(space, parsed)          returns the reply, in the open transaction. The caller rolls back after a rejection.
+--                                 It must ask the `guard` of each target, if there is one: write/guards.lua
 local constraints = require('records.write.constraints')
 local new_rows = require('records.write.new_rows')
 local spaces = require('records.catalog.spaces')

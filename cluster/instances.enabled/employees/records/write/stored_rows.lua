@@ -101,10 +101,21 @@ local function check_json(space, row, changes)
     return nil
 end
 
--- An id without the sharding key can match a row of a bucket that arrives or has left.
+-- An id without the sharding key can match a row of a bucket that arrives or has left. A hidden row is like a missing one.
 local function find(space, write)
     local row = indexes.get(space.name, write.key)
-    return row and (space.sharding_key == nil or write.held[buckets.of_row(space, row)]) and row
+    local is_here = row and (space.sharding_key == nil or write.held[buckets.of_row(space, row)])
+    return is_here and (write.guard == nil or write.guard:shows(space.name, row)) and row or nil
+end
+
+-- The rules come before all other checks.
+local function check_rules(space, row, write)
+    if write.guard == nil then
+        return nil
+    elseif row == nil then
+        return rejections.of_row(space, '_NOT_FOUND', {id = write.id})
+    end
+    return write.guard:check(space, row, write.id) or write.changes and write.guard:check(space, spaces.change(row, write.changes), write.id)
 end
 
 local function check_expected(space, row, write)
@@ -116,12 +127,12 @@ end
 -- update_row(), delete_row() and remove_row() return the row, or nil and a rejection.
 local function update_row(space, write)
     local row = find(space, write)
-    local rejection = row and check_json(space, row, write.changes) or check_expected(space, row, write)
+    local rejection = check_rules(space, row, write) or row and check_json(space, row, write.changes) or check_expected(space, row, write)
     if rejection ~= nil then
         return nil, rejection
     end
     local changed = spaces.change(row, write.changes)
-    rejection = constraints.check(space, changed, row, write.known)
+    rejection = constraints.check(space, changed, row, write.known, write.guard)
     if rejection ~= nil then
         return nil, rejection
     end
@@ -135,7 +146,7 @@ end
 
 local function delete_row(space, write)
     local row = find(space, write)
-    local rejection = check_expected(space, row, write)
+    local rejection = check_rules(space, row, write) or check_expected(space, row, write)
     if rejection ~= nil then
         return nil, rejection
     end
@@ -149,7 +160,7 @@ local function delete_row(space, write)
 end
 
 local function remove_row(space, write)
-    local rejection = check_unreferenced(space, write)
+    local rejection = write.guard and check_rules(space, find(space, write), write) or check_unreferenced(space, write)
     if rejection ~= nil then
         return nil, rejection
     end

@@ -5,21 +5,23 @@ local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
 local fingerprint_of = require('records.write.fingerprints')
+local guards = require('records.write.guards')
 local leadership = require('replicaset.leadership')
 local outcomes = require('records.storage.outcomes')
 local ownership = require('records.catalog.ownership')
 local placement = require('records.write.placement')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
+local spaces = require('records.catalog.spaces')
 local steps = require('records.write.steps')
 local transient_errors = require('replicaset.transient_errors')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id`, `deadline` and those of sharding must be part of the fingerprint.
+-- Every key except `request_id`, `deadline`, `access` and those of sharding must be part of the fingerprint.
 local REQUEST = validation.set({
-    'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings',
+    'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -40,6 +42,7 @@ local function parse(request, options)
     if step.problem ~= nil then
         error(step.problem, 0)
     end
+    step.authorize = (request.access ~= nil or spaces.have_rules) and guards.parse(request.access, steps.targets(step, {}))
     return step
 end
 
@@ -191,7 +194,8 @@ local function serve(request, options)
     end
     local write = {
         id = key, fingerprint = fingerprint, expires_at = expires_at, is_vinyl = steps.is_vinyl(request),
-        apply = function() return steps.apply(step) end, targets = buckets.is_on() and steps.targets(step, {}),
+        apply = function() return step.authorize and step.authorize() or steps.apply(step) end,
+        targets = buckets.is_on() and steps.targets(step, {}),
     }
     return write.targets and placement.run(request, write, run, stored_reply) or run(write)
 end

@@ -1,0 +1,135 @@
+roles: [roles.records, roles.failover]
+roles_cfg:
+  roles.records:
+    # The claim `sub` of a token is the id of its user.
+    spaces:
+      users:
+        write: { id: { claim: sub } }
+        # signUp adds users.
+        add: false
+        remove: false
+        fields:
+          - { name: id, type: unsigned }
+          - { name: username, type: string, unique: true, collation: unicode_ci, max: 40 }
+          - { name: bio, type: string, is_nullable: true, multiline: true, max: 1000 }
+      accounts:
+        # Only the operations of accounts.ts use it.
+        read: false
+        mutations: false
+        key: [user_id]
+        fields:
+          - { name: email, type: string, unique: true, collation: unicode_ci }
+          - { name: user_id, type: unsigned, references: users }
+          - { name: password_hash, type: string }
+      articles:
+        read: &visible { or: [{ status: { eq: PUBLISHED } }, { author_id: { claim: sub } }] }
+        write: { author_id: { claim: sub } }
+        fields:
+          - { name: id, type: unsigned }
+          - { name: author_id, type: unsigned, references: users, default: { claim: sub } }
+          - { name: status, type: string, values: [DRAFT, PUBLISHED], default: DRAFT, index: true }
+          - { name: title, type: string }
+          - { name: body, type: string, multiline: true, max: 20000 }
+      comments:
+        read: { article: *visible }
+        add: { author_id: { claim: sub } }
+        update: { author_id: { claim: sub } }
+        remove: { or: [{ author_id: { claim: sub } }, { article: { author_id: { claim: sub } } }] }
+        fields:
+          - { name: id, type: unsigned }
+          - { name: article_id, type: unsigned, references: articles }
+          - { name: author_id, type: unsigned, references: users, default: { claim: sub } }
+          - { name: body, type: string, multiline: true, max: 2000 }
+      favorites:
+        read: { article: *visible }
+        write: { user_id: { claim: sub } }
+        key: [article_id, user_id]
+        fields:
+          - { name: article_id, type: unsigned, references: articles }
+          - { name: user_id, type: unsigned, references: users, default: { claim: sub } }
+      follows:
+        write: { follower_id: { claim: sub } }
+        key: [follower_id, author_id]
+        fields:
+          - name: follower_id
+            type: unsigned
+            references: users
+            inverse: following
+            default: { claim: sub }
+          - { name: author_id, type: unsigned, references: users, inverse: followers }
+
+# The rest is what `employee-gateway init` writes, with its comments there. These passwords are for one machine.
+credentials:
+  users:
+    admin:
+      password: 'admin'
+      roles: [super]
+    replicator:
+      password: 'topsecret'
+      roles: [replication]
+      privileges:
+        - permissions: [execute]
+          functions: [replicaset.is_leader_down, replicaset.yield_candidacy]
+        - permissions: [execute]
+          functions: [replicaset.can_take_over, replicaset.start_election, replicaset.is_transferring]
+    gateway:
+      password: 'gateway'
+      privileges:
+        - permissions: [execute]
+          functions:
+            - replicaset.status
+            - records.get
+            - records.pages
+            - records.count
+            - records.write
+            - records.diagnosis
+            - replicaset.transfer_leadership
+
+iproto:
+  advertise:
+    peer:
+      login: replicator
+  net_msg_max: 16384
+
+replication:
+  failover: election
+  timeout: 0.25
+  election_timeout: 1
+  connect_timeout: 5
+  sync_lag: 31536000
+  election_fencing_mode: strict
+  synchro_quorum: N / 2 + 1
+
+compat:
+  replication_synchro_timeout: new
+
+database:
+  use_mvcc_engine: true
+
+feedback:
+  enabled: false
+
+memtx:
+  memory: 536870912
+
+snapshot:
+  by:
+    wal_size: 536870912
+
+groups:
+  group001:
+    replicasets:
+      replicaset001:
+        instances:
+          instance001:
+            iproto:
+              listen:
+                - uri: '127.0.0.1:3301'
+          instance002:
+            iproto:
+              listen:
+                - uri: '127.0.0.1:3302'
+          instance003:
+            iproto:
+              listen:
+                - uri: '127.0.0.1:3303'

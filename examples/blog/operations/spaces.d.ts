@@ -1,0 +1,180 @@
+// Generated from config.yaml by `employee-gateway start`. Do not edit.
+
+export interface Account {
+  readonly id: string;
+  readonly email: string;
+  readonly userId: number;
+  readonly passwordHash: string;
+}
+
+export interface Article {
+  readonly id: number;
+  readonly authorId: number;
+  readonly status: ('DRAFT' | 'PUBLISHED');
+  readonly title: string;
+  readonly body: string;
+}
+
+export interface Comment {
+  readonly id: number;
+  readonly articleId: number;
+  readonly authorId: number;
+  readonly body: string;
+}
+
+export interface Favorite {
+  readonly id: string;
+  readonly articleId: number;
+  readonly userId: number;
+}
+
+export interface Follow {
+  readonly id: string;
+  readonly followerId: number;
+  readonly authorId: number;
+}
+
+export interface User {
+  readonly id: number;
+  readonly username: string;
+  readonly bio: string | null;
+}
+
+interface _Spaces {
+  accounts: {
+    row: Account;
+    key: 'userId';
+    newRow: {
+      email: string;
+      userId: number;
+      passwordHash: string;
+    };
+    filter: {
+      email?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      userId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      passwordHash?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      id?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
+      user?: _Spaces['users']['filter'];
+      and?: readonly _Spaces['accounts']['filter'][];
+      or?: readonly _Spaces['accounts']['filter'][];
+      not?: _Spaces['accounts']['filter'];
+    };
+    order: 'id' | 'email' | 'userId';
+    permission: 'accounts:read' | 'accounts:write';
+  };
+  articles: {
+    row: Article;
+    newRow: {
+      id?: number | undefined;
+      authorId?: number | undefined;
+      status?: ('DRAFT' | 'PUBLISHED') | undefined;
+      title: string;
+      body: string;
+    };
+    filter: {
+      id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      authorId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      status?: { eq?: ('DRAFT' | 'PUBLISHED'); in?: readonly ('DRAFT' | 'PUBLISHED')[]; ne?: ('DRAFT' | 'PUBLISHED') };
+      title?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      body?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      author?: _Spaces['users']['filter'];
+      comments?: _Spaces['comments']['filter'];
+      favorites?: _Spaces['favorites']['filter'];
+      and?: readonly _Spaces['articles']['filter'][];
+      or?: readonly _Spaces['articles']['filter'][];
+      not?: _Spaces['articles']['filter'];
+    };
+    order: 'id' | 'authorId' | 'status';
+    permission: 'articles:read' | 'articles:write';
+  };
+  comments: {
+    row: Comment;
+    newRow: {
+      id?: number | undefined;
+      articleId: number;
+      authorId?: number | undefined;
+      body: string;
+    };
+    filter: {
+      id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      articleId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      authorId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      body?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      article?: _Spaces['articles']['filter'];
+      author?: _Spaces['users']['filter'];
+      and?: readonly _Spaces['comments']['filter'][];
+      or?: readonly _Spaces['comments']['filter'][];
+      not?: _Spaces['comments']['filter'];
+    };
+    order: 'id' | 'articleId' | 'authorId';
+    permission: 'comments:read' | 'comments:write';
+  };
+  favorites: {
+    row: Favorite;
+    key: 'articleId' | 'userId';
+    newRow: {
+      articleId: number;
+      userId?: number | undefined;
+    };
+    filter: {
+      articleId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      userId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      id?: { eq?: string; in?: readonly string[]; ne?: string };
+      article?: _Spaces['articles']['filter'];
+      user?: _Spaces['users']['filter'];
+      and?: readonly _Spaces['favorites']['filter'][];
+      or?: readonly _Spaces['favorites']['filter'][];
+      not?: _Spaces['favorites']['filter'];
+    };
+    order: 'id' | 'articleId' | 'userId';
+    permission: 'favorites:read' | 'favorites:write';
+  };
+  follows: {
+    row: Follow;
+    key: 'followerId' | 'authorId';
+    newRow: {
+      followerId?: number | undefined;
+      authorId: number;
+    };
+    filter: {
+      followerId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      authorId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      id?: { eq?: string; in?: readonly string[]; ne?: string };
+      follower?: _Spaces['users']['filter'];
+      author?: _Spaces['users']['filter'];
+      and?: readonly _Spaces['follows']['filter'][];
+      or?: readonly _Spaces['follows']['filter'][];
+      not?: _Spaces['follows']['filter'];
+    };
+    order: 'id' | 'followerId' | 'authorId';
+    permission: 'follows:read' | 'follows:write';
+  };
+  users: {
+    row: User;
+    newRow: {
+      id?: number | undefined;
+      username: string;
+      bio?: string | null | undefined;
+    };
+    filter: {
+      id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      username?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      bio?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; isNull?: boolean; ne?: string };
+      accounts?: _Spaces['accounts']['filter'];
+      articles?: _Spaces['articles']['filter'];
+      comments?: _Spaces['comments']['filter'];
+      favorites?: _Spaces['favorites']['filter'];
+      following?: _Spaces['follows']['filter'];
+      followers?: _Spaces['follows']['filter'];
+      and?: readonly _Spaces['users']['filter'][];
+      or?: readonly _Spaces['users']['filter'][];
+      not?: _Spaces['users']['filter'];
+    };
+    order: 'id' | 'username';
+    permission: 'users:read' | 'users:write';
+  };
+}
+
+declare module 'employee-gateway' {
+  interface Spaces extends _Spaces {}
+}

@@ -1,0 +1,183 @@
+import { GraphQLError } from 'graphql';
+import { claimIn, type Claims } from '../../claims.js';
+import { BadInputError, parseEach, requiredInput } from '../../errors.js';
+import { NotAvailableError } from '../../replicaset/errors.js';
+import { inAllRows, refusalOf, type Permissions } from '../model/permissions.js';
+import { partsOf } from '../model/rule.js';
+import {
+  canBeGenerated,
+  findField,
+  findSpace,
+  rulePathOf,
+  uniqueKeysOf,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
+import { parseValue } from '../model/values.js';
+import { allOf, everyRow, combined, relationsIn, replaceRelations, type RowFilter } from '../query/filter.js';
+import type { Read, ReadKind } from '../query/read.js';
+import { filterOfRule, inputsOfClaim } from '../query/rule-filter.js';
+import { isComputed, newValueOf, type Step, type Write } from '../query/write.js';
+
+export interface Caller {
+  readonly subject: string | null;
+  readonly permissions: Permissions;
+  /** Null if no rules apply. */
+  readonly claims: Claims | null;
+}
+
+/** The rules of a declaration for one caller, as filters. Its methods throw for a space whose rules have a mistake. */
+export class Access {
+  readonly #spaces: readonly Space[];
+  readonly #caller: Caller;
+  readonly #isRestricted: boolean;
+  readonly #filters = new Map<string, RowFilter>();
+
+  /** With `all` rows, the caller has only its presets. */
+  constructor(spaces: readonly Space[], caller: Caller, rows: 'all' | 'own' = 'own') {
+    this.#spaces = spaces;
+    this.#caller = caller;
+    this.#isRestricted = rows === 'own' && caller.claims !== null;
+  }
+
+  /** Equal for callers with the same permissions and the same rules. */
+  get key(): unknown {
+    const { claims } = this.#caller;
+    if (claims === null || !this.#isRestricted) return null;
+    const parts = this.#spaces.flatMap(({ rules }) => [...rules.values()].flatMap(partsOf));
+    return parts.flatMap((part) => (part.kind === 'claim' ? [claimIn(claims, part.claim)] : []));
+  }
+
+  /** The filter of the rule at a path. Without a rule, all rows match. */
+  filterOf(space: Space, path: string | null): RowFilter {
+    const [mistake] = space.ruleMistakes;
+    if (mistake !== undefined) {
+      const message = `${space.name} is closed: config.yaml has a mistake in ${mistake.split(': ', 1)[0]}`;
+      throw new NotAvailableError({ message });
+    }
+    const { permissions, claims } = this.#caller;
+    const rule = path === null ? undefined : space.rules.get(path);
+    if (path === null || rule === undefined || claims === null || !this.#isRestricted) return everyRow;
+    const filter =
+      this.#filters.get(path) ?? filterOfRule(rule, space, { permissions, claims, spaces: this.#spaces });
+    this.#filters.set(path, filter);
+    return filter;
+  }
+
+  /** The rows that exist for the caller. */
+  rowsOf(space: Space): RowFilter {
+    return this.filterOf(space, rulePathOf(space, 'read'));
+  }
+
+  /** The names of the spaces whose rows decide what the caller sees of a space. */
+  dependenciesOf(space: Space): readonly string[] {
+    const filters = [
+      this.rowsOf(space),
+      ...space.fields.map(({ readRule }) => this.filterOf(space, readRule)),
+    ];
+    const namesIn = (filter: RowFilter): readonly string[] =>
+      relationsIn(filter).flatMap((related) => [related.space, ...namesIn(related.filter)]);
+    return [...new Set(filters.flatMap(namesIn))];
+  }
+
+  /** The same read of the rows that exist for the caller. @throws FORBIDDEN if it compares a field that a rule hides */
+  restrictRead<Kind extends ReadKind>(read: Read<Kind>): Read<Kind>;
+  restrictRead(read: Read): Read {
+    const { space } = read;
+    const [rule, filter] = [this.rowsOf(space), this.#restrictFilter(space, read.filter)];
+    if (!space.hasRules) return { ...read, filter };
+    if (read.kind !== 'page') return { ...read, filter, rule };
+    this.#assertVisible(space, read.order.parts);
+    return { ...read, filter, rule, dependencies: this.dependenciesOf(space) };
+  }
+
+  /** The same write with its presets, and with the rules that its node must test. @throws BadInputError, FORBIDDEN */
+  restrictWrite(write: Write): Write {
+    const steps = parseEach(write.steps, (step) => this.#withPresets(step));
+    const referenced = steps.flatMap((step) =>
+      step.space.fields.flatMap((field) =>
+        field.references === null || newValueOf(step, field) === null
+          ? []
+          : findSpace(field.references, this.#spaces),
+      ),
+    );
+    const visible = [...write.spaces, ...referenced].map((space) => [space, this.rowsOf(space)] as const);
+    const access = {
+      read: Object.fromEntries(
+        visible.flatMap(([{ name, hasRules }, rows]) => (hasRules ? [[name, rows]] : [])),
+      ),
+      write: write.steps.map((step) => this.#writableBy(step)),
+    };
+    return { ...write, steps, ...(Object.keys(access.read).length > 0 && { access }) };
+  }
+
+  /** True if the outcome of a write can depend on the caller. The same for every attempt, whatever its steps are. */
+  isPersonal({ origin, spaces }: Write): boolean {
+    const dependsOnCaller = ({ preset, references }: SpaceField) =>
+      preset !== null || (references !== null && findSpace(references, this.#spaces).hasRules);
+    const isRuled = spaces.some(({ hasRules, fields }) => hasRules || fields.some(dependsOnCaller));
+    return this.#caller.claims !== null && (isRuled || isComputed(origin));
+  }
+
+  /** Adds the rule of the other space to each relation. */
+  #restrictFilter(space: Space, filter: RowFilter): RowFilter {
+    if (filter === everyRow) return filter;
+    const assertVisible = (part: RowFilter): void => {
+      this.#assertVisible(
+        space,
+        space.fields.filter(({ name }) => name in part),
+      );
+      for (const inner of [part.$and ?? [], part.$or ?? [], part.$not ?? []].flat()) assertVisible(inner);
+    };
+    assertVisible(filter);
+    return replaceRelations(filter, (related) => {
+      const other = findSpace(related.space, this.#spaces);
+      const referrer = related.is_list ? other : space;
+      this.#assertVisible(referrer, [findField(related.by, referrer)]);
+      const [access, inner] = [this.rowsOf(other), this.#restrictFilter(other, related.filter)];
+      return combined({ $related: [{ ...related, filter: inner, ...(other.hasRules && { access }) }] });
+    });
+  }
+
+  /** GraphQL refuses such arguments before the execution. Own operations get here. */
+  #assertVisible(space: Space, fields: readonly SpaceField[]): void {
+    const field = fields.find(({ readRule }) => this.filterOf(space, readRule) !== everyRow);
+    const [permission] = inAllRows(field?.readRule ?? null);
+    if (permission === undefined) return;
+    const { message, extensions } = refusalOf(`${space.names.type}.${field?.graphqlName}`, permission);
+    throw new GraphQLError(message, { extensions });
+  }
+
+  /** What the row of a step must match, before and after. The step is as it was given: a preset is not set by the caller. */
+  #writableBy(step: Step): RowFilter {
+    const { space, kind } = step;
+    const set = space.fields.filter(({ name, index }) =>
+      kind === 'add' ? step.values[index] != null : kind === 'update' && name in step.changes,
+    );
+    const expected = kind === 'add' ? [] : space.fields.filter(({ name }) => name in step.expected);
+    const unique = uniqueKeysOf(space).filter((key) => key.some((field) => set.includes(field)));
+    this.#assertVisible(space, [...expected, ...unique.flat()]);
+    const paths = [
+      rulePathOf(space, 'write'),
+      rulePathOf(space, kind),
+      ...set.map(({ writeRule }) => writeRule),
+    ];
+    return allOf(paths.map((path) => this.filterOf(space, path)));
+  }
+
+  #withPresets(step: Step): Step {
+    const { space, path } = step;
+    if (step.kind !== 'add' || space.fields.every(({ preset }) => preset === null)) return step;
+    const values = parseEach(space.fields, (field) => {
+      const given = step.values[field.index] ?? null;
+      if (given !== null || field.preset === null) return given;
+      const [value = null, ...others] = inputsOfClaim(this.#caller.claims ?? {}, field.preset, field);
+      const input = `${path}.${field.graphqlName}`;
+      if (value !== null && others.length === 0) return parseValue(value, field, input);
+      if (field.isNullable || canBeGenerated(space, field)) return null;
+      const reason = `is required, unless the token has exactly one valid value for the claim ${field.preset}`;
+      throw new BadInputError(input, reason, [requiredInput(input)]);
+    });
+    return { ...step, values, given: step.values };
+  }
+}

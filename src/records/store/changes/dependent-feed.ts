@@ -1,0 +1,226 @@
+import { createGenerator, type ClosableGenerator } from '../../../closable-generator.js';
+import { findSpace, type Space } from '../../model/space.js';
+import type { Entry } from '../../protocol/changes.js';
+import { allOf, anyOf, everyRow, notOf, type RowFilter } from '../../query/filter.js';
+import {
+  CursorExpiredError,
+  DeclarationReplacedError,
+  ownLog,
+  type Position,
+  type Positions,
+} from '../../query/position.js';
+import { firstRows } from '../../query/read.js';
+import { maxListLength } from '../../values/operators.js';
+import { testRow, type TestScope } from '../row-tests.js';
+import type { ChangeFeed } from './feed.js';
+import { canAffect, linkedRows, rewind, type RelatedChange } from './rewind.js';
+import type { PrepareRow } from './row-matcher.js';
+
+/*
+ * The changes of a space whose rules have relations. A change is tested against the related rows as they are now. That is right
+ * while no related change alters what the subscriber sees, so each round proves this before it yields, or ends with CURSOR_EXPIRED.
+ * The cursor has a position in each log, so that the proof also covers the time without a connection.
+ */
+
+export interface Subscription<T> {
+  readonly space: Space;
+  readonly filter: RowFilter;
+  /** The rule of the rows, then those of the fields. */
+  readonly rules: readonly [RowFilter, ...RowFilter[]];
+  /** The names of the related spaces. */
+  readonly dependencies: readonly string[];
+  readonly after: Position | Positions | null;
+  readonly prepare: PrepareRow;
+  readonly eventOf: (entry: Entry, positions: Positions) => T | null;
+}
+
+/** Of one round. */
+const maxEntries = 500;
+/** Beyond so many changes that a subscriber has not taken, loading its list again is cheaper than the proof. */
+const maxUnsent = 10_000;
+
+/** Like `ChangeFeed.subscribe`. */
+export function followDependent<T>(
+  feed: ChangeFeed,
+  subscription: Subscription<T>,
+  scope: TestScope,
+): ClosableGenerator<T> {
+  const follower = new Follower(feed, subscription, scope);
+  const events = follower.run();
+  return createGenerator(
+    () => events.next(),
+    () => follower.close(),
+  );
+}
+
+class Follower<T> {
+  readonly #subscription: Subscription<T>;
+  readonly #scope: TestScope;
+  readonly #own: LogReader;
+  readonly #related: readonly LogReader[];
+  /** Of what the subscriber has got. */
+  readonly #positions: Map<string, Position>;
+  #wake = (): void => {};
+  #isClosed = false;
+
+  constructor(feed: ChangeFeed, subscription: Subscription<T>, scope: TestScope) {
+    const { space, dependencies, after, prepare } = subscription;
+    [this.#subscription, this.#scope] = [subscription, scope];
+    this.#positions = new Map(after === null || 'number' in after ? [] : after);
+    // The cursor is from other rules.
+    if (after !== null && [ownLog, ...dependencies].some((name) => !this.#positions.has(name)))
+      throw new CursorExpiredError();
+    const wake = () => this.#wake();
+    this.#own = new LogReader(feed, space, { wake, prepare });
+    this.#related = dependencies.map((name) => new LogReader(feed, findSpace(name, scope.spaces), { wake }));
+  }
+
+  async *run(): ClosableGenerator<T> {
+    try {
+      // The related logs first, so that no change falls between the two.
+      for (const log of this.#related) await this.#open(log, log.space.name);
+      await this.#open(this.#own, ownLog);
+      while (!this.#isClosed) {
+        if (![this.#own, ...this.#related].some((log) => log.hasNews))
+          await new Promise<void>((resolve) => (this.#wake = resolve));
+        await this.#own.readToEnd(maxEntries);
+        const { length } = this.#own.entries;
+        await this.#checkRelated();
+        for (const entry of this.#own.entries.splice(0, length)) {
+          this.#positions.set(ownLog, entry);
+          const event = this.#isClosed ? null : this.#subscription.eventOf(entry, this.#positions);
+          if (event !== null) yield event;
+        }
+      }
+    } catch (error) {
+      if (this.#isClosed) return;
+      throw error instanceof DeclarationReplacedError ? new DeclarationReplacedError(this.#positions) : error;
+    } finally {
+      this.close();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const log of [this.#own, ...this.#related]) log.close();
+    this.#wake();
+  }
+
+  async #open(log: LogReader, name: string): Promise<void> {
+    this.#positions.set(name, await log.open(this.#positions.get(name)));
+  }
+
+  /** Resolves when all related changes so far are known to alter nothing. */
+  async #checkRelated(): Promise<void> {
+    const { space, rules } = this.#subscription;
+    // A check reads the current rows, so a change during it can hide an earlier one. Then both are checked again.
+    for (let checked: RelatedChange[] = []; ;) {
+      const changes: RelatedChange[] = [];
+      for (const log of this.#related) {
+        for (let isAtEnd = false; !isAtEnd;) {
+          isAtEnd = await log.readToEnd(maxEntries);
+          const read = log.entries
+            .splice(0)
+            .map(({ previous, row }) => ({ space: log.space, previous, row }));
+          changes.push(
+            ...read.filter((change) =>
+              rules.some((rule) => canAffect(space, rule, change, this.#scope.spaces)),
+            ),
+          );
+          if (changes.length > maxUnsent) throw new CursorExpiredError();
+        }
+      }
+      if (changes.length === 0) break;
+      await this.#assertNoEffect([...checked, ...changes]);
+      checked = changes;
+    }
+    for (const log of this.#related) this.#positions.set(log.space.name, log.position);
+  }
+
+  async #assertNoEffect(changes: readonly RelatedChange[]): Promise<void> {
+    if (changes.length > maxListLength) throw new CursorExpiredError();
+    const { space, filter, rules } = this.#subscription;
+    const scope = { ...this.#scope, changes };
+    const differences = await Promise.all(
+      rules.map(async (now, at) => {
+        const before = await rewind(space, now, scope);
+        const differs = anyOf([allOf([before, notOf(now)]), allOf([now, notOf(before)])]);
+        return allOf([linkedRows(space, now, scope), differs, at === 0 ? everyRow : rules[0]]);
+      }),
+    );
+    const rule = allOf([filter, anyOf(differences)]);
+    const { rows } = await scope.source.read(
+      firstRows({ space, filter: everyRow, rule, mode: scope.mode }, 1),
+    );
+    // A row that was concerned can have changed or gone since.
+    if (rows.length > 0 || !(await this.#own.readToEnd(maxUnsent))) throw new CursorExpiredError();
+    const unsent = this.#own.entries.flatMap(({ previous, row }) => [previous ?? [], row ?? []].flat());
+    const results = await Promise.all(unsent.map(async (row) => testRow(space, rule, row, scope)));
+    if (results.includes(true)) throw new CursorExpiredError();
+  }
+}
+
+/** Reads one log up to its current end, and tells when it has more. */
+class LogReader {
+  readonly space: Space;
+  /** Read, and not taken yet. */
+  readonly entries: Entry[] = [];
+  /** Of the last entry that was read. */
+  position: Position = { number: 0, at: 0 };
+  readonly #feed: ChangeFeed;
+  readonly #options: { readonly wake: () => void; readonly prepare?: PrepareRow };
+  #log: ClosableGenerator<Entry> | null = null;
+  #next: Promise<IteratorResult<Entry>> | undefined;
+  #hasNext = false;
+  #isClosed = false;
+
+  constructor(
+    feed: ChangeFeed,
+    space: Space,
+    options: { readonly wake: () => void; readonly prepare?: PrepareRow },
+  ) {
+    [this.#feed, this.space, this.#options] = [feed, space, options];
+  }
+
+  get hasNews(): boolean {
+    return this.#hasNext || this.entries.length > 0;
+  }
+
+  /** Without a position, at the end. */
+  async open(after: Position | undefined): Promise<Position> {
+    this.position = after ?? (await this.#feed.endOf(this.space));
+    if (this.#isClosed) throw new CursorExpiredError();
+    this.#log = this.#feed.subscribe(this.space, this.position, (entry) => entry, this.#options.prepare);
+    this.#awaitNext();
+    return this.position;
+  }
+
+  /** Resolves to false if it has stopped because `entries` has `max`. */
+  async readToEnd(max: number): Promise<boolean> {
+    const end = await this.#feed.endOf(this.space);
+    // What has arrived can also be an error.
+    while (this.position.number < end.number || this.#hasNext) {
+      if (this.entries.length >= max) return false;
+      const next = await this.#next;
+      if (next === undefined || next.done === true) throw new CursorExpiredError();
+      this.entries.push((this.position = next.value));
+      this.#awaitNext();
+    }
+    return true;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    void this.#log?.return(undefined);
+  }
+
+  #awaitNext(): void {
+    const next = this.#log?.next();
+    const notify = (): void => {
+      this.#hasNext ||= this.#next === next;
+      this.#options.wake();
+    };
+    [this.#next, this.#hasNext] = [next, false];
+    next?.then(notify, notify);
+  }
+}

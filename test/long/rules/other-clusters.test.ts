@@ -1,0 +1,103 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { join, relative } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { ownApplication } from '../../../src/local/node-command.js';
+import { packageRoot } from '../../../src/package-root.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { configWith, startWithTokens, type Caller } from '../../support/callers.js';
+import { TestCluster, withSettings } from '../../support/cluster.js';
+import { ShardedCluster } from '../../support/sharded-cluster.js';
+
+/* Rules by row through a failover, with shards, and in front of an older node. */
+
+const id = { name: 'id', type: 'unsigned' };
+const tenant = { name: 'tenant', type: 'string' };
+const notes = {
+  read: { tenant: { claim: 'tenant' } },
+  fields: [id, { ...tenant, default: { claim: 'tenant' } }],
+};
+
+async function serve(cluster: TestCluster, environment: Record<string, string> = {}) {
+  const gateway = await startWithTokens(cluster, environment);
+  onTestFinished(() => gateway.stop());
+  return gateway;
+}
+
+/** Resolves to the function that waits for a number of events. */
+async function follow(caller: Caller) {
+  const after = await waitFor('changes are recorded', async () => {
+    const { data } = await caller.post<{ notes?: { changesCursor: string } }>('{ notes { changesCursor } }');
+    return data?.notes?.changesCursor ?? null;
+  });
+  const subscription = caller.subscribe(`subscription { noteChanged(after: "${after}") { kind id } }`);
+  onTestFinished(() => subscription.stop());
+  const { events } = subscription;
+  return (count: number) => waitFor(`${count} events arrive`, () => (events.length >= count ? events : null));
+}
+
+const add = (key: number) =>
+  `mutation { addNote(input: { id: ${key}, idempotencyKey: "note-${key}" }) { note { tenant } } }`;
+const added = (key: number) => ({ kind: 'ADDED', id: String(key) });
+
+test('a new leader repeats a result only for its subject, and subscriptions keep their rule', async () => {
+  const cluster = await TestCluster.start({ adjust: withSettings({ spaces: { notes } }) });
+  onTestFinished(() => cluster.stop());
+  const gateway = await serve(cluster);
+  const ann = await gateway.as({ sub: 'ann', tenant: 'acme' });
+  const bob = await gateway.as({ sub: 'bob', tenant: 'bolt' });
+  const events = await follow(ann);
+  const first = await ann.post(add(1));
+  await cluster.kill(await cluster.waitForLeader(), 'SIGKILL');
+
+  expect(first).toEqual({ data: { addNote: { note: { tenant: 'acme' } } } });
+  expect(await (await gateway.as({ sub: 'ann', tenant: 'other' })).post(add(1))).toEqual(first);
+  expect(await bob.codesOf(add(1))).toEqual(['IDEMPOTENCY_KEY_REUSED']);
+  expect([await bob.codesOf(add(2)), await ann.codesOf(add(3))]).toEqual([[], []]);
+  expect(await events(2)).toEqual([added(1), added(3)]);
+});
+
+test('with shards, a subscription has the rows of its tenant, also after a bucket has moved', async () => {
+  const cluster = await ShardedCluster.prepare({ spaces: { notes: { ...notes, sharding_key: ['id'] } } });
+  onTestFinished(() => cluster.nodes.stop());
+  await cluster.start();
+  const gateway = await serve(cluster.nodes);
+  const [acme, bolt] = await Promise.all([gateway.as({ tenant: 'acme' }), gateway.as({ tenant: 'bolt' })]);
+  const events = await follow(acme);
+  for (const key of [2, 32, 20]) await bolt.post(add(key));
+  for (const key of [62, 50]) await acme.post(add(key));
+  const owner = await cluster.ownerOf(3);
+  await cluster.moveBucket(3, cluster.shards.find((shard) => shard !== owner) ?? '');
+  await bolt.post('mutation { removeNote(input: { id: 2 }) { bookmark } }');
+  await acme.post('mutation { removeNote(input: { id: 62 }) { bookmark } }');
+  expect(new Set(await events(3))).toEqual(new Set([added(62), added(50), { kind: 'REMOVED', id: '62' }]));
+  expect(await bolt.post('{ notes { totalCount } }')).toEqual({ data: { notes: { totalCount: 2 } } });
+});
+
+const archive = spawnSync('git', ['archive', '7051bdf', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
+
+test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no hidden row', async () => {
+  const open = { notes: { fields: [id, tenant], rows: [[1, 'bolt']] }, tags: { fields: [id], rows: [[1]] } };
+  const cluster = await TestCluster.prepare({ names: ['a1'], adjust: withSettings({ spaces: open }) });
+  onTestFinished(() => cluster.stop());
+  execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
+  cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
+  await cluster.restart('a1');
+  const CLUSTER_CONFIG = await configWith(cluster, { ...open, notes });
+  const acme = await (
+    await serve(cluster, { CLUSTER_CONFIG, REQUEST_TIMEOUT_MS: '2000' })
+  ).as({ tenant: 'acme' });
+  await waitFor(
+    'a space without rules is served',
+    async () => (await acme.codesOf('{ tag(id: 1) { id } }')).length === 0,
+  );
+
+  const requests = [
+    '{ note(id: 1) { id } }',
+    '{ notes { nodes { id } } }',
+    '{ notes { totalCount } }',
+    'mutation { removeNote(input: { id: 1 }) { bookmark } }',
+  ];
+  const codes = await Promise.all(requests.map((request) => acme.codesOf(request)));
+  expect(codes).toEqual(requests.map(() => ['NODE_OUTDATED']));
+  expect(await cluster.evaluate('a1', 'return box.space.notes:len()')).toBe(1);
+});
