@@ -18,7 +18,7 @@ export function examplesFor(spaces: readonly SpaceDescription[]): readonly Examp
   const space = spaces.find(({ fields }) => fields.some(({ relation }) => relation !== null)) ?? spaces[0];
   return space === undefined
     ? [watchLeader]
-    : [listRows(space), ...(space.isReadOnly ? [] : [addRow(space)]), watchRows(space), watchLeader];
+    : [listRows(space), ...(space.can.add ? [addRow(space)] : []), watchRows(space), watchLeader];
 }
 
 function listRows(space: SpaceDescription): Example {

@@ -1,7 +1,14 @@
-import { getNamedType, type GraphQLSchema } from 'graphql';
+import { getNamedType, isInputObjectType, isRequiredInputField, type GraphQLSchema } from 'graphql';
 import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
-import { isRequired, orderNameOf, relationNameOf, type Space, type SpaceField } from '../model/space.js';
+import {
+  changeableFieldsOf,
+  findSpace,
+  orderNameOf,
+  relationNameOf,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
 import { filterKeysOf } from '../query/filter-keys.js';
 import { operatorsOf } from '../query/filter.js';
 import { conditionOf, ordersBy } from '../query/order.js';
@@ -17,11 +24,13 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'> {
   readonly removeMany: { readonly name: string; readonly input: string };
   /** These keys of a filter give way to fields of the same name. */
   readonly filterKeys: { readonly and: string; readonly or: string };
-  /** True if it has no mutations. */
+  /** The mutations that exist, and that the client may use. A rule can still refuse a single row. */
+  readonly can: Readonly<Record<'add' | 'update' | 'remove' | 'removeMany', boolean>>;
+  /** True if the client can use none of them. */
   readonly isReadOnly: boolean;
   /** As declared. Every row has an `id`, which is among them only if it is a field. */
   readonly fields: readonly FieldDescription[];
-  /** The first text field, which the UIs show as the name of a row. Null if there is none. */
+  /** The first text field that the client can search, which the UIs show as the name of a row. Null if there is none. */
   readonly label: string | null;
   readonly referrers: readonly ReferrerDescription[];
 }
@@ -36,10 +45,12 @@ export interface FieldDescription extends Pick<SpaceField, AsDeclared> {
   readonly example: string | null;
   /** Only in a sharded space: a part of the sharding `key` cannot be updated, and no input has the `bucket`. */
   readonly sharding?: 'key' | 'bucket';
-  /** Those of its filter, such as `startsWith`. Empty if it has none. */
+  /** Those of its filter, such as `startsWith`. Empty if it has none, or the client may not use it. */
   readonly operators: readonly string[];
-  /** True if a new row must have a value. */
+  /** True if the input of a new row must have a value. */
   readonly isRequired: boolean;
+  /** The inputs in which the client may give it: of a new row, of an update, and `expected`. */
+  readonly can: Readonly<Record<'add' | 'update' | 'expect', boolean>>;
   /** The values of an enum, by their names in GraphQL. */
   readonly values: readonly string[] | null;
   /** False if the client lacks the permission of the field. */
@@ -55,6 +66,8 @@ export interface RelationDescription {
   readonly name: string;
   readonly many: string;
   readonly label: string | null;
+  /** True if the client may filter by the related row. */
+  readonly canFilter: boolean;
 }
 
 /** The field `departmentId` of `employees` refers to this space. */
@@ -67,81 +80,139 @@ export interface ReferrerDescription {
 const filterKeyOf = (space: Space, kind: 'and' | 'or'): string =>
   filterKeysOf(space).find((key) => key.kind === kind)?.name ?? kind;
 
-/** Only the schema has these names: they give way to those of a project. */
-function describeRemoveMany(schema: GraphQLSchema, { names }: Space): SpaceDescription['removeMany'] {
-  const mutation = Object.values(schema.getMutationType()?.getFields() ?? {}).find(
-    ({ extensions }) => extensions.wantedName === `remove${names.types}`,
-  );
-  return { name: mutation?.name ?? '', input: getNamedType(mutation?.args[0]?.type)?.name ?? '' };
+interface Described {
+  readonly spaces: readonly Space[];
+  readonly schema: GraphQLSchema;
+  /** True if the cluster refuses all mutations. */
+  readonly isReadOnly?: boolean;
+}
+
+/** The schema as one client may use it. */
+interface View extends Described {
+  /** False also if the schema lacks this coordinate. */
+  readonly allows: (coordinate: string) => boolean;
 }
 
 /** Describes the spaces that a client with these permissions may read. */
-export function describeSpaces(
-  { spaces, schema }: { readonly spaces: readonly Space[]; readonly schema: GraphQLSchema },
-  permissions: Permissions,
-): readonly SpaceDescription[] {
-  const isAllowed = (coordinate: string): boolean =>
-    findMember(schema, coordinate)?.extensions.requires?.every((each) => permissions.has(each)) ?? true;
-  const spaceOf = (name: string | null): Space | undefined => spaces.find((space) => space.name === name);
-  const isReadable = ({ names }: Space, { graphqlName }: SpaceField): boolean =>
-    isAllowed(`${names.type}.${graphqlName}`);
-  const labelOf = (space: Space): string | null =>
-    space.fields.find((field) => fieldTypeOf(field).input === 'text' && isReadable(space, field))
-      ?.graphqlName ?? null;
-
-  function describeRelation({ names }: Space, field: SpaceField): RelationDescription | null {
-    const target = spaceOf(field.references);
-    if (target === undefined || !isAllowed(`${names.type}.${relationNameOf(field)}`)) return null;
-    return { name: relationNameOf(field), many: target.names.many, label: labelOf(target) };
-  }
-
-  function describeField(space: Space, field: SpaceField): FieldDescription {
-    const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
-    const { scalar, input, example = null } = fieldTypeOf(field);
-    const order = field === space.key[0] ? 'ID' : orderNameOf(field);
-    const canOrder =
-      conditionOf(ordersBy(space, field)) === null && isAllowed(`${space.names.type}OrderField.${order}`);
-    return {
-      name: graphqlName,
-      type: scalar.name,
-      input,
-      example,
-      isKey,
-      ...(space.shardingKey?.includes(field) && { sharding: 'key' }),
-      ...(space.bucketField === field && { sharding: 'bucket' }),
-      operators: input === 'json' ? [] : operatorsOf(field).map((operator) => operator.graphqlName),
-      isRequired: isRequired(space, field),
-      isNullable,
-      isMultiline,
-      collation: field.collation,
-      values: field.values?.map(nameOfValue) ?? null,
-      isReadable: isReadable(space, field),
-      order: canOrder ? order : null,
-      min,
-      max,
-      description,
-      relation: describeRelation(space, field),
-    };
-  }
-
-  return spaces
-    .filter(({ names }) => isAllowed(`Query.${names.many}`))
-    .map((space) => {
-      const { code: _, ...names } = space.names;
-      return {
-        ...names,
-        removeMany: describeRemoveMany(schema, space),
-        filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
-        isReadOnly: space.isReadOnly,
-        fields: space.fields.map((field) => describeField(space, field)),
-        label: labelOf(space),
-        referrers: space.referrers
-          .filter(({ graphqlName }) => isAllowed(`${names.type}.${graphqlName}`))
-          .map(({ space: name, field, graphqlName }) => ({
-            name: graphqlName,
-            many: spaceOf(name)?.names.many ?? '',
-            field: field.graphqlName,
-          })),
-      };
-    });
+export function describeSpaces(described: Described, permissions: Permissions): readonly SpaceDescription[] {
+  const allows = (coordinate: string): boolean => {
+    const member = findMember(described.schema, coordinate);
+    return member !== undefined && (member.extensions.requires ?? []).every((each) => permissions.has(each));
+  };
+  return described.spaces
+    .filter(({ names }) => allows(`Query.${names.many}`))
+    .map((space) => describeSpace(space, { ...described, allows }));
 }
+
+/** A generated mutation. Its name can give way to one of the project, which can also reuse that of an absent one. */
+function findMutation(wantedName: string, { schema, isReadOnly, allows }: View) {
+  const mutation = Object.values(schema.getMutationType()?.getFields() ?? {}).find(
+    ({ extensions }) => extensions.wantedName === wantedName,
+  );
+  const type = getNamedType(mutation?.args[0]?.type);
+  const [name, input] = [mutation?.name ?? '', type?.name ?? ''];
+  const inputFields = isInputObjectType(type) ? Object.values(type.getFields()) : [];
+  const required = inputFields.filter(isRequiredInputField).map((field) => field.name);
+  const isAllowed =
+    !isReadOnly && allows(`Mutation.${name}`) && required.every((each) => allows(`${input}.${each}`));
+  return {
+    name,
+    input,
+    required,
+    isAllowed,
+    takes: (field: string) => isAllowed && allows(`${input}.${field}`),
+  };
+}
+
+function describeSpace(space: Space, view: View): SpaceDescription {
+  const { code: _, ...names } = space.names;
+  const add = findMutation(`add${names.type}`, view);
+  const update = findMutation(`update${names.type}`, view);
+  const removeMany = findMutation(`remove${names.types}`, view);
+  const fields = space.fields.map((field) => {
+    const { graphqlName: name } = field;
+    const can = {
+      add: add.takes(name),
+      update: changeableFieldsOf(space).includes(field) && update.takes(name),
+      expect: view.allows(`Expected${names.type}Input.${name}`),
+    };
+    return { ...describeField(space, field, view), isRequired: add.required.includes(name), can };
+  });
+  const can = {
+    add: add.isAllowed,
+    update: fields.some((field) => field.can.update),
+    remove: findMutation(`remove${names.type}`, view).isAllowed,
+    removeMany: removeMany.isAllowed,
+  };
+  return {
+    ...names,
+    removeMany: { name: removeMany.name, input: removeMany.input },
+    filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
+    can,
+    isReadOnly: !Object.values(can).includes(true),
+    fields,
+    label: labelOf(space, view),
+    referrers: describeReferrers(space, view),
+  };
+}
+
+function describeField(
+  space: Space,
+  field: SpaceField,
+  view: View,
+): Omit<FieldDescription, 'isRequired' | 'can'> {
+  const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
+  const { scalar, input, example = null } = fieldTypeOf(field);
+  const order = field === space.key[0] ? 'ID' : orderNameOf(field);
+  const canOrder =
+    conditionOf(ordersBy(space, field)) === null && view.allows(`${space.names.type}OrderField.${order}`);
+  return {
+    name: graphqlName,
+    type: scalar.name,
+    input,
+    example,
+    isKey,
+    ...(space.shardingKey?.includes(field) && { sharding: 'key' }),
+    ...(space.bucketField === field && { sharding: 'bucket' }),
+    operators: canFilter(space, graphqlName, view) ? operatorsOf(field).map((each) => each.graphqlName) : [],
+    isNullable,
+    isMultiline,
+    collation: field.collation,
+    values: field.values?.map(nameOfValue) ?? null,
+    isReadable: view.allows(`${space.names.type}.${graphqlName}`),
+    order: canOrder ? order : null,
+    min,
+    max,
+    description,
+    relation: describeRelation(space, field, view),
+  };
+}
+
+const canFilter = ({ names }: Space, key: string, { allows }: View): boolean =>
+  allows(`${names.type}Filter.${key}`);
+
+const labelOf = (space: Space, view: View): string | null =>
+  space.fields.find(
+    (field) => fieldTypeOf(field).input === 'text' && canFilter(space, field.graphqlName, view),
+  )?.graphqlName ?? null;
+
+function describeRelation(space: Space, field: SpaceField, view: View): RelationDescription | null {
+  const target = view.spaces.find(({ name }) => name === field.references);
+  const name = relationNameOf(field);
+  if (target === undefined || !view.allows(`${space.names.type}.${name}`)) return null;
+  return {
+    name,
+    many: target.names.many,
+    label: labelOf(target, view),
+    canFilter: canFilter(space, name, view),
+  };
+}
+
+/** The UIs list referrers with a filter by their reference. */
+const describeReferrers = ({ names, referrers }: Space, view: View): readonly ReferrerDescription[] =>
+  referrers.flatMap(({ space, field, graphqlName: name }) => {
+    const other = findSpace(space, view.spaces);
+    return view.allows(`${names.type}.${name}`) && canFilter(other, field.graphqlName, view)
+      ? [{ name, many: other.names.many, field: field.graphqlName }]
+      : [];
+  });

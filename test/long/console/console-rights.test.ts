@@ -70,7 +70,8 @@ test('without cluster:read, the console shows only the employees', async () => {
   await page.locator('th[aria-sort=ascending]', { hasText: 'Salary' }).waitFor();
   expect(await page.locator('[data-testid=lost]').count()).toBe(0);
 
-  await page.getByRole('button', { name: 'Remove John Doe' }).click();
-  await page.locator('dialog').getByRole('button', { name: 'Remove' }).click();
-  await page.locator('dialog [role=alert]', { hasText: 'employees:write' }).waitFor();
+  await page.goto(`${gateway.url}/#space=employees&edit=1`);
+  await page.getByText('Read-only', { exact: true }).waitFor();
+  expect(await page.getByRole('button', { name: /^(Add employee|Edit|Remove)/ }).count()).toBe(0);
+  expect(await page.locator('dialog, [type=checkbox]').count()).toBe(0);
 });

@@ -37,7 +37,7 @@ export interface FilterField {
 
 function ownFieldsOf({ fields }: SpaceDescription): readonly FilterField[] {
   return fields
-    .filter((field) => field.isReadable && field.operators.length > 0)
+    .filter((field) => field.operators.length > 0)
     .map((field) => ({
       path: field.name,
       title: fieldTitle(field),
@@ -55,7 +55,7 @@ export function filterFieldsOf(
 ): readonly FilterField[] {
   const related = space.fields.flatMap(({ relation }) => {
     const target = spaces.find(({ many }) => many === relation?.many);
-    if (relation === null || target === undefined) return [];
+    if (relation?.canFilter !== true || target === undefined) return [];
     return ownFieldsOf(target)
       .filter(({ path }) => path !== 'id')
       .map((each) => ({

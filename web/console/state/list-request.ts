@@ -14,9 +14,7 @@ export interface ListRequest {
 
 /** The search inside all texts; then the one that indexes serve, if there are any. Pure. */
 export function searchesOf(space: SpaceDescription): readonly [Search, ...Search[]] {
-  const fields = space.fields.filter(
-    ({ isReadable, operators }) => isReadable && operators.includes('contains'),
-  );
+  const fields = space.fields.filter(({ operators }) => operators.includes('contains'));
   const indexed = fields.filter(({ order }) => order !== null);
   const inside: Search = { operator: 'contains', fields };
   return indexed.length === 0 ? [inside] : [inside, { operator: 'startsWith', fields: indexed }];

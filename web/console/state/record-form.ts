@@ -10,11 +10,9 @@ export type Edits = Readonly<Record<string, { readonly text: string; readonly se
 /** Error messages by field. The one with the empty name belongs to no field. */
 export type FormProblems = Readonly<Record<string, string>>;
 
-/** The fields of a form. Only that of a new row has the primary key and the sharding key. */
+/** The fields of a form: those that the user may set. Only that of a new row has the primary key and the sharding key. */
 export const inputsOf = ({ fields }: SpaceDescription, row: Row | null) =>
-  fields.filter((field) =>
-    row === null ? !isSerialId(field) && field.sharding !== 'bucket' : !field.isKey && !field.sharding,
-  );
+  fields.filter((field) => (row === null ? field.can.add && !isSerialId(field) : field.can.update));
 
 /** A row with the edits of the user. `row` is null for a new one. All functions of a form are pure. */
 export interface Form {
@@ -68,7 +66,7 @@ export function parseForm(
     if (values[name] === null && !isNull)
       problems[name] = isEmpty ? 'Must have a value.' : problemOf(field, text);
     // Bytes that are no UTF-8 are read as U+FFFD: such a text never equals the stored one.
-    const isKnown = isReadable && !String(seen).includes('\ufffd') && !(row && isInvalid(row, field));
+    const isKnown = field.can.expect && !String(seen).includes('\ufffd') && !(row && isInvalid(row, field));
     if (isKnown) expected[name] = toVariable(seen, field);
   }
   return { input: row === null ? values : { id: row.id, ...values, expected }, problems };

@@ -107,7 +107,7 @@ function Explanation({ space, address: { id, filter, search }, records: { page, 
   if (filter.length === 0 && search === '')
     return (
       <p class="empty">
-        No {many} yet.{!space.isReadOnly && ' Add the first one.'}
+        No {many} yet.{space.can.add && ' Add the first one.'}
       </p>
     );
   return (

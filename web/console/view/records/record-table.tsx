@@ -43,7 +43,7 @@ export function RecordTable({ space, address, selection, records: { page, rows, 
         <caption class="visually-hidden">{titleOf(space.many)}</caption>
         <thead>
           <tr>
-            {!space.isReadOnly && (
+            {space.can.removeMany && (
               <th scope="col" class="select">
                 <Checkbox label="Select all on this page" rows={page.nodes} selection={selection} />
               </th>
@@ -86,7 +86,7 @@ function RecordRow({ space, address, selection, row, mark }: Omit<Props, 'record
   const hiddenName = <span class="visually-hidden"> {nameOf(space, row)}</span>;
   return (
     <tr data-mark={mark}>
-      {!space.isReadOnly && (
+      {space.can.removeMany && (
         <td class="select">
           <Checkbox label={`Select ${nameOf(space, row)}`} rows={[row]} selection={selection} />
         </td>
@@ -148,10 +148,8 @@ function Checkbox({ label, rows, selection }: { label: string; rows: readonly Ro
   );
 }
 
-function actionsOf({ isReadOnly, fields }: SpaceDescription): readonly ('edit' | 'remove')[] {
-  if (isReadOnly) return [];
-  return fields.every(({ isKey }) => isKey) ? ['remove'] : ['edit', 'remove'];
-}
+const actionsOf = ({ can }: SpaceDescription) =>
+  (['edit', 'remove'] as const).filter((action) => (action === 'edit' ? can.update : can.remove));
 
 interface CellProps {
   readonly address: Address;

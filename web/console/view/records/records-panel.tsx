@@ -2,7 +2,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
 import { ChangeWatcher } from '../../api/change-watcher.js';
 import type { Written } from '../../graphql/records.js';
-import { formatAddress, inSpace } from '../../state/address.js';
+import { type Address, formatAddress, inSpace } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
@@ -50,7 +50,7 @@ export function RecordsPanel({ spaces, live }: Props) {
     close();
   }
 
-  const isOpen = !space.isReadOnly && (address.edit !== '' || address.remove !== '');
+  const isOpen = canOpen(space, address);
   // Screen readers announce the next status only if it is a change.
   useLayoutEffect(() => {
     if (isOpen || isRemoving) setStatus('');
@@ -97,9 +97,8 @@ export function RecordsPanel({ spaces, live }: Props) {
         <p class="muted success" role="status">
           {status}
         </p>
-        {space.isReadOnly ? (
-          <span class="muted">Read-only</span>
-        ) : (
+        {space.isReadOnly && <span class="muted">Read-only</span>}
+        {space.can.add && (
           <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
             Add {wordsOf(space.one)}
           </Button>
@@ -135,6 +134,12 @@ export function RecordsPanel({ spaces, live }: Props) {
       )}
     </section>
   );
+}
+
+/** True if the address names a dialog that the user can submit. */
+function canOpen({ can }: SpaceDescription, { edit, remove }: Address): boolean {
+  if (edit === '') return remove !== '' && can.remove;
+  return edit === 'new' ? can.add : can.update;
 }
 
 /** The watcher is also woken by an election and a reconnect: another node can answer then. */
