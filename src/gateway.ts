@@ -1,7 +1,8 @@
 import type { Logger } from 'pino';
 import type { Address } from './address.js';
+import { combineAuthenticators } from './auth/combine-authenticators.js';
 import { createAuthenticator } from './auth/create-authenticator.js';
-import { allowAll } from './auth/identity.js';
+import { DevelopmentTokens } from './auth/development-tokens.js';
 import { systemClock } from './clock.js';
 import {
   checkAccessMode,
@@ -9,6 +10,7 @@ import {
   webFeaturesOf,
   maxConnectionsOf,
   rateLimitOf,
+  servesOnlyThisMachine,
 } from './config/access-mode.js';
 import type { ClusterDefinition } from './config/cluster-config.js';
 import { ConfigWatcher } from './config/config-watcher.js';
@@ -77,7 +79,11 @@ export async function createGateway(
     return loadProject(project, { imported: importedFiles, warn: (text) => operationWarnings.add(text) });
   };
   const code = await load(cluster);
-  const authenticator = await createAuthenticator(settings, { clock, log: logger });
+  const tokens = await createAuthenticator(settings, { clock, log: logger });
+  const development: DevelopmentTokens | null =
+    localNodes !== null && servesOnlyThisMachine(settings)
+      ? new DevelopmentTokens({ settings, spaces: () => server.api.current.spaces, clock })
+      : null;
   const shards = new OpenShards({
     ...settings,
     ...login,
@@ -106,7 +112,8 @@ export async function createGateway(
     clock,
     logger,
     localNodes,
-    authenticator: authenticator ?? allowAll,
+    developmentTokens: development,
+    authenticator: combineAuthenticators({ tokens, development }, settings),
     observers: [metrics?.operations, tracing?.operations, operationLog].filter((each) => each !== undefined),
     settings: {
       ...settings,

@@ -1,12 +1,13 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../clock.js';
 import { clientNetworkOf } from './client-network.js';
 
 export interface Identity {
-  /** The subject of the token, or the network of an unauthenticated client. Limits count per subject. */
+  /** The subject of the token, or else one made of the network of the client. Limits count per subject. */
   readonly subject: string;
   /** Such as `employees:read`: field-permissions.ts has them all. */
   readonly permissions: { has(permission: string): boolean };
-  /** Those of the token. Null if no rules by row apply, because the gateway needs no token. */
+  /** Those of the token; a visitor has none. Null if no rules by row apply, because the gateway needs no token. */
   readonly claims: Readonly<Record<string, unknown>> | null;
   /** In milliseconds since 1970; null for no expiry. */
   readonly expiresAt: number | null;
@@ -17,10 +18,23 @@ export interface Credentials {
   readonly authorization: string | null;
   /** The remote address of the connection. */
   readonly address: string;
+  /** Those of the request, or of the upgrade to a WebSocket. */
+  readonly headers?: IncomingHttpHeaders;
 }
 
+/** The entries of a header to which each proxy appends one. */
+export const forwardedIn = ({ headers }: Credentials, name: `x-forwarded-${'for' | 'host'}`): string[] =>
+  headers?.[name]
+    ?.toString()
+    .split(',')
+    .map((entry) => entry.trim()) ?? [];
+
+/** What a request without a token is. */
+export type WithoutToken = 'unrestricted' | 'visitor' | 'refused';
+
 export interface Authenticator {
-  readonly requiresToken?: boolean;
+  /** Default: `unrestricted`. */
+  readonly withoutToken?: WithoutToken | undefined;
   /** Rejects, or throws, with UnauthenticatedError or AuthenticationUnavailableError. */
   identify(credentials: Credentials): Identity | Promise<Identity>;
 }

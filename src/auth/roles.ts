@@ -31,14 +31,15 @@ export function parseRolePermissions(
 /** What is wrong with permissions that are not in `known`. */
 export function findUnknownPermissions(map: RolePermissions, known: readonly string[]): readonly string[] {
   return [...map].flatMap(([role, names]) =>
-    names
-      .filter((name) => !known.includes(name))
-      .map(
-        (name) =>
-          `role ${JSON.stringify(role)}: unknown permission ${JSON.stringify(name)}; use ${known.join(', ')}`,
-      ),
+    describeUnknown(names, known).map((problem) => `role ${JSON.stringify(role)}: ${problem}`),
   );
 }
+
+/** The same for a list. */
+export const describeUnknown = (names: readonly string[], known: readonly string[]): readonly string[] =>
+  names
+    .filter((name) => !known.includes(name))
+    .map((name) => `unknown permission ${JSON.stringify(name)}; use ${known.join(', ')}`);
 
 /**
  * The roles in a token: an array, or a string with spaces in between. `claim` is the name of a claim, such as

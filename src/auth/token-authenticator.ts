@@ -55,7 +55,7 @@ export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Au
   }
 
   return {
-    requiresToken: true,
+    withoutToken: 'refused',
     identify({ authorization }) {
       const token = tokenIn(authorization);
       keys.refreshIfStale();
@@ -66,7 +66,7 @@ export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Au
 }
 
 /** @throws UnauthenticatedError */
-function tokenIn(authorization: string | null): string {
+export function tokenIn(authorization: string | null): string {
   if (authorization === null || authorization.trim() === '') {
     throw new UnauthenticatedError('Send a token: Authorization: Bearer <token>');
   }

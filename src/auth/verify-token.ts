@@ -29,8 +29,8 @@ interface VerifiedToken {
 }
 
 // Microsoft Entra ID lists up to 200 groups, which makes about 12 KiB.
-const maxTokenLength = 16 * 1024;
-const maxSubjectLength = 256;
+export const maxTokenLength = 16 * 1024;
+export const maxSubjectLength = 256;
 
 interface TokenCheck {
   readonly keys: TokenKeys;
@@ -68,9 +68,10 @@ function checkAudience({ aud, client_id: clientId }: JWTPayload, { audiences }: 
     throw new InvalidTokenError(`The token has another audience (${claim})`);
 }
 
-async function verifySignature(
+/** Resolves to the claims. Rejects like `verifyToken`. */
+export async function verifySignature(
   token: string,
-  keys: TokenKeys,
+  keys: Pick<TokenKeys, 'find'>,
   options: JWTVerifyOptions,
 ): Promise<JWTPayload> {
   try {

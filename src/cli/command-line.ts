@@ -2,9 +2,10 @@ import { packageRoot } from '../package-root.js';
 import { alignColumns } from '../terminal.js';
 import type { AdoptArguments } from './adopt.js';
 import type { Shutdown } from './run-command.js';
+import type { TokenArguments } from './token.js';
 
 /** What follows the name of a command. */
-interface Arguments extends AdoptArguments {
+interface Arguments extends AdoptArguments, TokenArguments {
   readonly options: readonly string[];
 }
 
@@ -39,6 +40,17 @@ export const commands = {
     summary: 'Run the nodes and the gateway on this machine, for development',
     options: {},
     run: async (shutdown) => (await import('./start.js')).start(shutdown),
+  },
+  token: {
+    summary: 'Print a token that start accepts in this project, and serve never',
+    options: {
+      '--sub': 'The subject that follows, such as ann',
+      '--role': 'A role of JWT_ROLE_PERMISSIONS. Repeatable',
+      '--permission': 'A permission. Repeatable. Without any: default, which reads and writes all spaces',
+      '--claim': 'A claim, such as tenant=acme; the value is JSON or text. A repeated name makes a list',
+      '--unrestricted': 'All permissions and no rules by row, instead of a user',
+    },
+    run: async (_, args) => (await import('./token.js')).token(args),
   },
   serve: {
     summary: 'Run the gateway alone, until SIGTERM or Ctrl-C',
@@ -108,6 +120,10 @@ const optionValues = new Map([
   ['--environment-file', 'a path'],
   ['--password-file', 'a path'],
   ['--user', 'a name'],
+  ['--sub', 'a subject'],
+  ['--role', 'a role'],
+  ['--permission', 'a permission'],
+  ['--claim', 'name=value'],
 ]);
 
 function parseArguments(command: CommandName, args: readonly string[]): CommandLine {
@@ -119,10 +135,16 @@ function parseArguments(command: CommandName, args: readonly string[]): CommandL
   const unknown = options.find((option) => !Object.hasOwn(commands[command].options, option));
   if (unknown !== undefined)
     return { kind: 'invalid', problem: `Unknown option ${JSON.stringify(unknown)} of ${command}` };
-  const missing = optionValues.get(words.at(-1) ?? '');
-  if (missing !== undefined) return { kind: 'invalid', problem: `${words.at(-1)} needs ${missing}` };
+  const given = words.flatMap((word, index) =>
+    optionValues.has(word) ? [[word, words[index + 1]] as const] : [],
+  );
+  const [missing] = given.find(([, value]) => value === undefined || optionValues.has(value)) ?? [];
+  if (missing !== undefined)
+    return { kind: 'invalid', problem: `${missing} needs ${optionValues.get(missing)}` };
   const [environmentFile, passwordFile, user] = [...optionValues.keys()].map(valueOf);
-  return { kind: 'run', command, options, addresses, environmentFile, passwordFile, user };
+  const values =
+    command === 'token' ? given.map(([option, value = '']) => [option, value] as const) : undefined;
+  return { kind: 'run', command, options, addresses, environmentFile, passwordFile, user, values };
 }
 
 const isCommand = (name: string): name is CommandName => Object.hasOwn(commands, name);
@@ -141,7 +163,7 @@ export function renderHelp(version: string): string {
     '',
     'Settings are environment variables, such as CLUSTER_CONFIG, the path of the config.yaml of the nodes.',
     'Without it, the commands use the config.yaml in this folder or above, or else an example.',
-    'Only start also reads the .env of the project.',
+    'Only start and token also read the .env of the project.',
     `Documentation: ${packageRoot}docs`,
   ].join('\n');
 }

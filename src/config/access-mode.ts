@@ -11,17 +11,26 @@ import type { Settings } from './settings.js';
  * | mode               | token needed | reachable from other machines                          |
  * | ------------------ | ------------ | ------------------------------------------------------ |
  * | `token-required`   | yes          | maybe                                                  |
+ * | `visitors-only`    | no           | yes, with `ANONYMOUS_PERMISSIONS`                      |
  * | `loopback-only`    | no           | no                                                     |
  * | `public-allowed`   | no           | maybe: `DANGEROUSLY_ALLOW_UNAUTHENTICATED` is set      |
  * | `public-forbidden` | no           | yes, and that setting is missing: the start is refused |
+ *
+ * With `ANONYMOUS_PERMISSIONS`, a client without a token is a visitor in the first three modes.
  */
-type AccessMode = 'token-required' | 'loopback-only' | 'public-allowed' | 'public-forbidden';
+type AccessMode =
+  'token-required' | 'visitors-only' | 'loopback-only' | 'public-allowed' | 'public-forbidden';
 
 export function accessModeOf(settings: Settings): AccessMode {
   if (settings.jwtJwksUrl !== null || settings.jwtKeyFile !== null) return 'token-required';
   if (settings.dangerouslyAllowUnauthenticated) return 'public-allowed';
+  if (settings.anonymousPermissions !== null && !servesOnlyThisMachine(settings)) return 'visitors-only';
   return isLoopbackHost(settings.host) ? 'loopback-only' : 'public-forbidden';
 }
+
+/** True for a loopback address that no proxy is declared for. Only then does `start` accept development tokens. */
+export const servesOnlyThisMachine = ({ host, trustedProxies }: Settings): boolean =>
+  isLoopbackHost(host) && trustedProxies.length === 0;
 
 /** What is served beside the API: by default everything in mode `loopback-only`, and nothing in the others. */
 export function webFeaturesOf(settings: Settings): {

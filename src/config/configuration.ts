@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
 import { permissionsWith } from '../auth/field-permissions.js';
-import { findUnknownPermissions } from '../auth/roles.js';
+import { describeUnknown, findUnknownPermissions } from '../auth/roles.js';
 import { ConfigError } from '../errors.js';
 import { packageRoot } from '../package-root.js';
 import { type ClusterDefinition, type Login, readClusterConfig } from './cluster-config.js';
@@ -53,16 +53,17 @@ export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise
  * @throws ConfigError
  */
 export function validateConfiguration(
-  { requestTimeoutMs, jwtRolePermissions }: Settings,
+  { requestTimeoutMs, jwtRolePermissions, anonymousPermissions }: Settings,
   { timing, path, spaces }: ClusterDefinition,
 ): void {
-  const unknown = findUnknownPermissions(jwtRolePermissions, permissionsWith(spaces));
-  if (unknown.length > 0) {
-    throw new ConfigError(
-      'Invalid settings',
-      unknown.map((problem) => `JWT_ROLE_PERMISSIONS: ${problem}`),
-    );
-  }
+  const known = permissionsWith(spaces);
+  const unknown = [
+    ...findUnknownPermissions(jwtRolePermissions, known).map((problem) => `JWT_ROLE_PERMISSIONS: ${problem}`),
+    ...describeUnknown(anonymousPermissions ?? [], known).map(
+      (problem) => `ANONYMOUS_PERMISSIONS: ${problem}`,
+    ),
+  ];
+  if (unknown.length > 0) throw new ConfigError('Invalid settings', unknown);
   if (requestTimeoutMs <= timing.idempotencyTtlMs) return;
   throw new ConfigError('Conflicting settings', [
     `REQUEST_TIMEOUT_MS is ${requestTimeoutMs}, but the nodes keep results of writes for ${timing.idempotencyTtlMs} ms: lower it, or raise idempotency_ttl (seconds) under roles_cfg["roles.records"] in ${path}`,

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { bareHostOf, parseAddress } from '../address.js';
 import { algorithms } from '../auth/algorithms.js';
 import { isLoopbackHost } from '../auth/loopback.js';
+import { isNetwork } from '../auth/proxies.js';
 import { parseRolePermissions } from '../auth/roles.js';
 import { ConfigError } from '../errors.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
@@ -107,6 +108,14 @@ const variables = ({ cwd, packageRoot, projectConfig }: Directories) => ({
       return z.NEVER;
     })
     .default(new Map()),
+  // Of requests without a token. An empty variable counts as unset, so the empty list has a name.
+  ANONYMOUS_PERMISSIONS: optional(list.transform((names) => (names.join() === 'none' ? [] : names))),
+  // Only these can report the address of a client.
+  TRUSTED_PROXIES: list
+    .refine((networks) => networks.every(isNetwork), {
+      error: 'use the addresses of your proxies, or networks such as 10.0.0.0/8, separated by commas',
+    })
+    .default([]),
 
   CORS_ORIGINS: list
     .refine((origins) => origins.every(isOrigin), {
@@ -218,6 +227,10 @@ const schema = (directories: Directories) =>
       path: ['TARANTOOL_PASSWORD_FILE'],
       error: 'TARANTOOL_PASSWORD is set, too: unset one of them',
       when: () => true,
+    })
+    .refine((value) => value.ANONYMOUS_PERMISSIONS === null || !value.DANGEROUSLY_ALLOW_UNAUTHENTICATED, {
+      path: ['ANONYMOUS_PERMISSIONS'],
+      error: 'DANGEROUSLY_ALLOW_UNAUTHENTICATED is set, too: unset one of them',
     });
 
 const camelCase = (name: string): string =>

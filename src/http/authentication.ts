@@ -70,7 +70,11 @@ export async function hasPermission(
   }
 }
 
-const credentialsOf = ({ headers, socket }: FastifyRequest): Credentials => ({
+export const credentialsOf = ({
+  headers,
+  socket,
+}: Pick<FastifyRequest, 'headers' | 'socket'>): Credentials => ({
   authorization: headers.authorization ?? null,
   address: socket.remoteAddress ?? '',
+  headers,
 });

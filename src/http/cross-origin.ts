@@ -90,7 +90,7 @@ export function isSameOrigin(headers: IncomingHttpHeaders): boolean {
 const exposedHeaders = 'www-authenticate, retry-after, x-request-id';
 // The maximum of Chromium.
 const preflightMaxAgeS = 7_200;
-/** Pages of other origins must not stop nodes: see local-nodes.ts. */
+/** Pages of other origins must not stop nodes or get tokens: see local-nodes.ts. */
 const ownHeader = 'x-local-control';
 
 /** Adds CORS for pages of allowed origins. Without credentials: the gateway uses no cookies. */

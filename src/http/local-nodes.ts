@@ -72,7 +72,7 @@ function isLocal({ socket, headers }: FastifyRequest): boolean {
 }
 
 /** Browsers send `x-local-control` to another origin only after a CORS preflight, which fails. */
-function isOwnPage(headers: IncomingHttpHeaders): boolean {
+export function isOwnPage(headers: IncomingHttpHeaders): boolean {
   const site = headers['sec-fetch-site'];
   return (
     headers['x-local-control'] === '1' &&

@@ -1,4 +1,5 @@
 import type { FastifyInstance } from 'fastify';
+import type { DevelopmentTokens } from '../auth/development-tokens.js';
 import type { PipelineOptions } from '../graphql/pipeline.js';
 import { createApp } from './app.js';
 import { addAuthentication, addRateLimit, hasPermission } from './authentication.js';
@@ -9,6 +10,7 @@ import { addCors, addHostCheck } from './cross-origin.js';
 import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
 import { addHealthRoutes } from './health.js';
 import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
+import { addLocalTokens } from './local-tokens.js';
 import { addPages, schemaPath, spacesPath } from './pages/pages.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
@@ -23,6 +25,7 @@ interface RoutesOptions
     GraphQLRouteOptions,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly localNodes: LocalNodeControl | null;
+  readonly developmentTokens?: DevelopmentTokens | null;
   readonly isStopping: () => boolean;
 }
 
@@ -53,11 +56,12 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   if (rateLimiter !== null) addRateLimit(app, { paths: [graphqlPath, streamPath], rateLimiter });
   addPages(app, {
     ...options,
-    needToken: authenticator.requiresToken === true,
+    withoutToken: authenticator.withoutToken ?? 'unrestricted',
     directory: options.pagesDirectory,
     isReloadable: localNodes !== null,
   });
   if (localNodes !== null) addLocalNodes(app, localNodes);
+  if (options.developmentTokens && options.pages.length > 0) addLocalTokens(app, options.developmentTokens);
   app.route({
     method: ['GET', 'POST'],
     url: graphqlPath,

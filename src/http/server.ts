@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { type Address, formatAddress, urlOf } from '../address.js';
+import type { DevelopmentTokens } from '../auth/development-tokens.js';
 import { type Authenticator, allowAll } from '../auth/identity.js';
 import { OperatorError } from '../errors.js';
 import type { ContextOptions } from '../graphql/context.js';
@@ -26,10 +27,12 @@ export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutM
   readonly resolvers?: PipelineOptions['resolvers'];
   /** Only under `npm start`. */
   readonly localNodes?: LocalNodeControl | null;
+  /** For "View as": only while `npm start` serves this machine alone. */
+  readonly developmentTokens?: DevelopmentTokens | null;
 }
 
 export interface HttpServer {
-  readonly api: Pick<ServedApi, 'replace'>;
+  readonly api: Pick<ServedApi, 'current' | 'replace'>;
   /** Resolves when the server accepts connections. Rejects with ListenError, and needs no stop then. */
   start(): Promise<{ readonly url: string }>;
   /**

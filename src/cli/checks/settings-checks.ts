@@ -14,7 +14,7 @@ import {
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
-import { privatePermissionsOf } from '../../records/model/permissions.js';
+import { privatePermissionsOf, readOf } from '../../records/model/permissions.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
 
 /** The configuration, and facts about the files that it names. */
@@ -70,17 +70,41 @@ const isLocalOnly = (settings: Settings): boolean => accessModeOf(settings) === 
  */
 export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
   authentication: {
-    rule: 'Clients need a token, or only this machine can connect.',
+    rule: 'Clients need a token or are visitors, or only this machine can connect.',
     run: ({ settings }) => {
       const mode = accessModeOf(settings);
+      if (settings.anonymousPermissions !== null)
+        return ok(
+          mode === 'token-required' ? 'clients without a token are visitors' : 'all clients are visitors',
+        );
       if (mode === 'token-required') return ok('clients need a token');
       return mode === 'loopback-only'
-        ? ok(`no token needed, and only this machine can connect to ${settings.host}`)
+        ? ok(`no token needed, so no rules by row apply; only this machine can connect to ${settings.host}`)
         : error(
             `DANGEROUSLY_ALLOW_UNAUTHENTICATED accepts every client that reaches ${settings.host}`,
             'unset it, and set JWT_JWKS_URL or JWT_KEY_FILE',
           );
     },
+  },
+  visitors: {
+    rule: 'Visitors can only read spaces, or only this machine can connect.',
+    run: ({ settings, cluster: { spaces } }) => {
+      const given = settings.anonymousPermissions;
+      if (given === null) return ok('off');
+      const others = given.filter((permission) => !spaces.some(({ name }) => permission === readOf(name)));
+      if (others.length === 0 || isLocalOnly(settings)) return ok(given.join(', ') || 'no permissions');
+      const text = `every client has ${others.join(', ')} without a token`;
+      return others.includes('cluster:manage')
+        ? error(text, 'remove cluster:manage from ANONYMOUS_PERMISSIONS')
+        : warning(text, 'shorten ANONYMOUS_PERMISSIONS, unless this is intended');
+    },
+  },
+  proxies: {
+    rule: 'If visitors connect from other machines, the proxy in front is trusted to report their addresses.',
+    run: ({ settings }) =>
+      settings.anonymousPermissions === null || isLocalOnly(settings) || settings.trustedProxies.length > 0
+        ? ok(settings.trustedProxies.join(', ') || 'none is trusted')
+        : warning('all visitors behind a proxy share the limits of its address', 'set TRUSTED_PROXIES'),
   },
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
+import type { WithoutToken } from '../../auth/identity.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
 import { cspHeaders, type CspPolicy } from '../security-headers.js';
@@ -23,8 +24,8 @@ interface Page {
 interface PagesOptions {
   /** The pages that are served. */
   readonly pages: readonly PageName[];
-  /** True if clients need a token: then there is no link to the schema, because a link cannot send one. */
-  readonly needToken: boolean;
+  /** If such a request is refused, there is no link to the schema: a link cannot send a token. */
+  readonly withoutToken: WithoutToken;
   /** The directory of built pages. A page that is built later is served from then on. */
   readonly directory: string;
   /** True if clients may read the schema. */
@@ -82,12 +83,12 @@ export function addPages(app: FastifyInstance, options: PagesOptions): void {
 }
 
 function addRoutes(app: FastifyInstance, options: PagesOptions): void {
-  const { directory, introspection, needToken, projectName, api } = options;
+  const { directory, introspection, withoutToken, projectName, api } = options;
   const pages = knownPages.filter(({ name }) => options.pages.includes(name));
   const pagePaths: ReadonlySet<unknown> = new Set(pages.map(({ path }) => path));
   const names: ReadonlySet<unknown> = new Set(pages.map(({ name }) => name));
   const links = pages.map(({ path }) => path);
-  if (introspection && !needToken) links.push(schemaPath);
+  if (introspection && withoutToken !== 'refused') links.push(schemaPath);
   void app.register(fastifyStatic, {
     root: directory,
     prefix: '/pages/',
@@ -118,15 +119,16 @@ function addRoutes(app: FastifyInstance, options: PagesOptions): void {
       // The script of the page shows these.
       void reply.headers({ 'x-pages': links.join(' '), 'x-project': encodeURIComponent(projectName) });
       if (options.isReloadable) void reply.header('x-schema-id', api.current.id);
-      if (options.isReadOnly) void reply.header('x-read-only', '1');
+      void reply.header('x-without-token', withoutToken);
       return sendPage(page, { directory, links, projectName, reply });
     });
   }
   if (pages.length > 0) {
-    app.get(spacesPath, async ({ identity }) => {
+    app.get(spacesPath, async ({ identity }, reply) => {
       const { spaces, pipeline } = api.current;
-      const described = describeSpaces({ spaces, schema: pipeline.schema }, identity.permissions);
-      return options.isReadOnly ? described.map((space) => ({ ...space, isReadOnly: true })) : described;
+      const { isReadOnly } = options;
+      if (!isReadOnly && identity.permissions.has('cluster:manage')) void reply.header('x-can-manage', '1');
+      return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, identity.permissions);
     });
   }
   if (introspection) {

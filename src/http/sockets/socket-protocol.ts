@@ -1,7 +1,7 @@
 import { execute, GraphQLError, subscribe, type ExecutionArgs } from 'graphql';
 import { CloseCode, makeServer, type ConnectionInitMessage, type Server } from 'graphql-ws';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
-import type { Identity } from '../../auth/identity.js';
+import type { Credentials, Identity } from '../../auth/identity.js';
 import { createGenerator, end, type ClosableGenerator } from '../../closable-generator.js';
 import type { ErrorCode } from '../../graphql/errors/error-codes.js';
 import { executePrepared } from '../../graphql/execute-prepared.js';
@@ -24,9 +24,8 @@ export interface SocketContext {
   readonly socketId: string;
   readonly transport: Transport;
   readonly operations: ActiveOperations;
-  /** The `Authorization` header of the upgrade request. */
-  readonly authorization: string | null;
-  readonly address: string;
+  /** Those of the upgrade request. */
+  readonly credentials: Credentials;
   /** The headers of the upgrade request. */
   readonly traceContext: TraceContext;
   /** Aborted when either side closes the socket. */
@@ -90,10 +89,10 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     },
     async onConnect({ connectionParams, extra }) {
       const { pipeline } = api.current;
-      const { authorization, address, closed } = extra;
-      const given = authorizationIn(connectionParams) ?? authorization;
+      const { credentials, closed } = extra;
+      const authorization = authorizationIn(connectionParams) ?? credentials.authorization;
       try {
-        extra.identity = await pipeline.authenticator.identify({ authorization: given, address });
+        extra.identity = await pipeline.authenticator.identify({ ...credentials, authorization });
       } catch (error) {
         throw rejectionOf(error);
       }

@@ -8,6 +8,7 @@ import { unauthenticated } from '../../auth/identity.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { isObject, parseJson } from '../../json.js';
 import { ActiveOperations } from '../active-operations.js';
+import { credentialsOf } from '../authentication.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import { foreignHostMessage, hasLoopbackHost, type PageOrigins } from '../cross-origin.js';
 import { decodeUtf8 } from '../decode-text.js';
@@ -159,8 +160,7 @@ export class SocketServer {
         socketId: this.#idOf(request),
         transport: isLegacy ? 'graphql-ws' : 'graphql-transport-ws',
         operations,
-        authorization: request.headers.authorization ?? null,
-        address: request.socket.remoteAddress ?? '',
+        credentials: credentialsOf(request),
         traceContext: request.headers,
         identity: unauthenticated,
         closed: closed.signal,

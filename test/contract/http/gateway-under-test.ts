@@ -48,6 +48,7 @@ export async function startGateway(
     settings?: Partial<HttpSettings>;
     localNodes?: LocalNodeControl;
     authenticator?: Authenticator;
+    developmentTokens?: HttpServerOptions['developmentTokens'];
     clock?: Clock;
     observer?: OperationObserver;
     plugins?: HttpServerOptions['plugins'];
@@ -68,6 +69,7 @@ export async function startGateway(
     clock,
     logger: pino(sink),
     localNodes: options.localNodes ?? null,
+    developmentTokens: options.developmentTokens ?? null,
     ...(options.authenticator && { authenticator: options.authenticator }),
     ...(options.observer && { observers: [options.observer] }),
     ...(options.plugins && { plugins: options.plugins }),

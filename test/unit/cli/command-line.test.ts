@@ -11,6 +11,16 @@ describe('the command line', () => {
     });
   });
 
+  test('keeps each use of an option of token', () => {
+    expect(parseCommandLine(['token', '--sub', 'ann', '--claim', 'a=1', '--claim=b=2'])).toMatchObject({
+      values: [
+        ['--sub', 'ann'],
+        ['--claim', 'a=1'],
+        ['--claim', 'b=2'],
+      ],
+    });
+  });
+
   test('runs check for npm run gateway -- --check', () => {
     expect(parseCommandLine(['serve', '--check', '--json'])).toEqual({
       kind: 'run',
@@ -33,6 +43,7 @@ describe('the command line', () => {
     [[], 'Missing command'],
     [['server'], 'Unknown command "server"'],
     [['check', '--environment-file'], '--environment-file needs a path'],
+    [['token', '--sub', '--role', 'hr'], '--sub needs a subject'],
     [['toString'], 'Unknown command "toString"'],
     [['serve', '--port', '4000'], 'Unknown option "--port" of serve'],
   ])('rejects %j with the reason', (args, problem) =>

@@ -2,7 +2,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readClusterConfig } from '../../../src/config/cluster-config.js';
-import { checkAccessMode, defaultCredentials, webFeaturesOf } from '../../../src/config/access-mode.js';
+import {
+  checkAccessMode,
+  defaultCredentials,
+  rateLimitOf,
+  webFeaturesOf,
+} from '../../../src/config/access-mode.js';
 import { OperatorError } from '../../../src/errors.js';
 import { packageRoot } from '../../../src/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
@@ -51,6 +56,19 @@ const unauthenticated = {
 };
 
 describe('a gateway', () => {
+  test.each([{ HOST: '0.0.0.0' }, { TRUSTED_PROXIES: '127.0.0.1' }])(
+    'serves visitors of other machines without keys, with limits and without pages: %j',
+    async (exposure) => {
+      const environment = { ...exposure, ANONYMOUS_PERMISSIONS: 'employees:read' };
+      expect(await check(environment)).toEqual(fine);
+      const settings = parseSettings(environment, { cwd: packageRoot, packageRoot });
+      expect([rateLimitOf(settings), webFeaturesOf(settings)]).toEqual([
+        100,
+        { introspection: false, pages: [] },
+      ]);
+    },
+  );
+
   test.each(['127.0.0.1', '127.1.2.3', 'localhost', '::1', '[::1]'])(
     'accepts clients of this machine without tokens, HOST=%s',
     async (HOST) => {

@@ -62,6 +62,8 @@ describe('settings', () => {
       jwtClockToleranceMs: 5_000,
       jwtRolesClaim: 'roles',
       jwtRolePermissions: new Map(),
+      anonymousPermissions: null,
+      trustedProxies: [],
       corsOrigins: [],
       directExecution: false,
       federation: false,

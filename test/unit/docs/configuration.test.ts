@@ -44,6 +44,7 @@ const identity = {
 /** Valid values of the settings for which 5000 is invalid, or the default. */
 const unusual: Readonly<Record<string, string>> = {
   logLevel: 'debug',
+  trustedProxies: '10.0.0.0/8',
   corsOrigins: 'https://staff.example',
   introspection: 'on',
   directExecution: 'on',

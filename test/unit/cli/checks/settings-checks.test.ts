@@ -57,6 +57,31 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toEqual({});
   });
 
+  test('report what visitors can do beyond reading, and a missing proxy', async () => {
+    const problemsWith = (ANONYMOUS_PERMISSIONS: string, TRUSTED_PROXIES = '10.0.0.1') =>
+      problemsOf({ ...production(), ANONYMOUS_PERMISSIONS, TRUSTED_PROXIES });
+    expect(await problemsWith('employees:read')).toEqual({});
+    expect(await problemsWith('none', '')).toEqual({
+      proxies: expect.stringMatching(/^warning: .*set TRUSTED_PROXIES$/),
+    });
+    expect(await problemsWith('employees:read,salaries:read')).toEqual({
+      visitors: expect.stringMatching(/^warning: every client has salaries:read without/),
+    });
+    expect(await problemsWith('cluster:manage')).toEqual({ visitors: expect.stringMatching(/^error: /) });
+    expect(await problemsOf({ ANONYMOUS_PERMISSIONS: 'cluster:manage' })).toEqual({});
+  });
+
+  test.each([
+    [
+      { ANONYMOUS_PERMISSIONS: 'employee:read' },
+      /ANONYMOUS_PERMISSIONS: unknown permission "employee:read"; use /,
+    ],
+    [{ ANONYMOUS_PERMISSIONS: 'none', DANGEROUSLY_ALLOW_UNAUTHENTICATED: 'true' }, /unset one of them/],
+    [{ TRUSTED_PROXIES: '0.0.0.0/0' }, /use the addresses of your proxies/],
+  ])('do not run with %j', (environment, problem) =>
+    expect(problemsOf(environment)).rejects.toThrow(problem),
+  );
+
   test('pass for the default settings', async () => {
     expect(await problemsOf({})).toEqual({});
   });
