@@ -5,15 +5,28 @@ import { tokenState } from './token-store.js';
 
 const timeoutMs = 10_000;
 
-/** The declared spaces that the user may read; null if the gateway is unreachable or rejects the token. */
-export async function fetchSpaces(): Promise<readonly SpaceDescription[] | null> {
+/** What the user may do. */
+export interface Abilities {
+  /** The declared spaces that the user may read. */
+  readonly spaces: readonly SpaceDescription[];
+  /** True if the user may transfer leadership, and stop local nodes. */
+  readonly canManage: boolean;
+}
+
+/** Null if the gateway is unreachable or rejects the token. */
+export async function fetchAbilities(): Promise<Abilities | null> {
   try {
     const response = await fetch(gatewayUrl('spaces.json'), {
       headers: authorizationHeader(tokenState().token),
       signal: AbortSignal.timeout(timeoutMs),
     });
-    return response.ok ? await response.json() : null;
+    return response.ok
+      ? { spaces: await response.json(), canManage: response.headers.has('x-can-manage') }
+      : null;
   } catch {
     return null;
   }
 }
+
+export const fetchSpaces = async (): Promise<Abilities['spaces'] | null> =>
+  (await fetchAbilities())?.spaces ?? null;

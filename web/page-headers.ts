@@ -1,3 +1,5 @@
+import type { WithoutToken } from '../src/auth/identity.js';
+
 const timeoutMs = 10_000;
 /** Less than it takes to go from an editor to the browser. */
 const pollIntervalMs = 500;
@@ -20,6 +22,22 @@ export function pageHeaders(): Promise<Headers | null> {
 export async function servedPages(): Promise<ReadonlySet<string> | null> {
   const paths = (await pageHeaders())?.get('x-pages');
   return paths == null ? null : new Set(paths.split(' '));
+}
+
+export interface PageAccess {
+  readonly withoutToken: WithoutToken;
+  /** True under `start`, on its machine. */
+  readonly hasViewAs: boolean;
+}
+
+/** How the gateway identifies this page. */
+export async function pageAccess(): Promise<PageAccess> {
+  const found = await pageHeaders();
+  const named = found?.get('x-without-token');
+  return {
+    withoutToken: named === 'visitor' || named === 'refused' ? named : 'unrestricted',
+    hasViewAs: found?.has('x-view-as') === true,
+  };
 }
 
 /** The name of the project that the gateway serves. */

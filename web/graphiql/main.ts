@@ -5,6 +5,7 @@ import { createGraphiQLFetcher, StorageAPI, type Fetcher } from '@graphiql/toolk
 import { GraphiQL } from 'graphiql';
 import { getOperationAST, Kind, OperationTypeNode, parse, type DocumentNode } from 'graphql';
 import { createClient } from 'graphql-sse';
+import { h, render } from 'preact';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { chooseEditorStorage } from '../editor-storage.js';
@@ -13,14 +14,16 @@ import { projectName, servedPages, watchSchema } from '../page-headers.js';
 import { authorizationHeader, backoff, createSocketClient } from '../socket-client.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { gatewayUrl } from '../gateway-url.js';
+import { writeStorage } from '../tab-storage.js';
 import { rejectToken, tokenState } from '../token-store.js';
+import { ViewAs } from '../view-as.js';
 
 const url = gatewayUrl('graphql').href;
 const link = document.querySelector('#link');
 const showStatus = (text: string) => {
   if (link !== null) link.textContent = text;
 };
-/** Entered in the console. */
+/** Entered in the console, or chosen with "View as". */
 const { token } = tokenState();
 /** `blocked`: the gateway has sent this page, but no WebSocket has reached it. */
 let socket: 'new' | 'blocked' | 'usable' = 'new';
@@ -93,6 +96,17 @@ const otherPages = [
   { href: './schema.graphql', name: 'schema.graphql', download: 'schema.graphql' },
 ];
 
+/** The results and connections of the previous viewer end with the page, and its drafts in the console are dropped. */
+function onViewerChange(): void {
+  writeStorage('drafts', null);
+  location.reload();
+}
+
+/** The component is shared with the console, which has Preact. */
+function renderViewAs(element: HTMLElement | null): void {
+  if (element !== null) render(h(ViewAs, { onChange: onViewerChange }), element);
+}
+
 /** Links to the pages that the gateway serves; to all if unknown. */
 function PageLinks() {
   const [links, setLinks] = useState<typeof otherPages>([]);
@@ -104,6 +118,7 @@ function PageLinks() {
   return createElement(
     'nav',
     { className: 'page-links', 'aria-label': 'Other pages' },
+    createElement('div', { ref: renderViewAs }),
     links.map(({ name, ...rest }) => createElement('a', { key: name, ...rest }, name)),
   );
 }
@@ -112,7 +127,7 @@ const root = document.querySelector('#root');
 if (root !== null) {
   document.title = `GraphiQL · ${await projectName()}`;
   const spaces = await fetchSpaces();
-  chooseEditorStorage(spaces);
+  await chooseEditorStorage(spaces);
   const storage = new StorageAPI();
   const linked = linkedExamples(location.search);
   const examples = [...linked, ...examplesFor(spaces ?? [])];

@@ -18,7 +18,7 @@ const endpoint = gatewayUrl('graphql').href;
 const subscriptionEndpoint = endpoint.replace(/^http/, 'ws');
 document.title = `GraphQL Playground · ${await projectName()}`;
 const spaces = await fetchSpaces();
-chooseEditorStorage(spaces);
+await chooseEditorStorage(spaces);
 
 // Only now: the script reads the storage as soon as it runs.
 const library = document.createElement('script');

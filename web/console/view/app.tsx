@@ -7,7 +7,7 @@ import { LeadershipPanel } from './cluster/leadership-panel.js';
 import { ShardsPanel } from './cluster/shards-panel.js';
 import { TopologyPanel } from './cluster/topology-panel.js';
 import { Header } from './header.js';
-import { useSpaces, useToken } from './hooks.js';
+import { useAbilities, useToken } from './hooks.js';
 import { RecordsPanel } from './records/records-panel.js';
 import { TokenForm } from './token-form.js';
 
@@ -21,15 +21,21 @@ export function App() {
   );
 }
 
+interface ClusterProps {
+  readonly live: LiveState;
+  readonly canManage: boolean;
+  readonly onAnnounce: (message: string) => void;
+}
+
 /** All shards at a glance, and one replica set in detail. */
-function ClusterPanels({ live, onAnnounce }: { live: LiveState; onAnnounce: (message: string) => void }) {
+function ClusterPanels({ live, ...rest }: ClusterProps) {
   const [chosen, choose] = useState<string | null>(null);
   const shown = ofShard(live, chosen);
   const shard = shown.snapshot?.topology.shard;
   return (
     <>
       {shard != null && <ShardsPanel live={live} chosen={shard} onChoose={choose} />}
-      <TopologyPanel key={shard ?? ''} live={shown} onAnnounce={onAnnounce} />
+      <TopologyPanel key={shard ?? ''} live={shown} {...rest} />
       <LeadershipPanel live={shown} />
     </>
   );
@@ -43,7 +49,8 @@ function Console() {
     void watchCluster((changes) => setLive((before) => ({ ...before, ...changes })), unmounted.signal);
     return () => unmounted.abort();
   }, []);
-  const [space, ...others] = useSpaces() ?? [];
+  const abilities = useAbilities();
+  const [space, ...others] = abilities?.spaces ?? [];
 
   const lastChange = live.snapshot?.history.at(-1);
   useEffect(() => {
@@ -63,8 +70,11 @@ function Console() {
       )}
       <Header live={live} />
       <main>
-        <ClusterPanels live={live} onAnnounce={announce} />
+        <ClusterPanels live={live} canManage={abilities?.canManage === true} onAnnounce={announce} />
         {space !== undefined && <RecordsPanel spaces={[space, ...others]} live={live} />}
+        {abilities?.spaces.length === 0 && (
+          <p class="panel data muted">There is no space that you can read.</p>
+        )}
       </main>
       <p class="visually-hidden" role="status" aria-live="polite">
         {announcement}

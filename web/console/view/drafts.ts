@@ -1,5 +1,6 @@
 import { clearEditorStorage } from '../../editor-storage.js';
 import { readStorage, writeStorage } from '../../tab-storage.js';
+import { clearToken } from '../../token-store.js';
 import type { Edits } from '../state/record-form.js';
 
 /** The unfinished work of one dialog. It lasts in this browser tab until it is saved or discarded, or the user changes. */
@@ -41,6 +42,15 @@ export function setUser(token: string | null): void {
   clearEditorStorage();
   save({ user, drafts: {} });
 }
+
+/** Continues without a token. */
+export function signOut(): void {
+  setUser(null);
+  clearToken();
+}
+
+/** For a new viewer. The address stays, so that the same list can be compared. */
+export const dropDrafts = (): void => save({ user: null, drafts: {} });
 
 function subjectOf(token: string): string {
   const [, claims = ''] = token.replaceAll('-', '+').replaceAll('_', '/').split('.');

@@ -1,11 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import { servedPages } from '../../page-headers.js';
-import { clearToken } from '../../token-store.js';
+import { rejectToken } from '../../token-store.js';
+import { usePageAccess, ViewAs } from '../../view-as.js';
+import { viewerOf } from '../../viewer.js';
 import type { TopologyState } from '../graphql/operations.js';
 import { formatUptime } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
 import { clusterStatusOf, detailsOf } from '../state/messages.js';
-import { setUser } from './drafts.js';
+import { Button } from './button.js';
+import { dropDrafts, signOut } from './drafts.js';
 import { useNow, useToken } from './hooks.js';
 import { ProjectHeading } from './project-heading.js';
 
@@ -29,18 +32,8 @@ export function Header({ live }: { live: LiveState }) {
             </a>
           ))}
         </nav>
-        {useToken().token !== null && (
-          <button
-            type="button"
-            class="small"
-            onClick={() => {
-              setUser(null);
-              clearToken();
-            }}
-          >
-            Clear token
-          </button>
-        )}
+        <ViewAs onChange={dropDrafts} />
+        <TokenButton />
         <ConnectionState link={live.link} hasProblems={problems.length > 0} />
       </div>
       <div class={`cluster-status ${tone}`} data-testid="cluster-status">
@@ -54,6 +47,24 @@ export function Header({ live }: { live: LiveState }) {
       {problems.length > 0 && <DeclarationProblems problems={problems} />}
     </header>
   );
+}
+
+/** A visitor is never asked for a token, so it needs a way to the form. */
+function TokenButton() {
+  const { token } = useToken();
+  const access = usePageAccess();
+  if (token === null) {
+    return access?.withoutToken === 'visitor' ? (
+      <Button kind="small" onPress={() => rejectToken(null, 'Enter a token')}>
+        Enter token
+      </Button>
+    ) : null;
+  }
+  return viewerOf(token) === null ? (
+    <Button kind="small" onPress={signOut}>
+      Clear token
+    </Button>
+  ) : null;
 }
 
 /** Each once: the shards share their declaration. */

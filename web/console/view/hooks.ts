@@ -1,8 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { fetchSpaces } from '../../fetch-spaces.js';
+import { type Abilities, fetchAbilities } from '../../fetch-spaces.js';
 import { pageHeaders, watchSchema } from '../../page-headers.js';
 import { backoff } from '../../socket-client.js';
-import type { SpaceDescription } from '../../spaces.js';
 import { onTokenChange, type TokenState, tokenState } from '../../token-store.js';
 import { type LocalNode, hasLocalNodes, listLocalNodes } from '../api/local-nodes.js';
 import type { TopologyState } from '../graphql/operations.js';
@@ -38,16 +37,6 @@ export function useToken(): TokenState {
   return state;
 }
 
-/** True if the cluster refuses all mutations. */
-export function useIsReadOnly(): boolean {
-  const [isReadOnly, setIsReadOnly] = useState(false);
-  useEffect(
-    () => void pageHeaders().then((headers) => setIsReadOnly(headers?.has('x-read-only') === true)),
-    [],
-  );
-  return isReadOnly;
-}
-
 /** The node processes under `npm start`, else null. Listed again when the reachability of a node changes. */
 export function useLocalNodes(topology: TopologyState | null) {
   const [nodes, setNodes] = useState<readonly LocalNode[] | null>(null);
@@ -68,15 +57,15 @@ export function useLocalNodes(topology: TopologyState | null) {
   return [nodes, update] as const;
 }
 
-/** The spaces that the user may read; null while they are loaded. */
-export function useSpaces(): readonly SpaceDescription[] | null {
-  const [spaces, setSpaces] = useState<readonly SpaceDescription[] | null>(null);
+/** Null while they are loaded. */
+export function useAbilities(): Abilities | null {
+  const [abilities, setAbilities] = useState<Abilities | null>(null);
   useEffect(() => {
     const unmounted = new AbortController();
     async function load(): Promise<void> {
       for (let failures = 0; !unmounted.signal.aborted; failures++) {
-        const found = await fetchSpaces();
-        if (found !== null) return setSpaces(found);
+        const found = await fetchAbilities();
+        if (found !== null) return setAbilities(found);
         await backoff(failures);
       }
     }
@@ -85,5 +74,5 @@ export function useSpaces(): readonly SpaceDescription[] | null {
       .then(() => watchSchema(load, unmounted.signal));
     return () => unmounted.abort();
   }, []);
-  return spaces;
+  return abilities;
 }

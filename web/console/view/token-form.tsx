@@ -1,9 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { saveToken } from '../../token-store.js';
+import { usePageAccess, ViewAs } from '../../view-as.js';
 import { checkToken } from '../api/query.js';
 import { ApiError } from '../graphql/response.js';
 import { describeError } from '../state/messages.js';
-import { setUser } from './drafts.js';
+import { Button } from './button.js';
+import { dropDrafts, setUser, signOut } from './drafts.js';
 import { ProjectHeading } from './project-heading.js';
 
 interface Props {
@@ -21,6 +23,7 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
   const form = useRef<HTMLFormElement>(null);
   const focus = () => form.current?.querySelector('input')?.focus();
   useEffect(focus, []);
+  const isOptional = (usePageAccess()?.withoutToken ?? 'refused') !== 'refused';
 
   async function submit(): Promise<void> {
     setIsPending(true);
@@ -38,7 +41,10 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
   return (
     <>
       <header class="top">
-        <ProjectHeading status="Access token" />
+        <div class="bar">
+          <ProjectHeading status="Access token" />
+          <ViewAs onChange={dropDrafts} />
+        </div>
       </header>
       <form
         ref={form}
@@ -50,7 +56,7 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
           if (!isPending) void submit();
         }}
       >
-        <h2 id="token-title">Access token required</h2>
+        <h2 id="token-title">Access token{!isOptional && ' required'}</h2>
         <p class="muted">
           The console and GraphiQL keep the token until you close this browser tab.
           {rejectedToken !== null && ' With a token of the same user, you continue where you were.'}
@@ -75,7 +81,8 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
         </div>
         <button type="submit" class="primary" aria-disabled={isPending}>
           Use token
-        </button>
+        </button>{' '}
+        {isOptional && <Button onPress={signOut}>Continue without a token</Button>}
       </form>
     </>
   );

@@ -14,11 +14,11 @@ interface Actions {
 
 interface Props extends Actions {
   readonly snapshot: ShardSnapshot;
-  readonly isReadOnly: boolean;
+  readonly canManage: boolean;
   readonly localNodes: readonly LocalNode[] | null;
 }
 
-export function NodeTable({ snapshot: { topology, at }, localNodes, isReadOnly, ...actions }: Props) {
+export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, ...actions }: Props) {
   return (
     <div class="scroll">
       <table class="nodes">
@@ -37,7 +37,7 @@ export function NodeTable({ snapshot: { topology, at }, localNodes, isReadOnly, 
         <tbody>
           {topology.nodes.map((node) => {
             const local = localNodes?.find(({ name }) => name === node.name) ?? null;
-            const canLead = !isReadOnly && topology.leader !== null && node.reachable && !node.writable;
+            const canLead = canManage && topology.leader !== null && node.reachable && !node.writable;
             return <Row key={node.name} node={node} now={at} local={local} canLead={canLead} {...actions} />;
           })}
         </tbody>

@@ -5,13 +5,14 @@ import { TransferLeadership } from '../../graphql/operations.js';
 import { ApiError } from '../../graphql/response.js';
 import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
-import { useIsReadOnly, useLocalNodes } from '../hooks.js';
+import { useLocalNodes } from '../hooks.js';
 import { NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
 import { TopologyDrawing } from './topology-drawing.js';
 
 interface Props {
   readonly live: LiveState<ShardSnapshot>;
+  readonly canManage: boolean;
   readonly onAnnounce: (message: string) => void;
 }
 
@@ -22,12 +23,11 @@ const done: Readonly<Record<LocalAction, string>> = {
   start: 'was started',
 };
 
-export function TopologyPanel({ live, onAnnounce }: Props) {
+export function TopologyPanel({ live, canManage, onAnnounce }: Props) {
   const { snapshot } = live;
   const [busy, setBusy] = useState<string | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
-  const [localNodes, setLocalNodes] = useLocalNodes(snapshot?.topology ?? null);
-  const isReadOnly = useIsReadOnly();
+  const [localNodes, setLocalNodes] = useLocalNodes(canManage ? (snapshot?.topology ?? null) : null);
 
   async function run(name: string, action: () => Promise<string>): Promise<void> {
     setBusy(name);
@@ -74,7 +74,7 @@ export function TopologyPanel({ live, onAnnounce }: Props) {
           <NodeTable
             snapshot={snapshot}
             localNodes={localNodes}
-            isReadOnly={isReadOnly}
+            canManage={canManage}
             busy={busy}
             onMakeLeader={(to) => void makeLeader(to)}
             onAct={(name, action) => void act(name, action)}
