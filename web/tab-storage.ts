@@ -1,6 +1,6 @@
 /* Values that last until the browser tab is closed. Storage can be blocked or full: callers keep a copy in memory. */
 
-type Key = 'token' | 'drafts';
+type Key = 'token' | 'unrestricted-token' | 'drafts';
 
 export function readStorage(key: Key): string | null {
   try {

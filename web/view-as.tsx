@@ -2,7 +2,16 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type PageAccess, pageAccess } from './page-headers.js';
 import { clearToken, saveToken, tokenState } from './token-store.js';
-import { fetchChoices, fetchToken, type User, type Viewer, type ViewerChoices, viewerOf } from './viewer.js';
+import {
+  fetchChoices,
+  fetchToken,
+  LockedError,
+  setUnrestrictedToken,
+  type User,
+  type Viewer,
+  type ViewerChoices,
+  viewerOf,
+} from './viewer.js';
 
 interface Props {
   /** Called when the token of the new viewer is stored. */
@@ -59,11 +68,18 @@ interface FormProps {
 function ViewerForm({ viewer, hasVisitors, onChoose }: FormProps) {
   const user = viewer?.kind === 'user' ? viewer : null;
   const [choices, setChoices] = useState<ViewerChoices>({ roles: [], permissions: [] });
-  const [problem, setProblem] = useState<string | null>(null);
-  const report = (error: Error) => setProblem(`${error.message}.`);
-  useEffect(() => void fetchChoices().then(setChoices, report), []);
-  const choose = (chosen: Viewer) => void onChoose(chosen).catch(report);
+  const [problem, setProblem] = useState<Error | null>(null);
+  const load = () => void fetchChoices().then(setChoices, setProblem);
+  useEffect(load, []);
+  const choose = (chosen: Viewer) => void onChoose(chosen).catch(setProblem);
 
+  function submitToken(token: string): void {
+    setUnrestrictedToken(token.trim());
+    setProblem(null);
+    load();
+  }
+
+  if (problem instanceof LockedError) return <UnlockForm problem={problem} onSubmit={submitToken} />;
   return (
     <form
       onSubmit={(event) => {
@@ -90,15 +106,9 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: FormProps) {
         />
       </label>
       {!hasVisitors && <p class="hint">A visitor has no permission until ANONYMOUS_PERMISSIONS is set.</p>}
-      {problem !== null && (
-        <p class="problem" role="alert">
-          {problem}
-        </p>
-      )}
+      <Problem problem={problem} />
       <div class="buttons">
-        <button type="button" onClick={({ currentTarget }) => currentTarget.closest('dialog')?.close()}>
-          Cancel
-        </button>
+        <Cancel />
         <button type="button" onClick={() => choose({ kind: 'unrestricted' })}>
           Unrestricted
         </button>
@@ -112,6 +122,57 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: FormProps) {
     </form>
   );
 }
+
+function UnlockForm({
+  problem,
+  onSubmit,
+}: {
+  readonly problem: Error;
+  readonly onSubmit: (token: string) => void;
+}) {
+  const [token, setToken] = useState('');
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        onSubmit(token);
+      }}
+    >
+      <p class="hint">
+        Once for this tab, run <code>npx employee-gateway token --unrestricted</code> in your project.
+      </p>
+      <label class="field">
+        Its output
+        <input
+          onInput={({ currentTarget }) => setToken(currentTarget.value)}
+          pattern="\s*[\w.\-]+\s*"
+          autocomplete="off"
+          required
+        />
+      </label>
+      <Problem problem={problem} />
+      <div class="buttons">
+        <Cancel />
+        <button type="submit" class="primary">
+          Continue
+        </button>
+      </div>
+    </form>
+  );
+}
+
+const Problem = ({ problem }: { readonly problem: Error | null }) =>
+  problem?.message ? (
+    <p class="problem" role="alert">
+      {problem.message}.
+    </p>
+  ) : null;
+
+const Cancel = () => (
+  <button type="button" onClick={({ currentTarget }) => currentTarget.closest('dialog')?.close()}>
+    Cancel
+  </button>
+);
 
 const claimExamples = 'tenant=acme\nteams=[1, 2]';
 

@@ -1,3 +1,4 @@
+import { claimIn, type Claims } from '../claims.js';
 import { deprecatedPermissions } from '../deprecated-names.js';
 
 export type RolePermissions = ReadonlyMap<string, readonly string[]>;
@@ -41,24 +42,11 @@ export const describeUnknown = (names: readonly string[], known: readonly string
     .filter((name) => !known.includes(name))
     .map((name) => `unknown permission ${JSON.stringify(name)}; use ${known.join(', ')}`);
 
-/**
- * The roles in a token: an array, or a string with spaces in between. `claim` is the name of a claim, such as
- * `https://example.com/roles`, or the path of a nested one, such as `realm_access.roles`.
- */
-export function rolesIn(claims: Readonly<Record<string, unknown>>, claim: string): readonly string[] {
-  const value = Object.hasOwn(claims, claim) ? claims[claim] : follow(claims, claim.split('.'));
+/** The roles in a token: an array, or a string with spaces in between. */
+export function rolesIn(claims: Claims, claim: string): readonly string[] {
+  const value = claimIn(claims, claim);
   if (typeof value === 'string') return value.split(' ').filter((role) => role !== '');
   return Array.isArray(value) ? value.filter((role) => typeof role === 'string') : [];
-}
-
-function follow(value: unknown, path: readonly string[]): unknown {
-  return path.reduce(
-    (found: unknown, name) =>
-      typeof found === 'object' && found !== null && Object.hasOwn(found, name)
-        ? Object.entries(found).find(([key]) => key === name)?.[1]
-        : undefined,
-    value,
-  );
 }
 
 /** The union of the permissions of these roles. Unknown roles have none. */

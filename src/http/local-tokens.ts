@@ -1,6 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { DevelopmentTokens } from '../auth/development-tokens.js';
-import { ForbiddenError } from '../auth/errors.js';
+import { ForbiddenError, UnauthenticatedError } from '../auth/errors.js';
+import type { Authenticator } from '../auth/identity.js';
 import { isLocalRequest } from '../auth/loopback.js';
 import { viewerSchema } from '../auth/viewer.js';
 import { OperatorError } from '../errors.js';
@@ -12,9 +13,20 @@ const path = '/local/token';
 
 /**
  * For "View as" of the pages under `start`, which have the header `x-view-as` then. GET lists the roles and permissions of the
- * project; POST signs a token for a viewer. They need no token, and are guarded like the actions of local-nodes.ts.
+ * project; POST signs a token for a viewer. They are guarded like the actions of local-nodes.ts. Only an unrestricted client can use
+ * them, because the clients of a proxy on this machine can look like its own programs.
  */
-export function addLocalTokens(app: FastifyInstance, tokens: DevelopmentTokens): void {
+export function addLocalTokens(
+  app: FastifyInstance,
+  tokens: DevelopmentTokens,
+  authenticator: Authenticator,
+): void {
+  async function preHandler(request: FastifyRequest): Promise<void> {
+    const { claims } = await authenticator.identify(credentialsOf(request));
+    if (claims !== null)
+      throw new UnauthenticatedError('Send a token of employee-gateway token --unrestricted');
+  }
+
   app.addHook('onRequest', (request, reply, done) => {
     const { url } = request.routeOptions;
     if ((url === '/' || url === '/graphiql') && isLocal(request)) void reply.header('x-view-as', '1');
@@ -24,9 +36,9 @@ export function addLocalTokens(app: FastifyInstance, tokens: DevelopmentTokens):
     done(new ForbiddenError('Only the pages of this gateway on this machine may do this'));
   });
 
-  app.get(path, async () => tokens.choices);
+  app.get(path, { preHandler }, async () => tokens.choices);
 
-  app.post(path, async ({ body }) => {
+  app.post(path, { preHandler }, async ({ body }) => {
     const { data: viewer } = viewerSchema.safeParse(body);
     if (viewer === undefined) throw badRequest('The body is no viewer: reload the page');
     try {

@@ -61,7 +61,8 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     isReloadable: localNodes !== null,
   });
   if (localNodes !== null) addLocalNodes(app, localNodes);
-  if (options.developmentTokens && options.pages.length > 0) addLocalTokens(app, options.developmentTokens);
+  if (options.developmentTokens && options.pages.length > 0)
+    addLocalTokens(app, options.developmentTokens, authenticator);
   app.route({
     method: ['GET', 'POST'],
     url: graphqlPath,

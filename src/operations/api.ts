@@ -100,7 +100,7 @@ type Permission =
 
 /** The client of an operation. */
 export interface Caller {
-  /** The subject of the token; without authentication, the network of the client. */
+  /** The subject of the token; without one, it is made of the network of the client. */
   readonly subject: string;
   /** Those of the token; none without one. */
   readonly claims: Readonly<Record<string, unknown>>;

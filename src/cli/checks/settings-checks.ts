@@ -14,7 +14,7 @@ import {
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
-import { privatePermissionsOf, readOf } from '../../records/model/permissions.js';
+import { fieldPermissionsOf, readOf } from '../../records/model/permissions.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
 
 /** The configuration, and facts about the files that it names. */
@@ -79,7 +79,7 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
         );
       if (mode === 'token-required') return ok('clients need a token');
       return mode === 'loopback-only'
-        ? ok(`no token needed, so no rules by row apply; only this machine can connect to ${settings.host}`)
+        ? ok(`no token needed, and only this machine can connect to ${settings.host}`)
         : error(
             `DANGEROUSLY_ALLOW_UNAUTHENTICATED accepts every client that reaches ${settings.host}`,
             'unset it, and set JWT_JWKS_URL or JWT_KEY_FILE',
@@ -105,6 +105,22 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
       settings.anonymousPermissions === null || isLocalOnly(settings) || settings.trustedProxies.length > 0
         ? ok(settings.trustedProxies.join(', ') || 'none is trusted')
         : warning('all visitors behind a proxy share the limits of its address', 'set TRUSTED_PROXIES'),
+  },
+  rules: {
+    rule: 'Rules by row have no mistakes, and apply to every client.',
+    run: ({ settings, cluster: { spaces } }) => {
+      const mistakes = spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
+      if (mistakes.length > 0) return mistakes.map((text) => error(text, 'correct it: its space is closed'));
+      const ruled = spaces.flatMap(({ name, hasRules }) => (hasRules ? name : [])).join(', ');
+      return ruled === '' ||
+        accessModeOf(settings) === 'token-required' ||
+        settings.anonymousPermissions !== null
+        ? ok(ruled || 'none are declared')
+        : warning(
+            `the rules of ${ruled} do not apply to clients without a token`,
+            'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS',
+          );
+    },
   },
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
@@ -212,7 +228,7 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
         .map((permission) => `${permission}: ${rolesWith(permission).join(', ') || 'no role'}`)
         .join('; ');
       const managers = rolesWith('cluster:manage');
-      const privateFields = spaces.flatMap(({ fields }) => privatePermissionsOf(fields));
+      const privateFields = spaces.flatMap(({ fields }) => fieldPermissionsOf(fields));
       const both = [...new Set(privateFields.flatMap(rolesWith))].filter((role) => managers.includes(role));
       return both.length === 0
         ? ok(list)

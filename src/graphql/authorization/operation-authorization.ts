@@ -16,6 +16,7 @@ import {
   type SelectionSetNode,
 } from 'graphql';
 import type { Identity } from '../../auth/identity.js';
+import { isVisitorSubject } from '../../auth/visitors.js';
 import { refusalOf } from '../../records/model/permissions.js';
 import type { ValidOperation } from '../documents.js';
 import {
@@ -55,7 +56,8 @@ export function createOperationAuthorizer(
       for (const coordinate of coordinatesOf(selected, coerced, inputs)) {
         const required = fieldPermissions.get(coordinate) ?? [];
         const permission = required.find((each) => !identity.permissions.has(each));
-        if (permission !== undefined) return forbidden(coordinate, permission, selected.root);
+        if (permission !== undefined)
+          return forbidden(refusalOf(coordinate, permission), selected.root, identity);
       }
     }
     return null;
@@ -67,10 +69,13 @@ function hasAll({ permissions }: Identity, required: ReadonlySet<string>): boole
   return true;
 }
 
-function forbidden(coordinate: string, permission: string, node: FieldNode): GraphQLError {
-  const { message, extensions } = refusalOf(coordinate, permission);
+function forbidden(
+  { message, extensions }: ReturnType<typeof refusalOf>,
+  node: FieldNode,
+  { subject }: Identity,
+): GraphQLError {
   const path = [(node.alias ?? node.name).value];
-  return new GraphQLError(message, {
+  return new GraphQLError(isVisitorSubject(subject) ? `${message}: sign in, and send the token` : message, {
     nodes: node,
     path,
     extensions: { ...extensions, http: { status: 403 } },

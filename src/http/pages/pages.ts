@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { WithoutToken } from '../../auth/identity.js';
+import { createRuledIdentities } from '../../graphql/context.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
 import { cspHeaders, type CspPolicy } from '../security-headers.js';
@@ -128,7 +129,8 @@ function addRoutes(app: FastifyInstance, options: PagesOptions): void {
       const { spaces, pipeline } = api.current;
       const { isReadOnly } = options;
       if (!isReadOnly && identity.permissions.has('cluster:manage')) void reply.header('x-can-manage', '1');
-      return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, identity.permissions);
+      const { permissions } = createRuledIdentities(spaces)(identity);
+      return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, permissions);
     });
   }
   if (introspection) {

@@ -17,6 +17,7 @@ export interface Selection {
 
 /** What each kind of read wants of these rows. */
 interface Wanted {
+  /** The id takes the place of the filter. */
   row: { readonly id: Id };
   /** `after` and `before` are exclusive. */
   page: {
@@ -39,7 +40,7 @@ export type Read<Kind extends ReadKind = ReadKind> = {
 }[Kind];
 
 export interface Results {
-  /** Null if the row does not exist, or does not match. */
+  /** Null if the row does not exist, or does not match the rule. */
   row: Row | null;
   page: {
     /** Fewer than the limit only if no more rows match. */

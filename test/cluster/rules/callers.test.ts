@@ -201,26 +201,26 @@ test('a mistake in a rule closes its space, also for relations, and no other', a
   expect(await idsOf(caller, 'projects')).toEqual([2]);
 });
 
-describe('subscriptions', () => {
-  const cursorOf = async (caller: Caller, list: string) =>
-    (await caller.post<{ list: { changesCursor: string } }>(`{ list: ${list} { changesCursor } }`)).data?.list
-      .changesCursor;
+const cursorOf = async (caller: Caller, list: string) =>
+  (await caller.post<{ list: { changesCursor: string } }>(`{ list: ${list} { changesCursor } }`)).data?.list
+    .changesCursor;
 
-  /** Resolves to the function that waits for a number of events. */
-  function follow(caller: Caller, one: string, selection: string, after: string | undefined) {
-    const subscription = caller.subscribe(
-      `subscription ($after: String) { ${one}Changed(after: $after) { ${selection} } }`,
-      { after },
+/** Resolves to the function that waits for a number of events. */
+function follow(caller: Caller, one: string, selection: string, after: string | undefined) {
+  const subscription = caller.subscribe(
+    `subscription ($after: String) { ${one}Changed(after: $after) { ${selection} } }`,
+    { after },
+  );
+  onTestFinished(() => subscription.stop());
+  return (count: number) =>
+    waitFor(`${count} events arrive`, () =>
+      subscription.events.length >= count ? subscription.events : null,
     );
-    onTestFinished(() => subscription.stop());
-    return (count: number) =>
-      waitFor(`${count} events arrive`, () =>
-        subscription.events.length >= count ? subscription.events : null,
-      );
-  }
+}
 
-  const write = (chunk: string) => cluster().evaluate('a1', chunk);
+const write = (chunk: string) => cluster().evaluate('a1', chunk);
 
+describe('subscriptions', () => {
   test('a row is added and removed as it becomes visible and hidden, and callers share no event', async () => {
     const [eve, max] = await Promise.all([gateway.as({ sub: 'eve' }), gateway.as({ sub: 'max' })]);
     const after = await cursorOf(eve, 'articles');

@@ -149,12 +149,13 @@ test('it expires, and ends with its key, which only the owner can read', async (
 
 describe('/local/token', () => {
   const own = { 'x-local-control': '1' };
-  const ask = (gateway: GatewayUnderTest, body: object, headers: Record<string, string> = own) =>
-    post(gateway, '/local/token', { headers, body });
+  const unlocked = async () => ({ ...own, authorization: await bearer({ kind: 'unrestricted' }) });
+  const ask = async (gateway: GatewayUnderTest, body: object, headers?: Record<string, string>) =>
+    post(gateway, '/local/token', { headers: headers ?? (await unlocked()), body });
 
-  test('lists the choices, and signs a token for a page without one', async () => {
+  test('lists the choices, and signs a token', async () => {
     const gateway = await start(withJwt());
-    expect(await (await fetch(`${gateway.url}/local/token`, { headers: own })).json()).toEqual({
+    expect(await (await fetch(`${gateway.url}/local/token`, { headers: await unlocked() })).json()).toEqual({
       roles: ['hr'],
       permissions: ['default', ...permissions],
     });
@@ -176,6 +177,15 @@ describe('/local/token', () => {
       status: 400,
       body: { errors: [{ message: expect.stringMatching(message) }] },
     });
+  });
+
+  test('signs only for a client that is unrestricted already', async () => {
+    for (const environment of [withJwt(), { ANONYMOUS_PERMISSIONS: 'none' }]) {
+      const gateway = await start(environment);
+      for (const headers of [own, { ...own, authorization: await bearer(ann) }])
+        expect((await ask(gateway, ann, headers)).status).toBe(401);
+    }
+    expect((await ask(await start(), ann, own)).status).toBe(200);
   });
 
   test('refuses other machines, host names and pages', async () => {

@@ -152,9 +152,17 @@ describe('with visitors, and tokens of the project', () => {
   });
 
   test('the console begins as a visitor, and takes both kinds of token', async () => {
-    const { page } = await open(place.url);
-    await button(page, 'View as: visitor').waitFor();
+    const { page } = await open(place.url, { forgives: /\b401\b/ });
     expect(await firstRow(page)).toMatch(/hidden$/);
+    await button(page, 'View as: visitor').click();
+    await page.getByLabel('Its output').fill((await runToken('--sub ann')).output);
+    await button(page, 'Continue').click();
+    await seeText(page, 'dialog [role=alert]', /no unrestricted token/);
+    await savePicture(page, 'dialog-locked');
+    await page.getByLabel('Its output').fill((await runToken('--unrestricted')).output);
+    await button(page, 'Continue').click();
+    await page.getByLabel('hr').waitFor();
+    await button(page, 'Cancel').click();
     await viewAs(page, 'ann', ['hr']);
     expect(await firstRow(page)).toMatch(/\d$/);
     await viewAs(page, 'unrestricted');

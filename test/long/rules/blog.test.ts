@@ -45,6 +45,8 @@ afterAll(async () => {
 
 const codesOf = (caller: Caller, mutation: string) => caller.codesOf(`mutation { ${mutation} { bookmark } }`);
 
+const typesIn = (folder: string) => readFile(join(folder, 'operations/spaces.d.ts'), 'utf8');
+
 async function titlesOf(caller: Caller): Promise<readonly string[] | undefined> {
   const { data } = await caller.post<{ articles: { nodes: { title: string }[] } }>(
     '{ articles { nodes { title } } }',
@@ -60,7 +62,6 @@ test('the example has the cluster of a new project, and current types', async ()
     })),
   );
   expect(blog).toEqual(shipped);
-  const typesIn = (folder: string) => readFile(join(folder, 'operations/spaces.d.ts'), 'utf8');
   expect(await typesIn(example)).toBe(await typesIn(place.directory));
 });
 
@@ -94,8 +95,8 @@ test('only its author knows a draft, and changes an article', async () => {
   const publish = 'updateArticle(input: { id: 1, status: PUBLISHED })';
   expect([await codesOf(visitor, add), await codesOf(ann, add)]).toEqual([['FORBIDDEN'], []]);
   expect(await Promise.all([ann, bob, visitor].map(titlesOf))).toEqual([['First'], [], []]);
-  for (const mutation of [publish, 'addFavorite(input: { articleId: 1 })'])
-    expect(await codesOf(bob, mutation)).toEqual(['ARTICLE_NOT_FOUND']);
+  expect(await codesOf(bob, publish)).toEqual(['ARTICLE_NOT_FOUND']);
+  expect(await codesOf(bob, 'addFavorite(input: { articleId: 1 })')).toEqual(['FAVORITE_FORBIDDEN']);
   expect(await codesOf(ann, publish)).toEqual([]);
   expect(await Promise.all([bob, visitor].map(titlesOf))).toEqual([['First'], ['First']]);
   expect(await codesOf(bob, 'removeArticle(input: { id: 1 })')).toEqual(['ARTICLE_FORBIDDEN']);

@@ -57,10 +57,10 @@ describe('rows by id', () => {
     expect(asked).toEqual([500, 500, 1]);
   });
 
-  test('are null if they do not match the filter of their read', async () => {
+  test('are null if they do not match the rule of their read', async () => {
     const reads = [2, 3, 52].map((id) => ({
       ...rowById(things, id, leaderMode),
-      filter: { size: { eq: 2 } },
+      rule: { size: { eq: 2 } },
     }));
     expect(await Promise.all(reads.map((read) => store.read(read)))).toMatchObject([{ id: 2 }, null, null]);
   });

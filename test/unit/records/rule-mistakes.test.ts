@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { withServableRules } from '../../../src/records/declaration/declared-rules.js';
 import { decideRule } from '../../../src/records/model/rule.js';

@@ -31,7 +31,7 @@ test('each mutation is offered by itself', () => {
 });
 
 test('absent mutations, and those of a read-only cluster, are not offered', () => {
-  const withoutMutations = buildGatewaySchema(spaces.map((space) => ({ ...space, isReadOnly: true })));
+  const withoutMutations = buildGatewaySchema(spaces.map((space) => ({ ...space, hasMutations: false })));
   for (const described of [
     { schema: withoutMutations },
     { schema: buildGatewaySchema(spaces), isReadOnly: true },

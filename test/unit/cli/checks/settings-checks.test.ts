@@ -57,6 +57,16 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toEqual({});
   });
 
+  test('report rules that apply to nobody, and fail for a mistake in one', async () => {
+    const config = await readFile(own, 'utf8');
+    const declare = (rule: string) => writeFile(own, config.replace(/^( +)fields:/m, `$1read: ${rule}\n$&`));
+    await declare('{ name: { claim: name } }');
+    expect(await problemsOf(production())).toEqual({});
+    expect((await problemsOf({ CLUSTER_CONFIG: own }))['rules']).toMatch(/^warning: the rules of employees/);
+    await declare('{ nmae: { claim: name } }');
+    expect((await problemsOf(production()))['rules']).toMatch(/^error: spaces\.employees\.read\.nmae: /);
+  });
+
   test('report what visitors can do beyond reading, and a missing proxy', async () => {
     const problemsWith = (ANONYMOUS_PERMISSIONS: string, TRUSTED_PROXIES = '10.0.0.1') =>
       problemsOf({ ...production(), ANONYMOUS_PERMISSIONS, TRUSTED_PROXIES });
