@@ -31,7 +31,7 @@ roles_cfg:
           - { name: title, type: string }
           - { name: body, type: string, multiline: true, max: 20000 }
       comments:
-        read: { article: *visible }
+        read: { or: [{ author_id: { claim: sub } }, { article: *visible }] }
         add: { author_id: { claim: sub } }
         update: { author_id: { claim: sub } }
         remove: { or: [{ author_id: { claim: sub } }, { article: { author_id: { claim: sub } } }] }
@@ -41,8 +41,9 @@ roles_cfg:
           - { name: author_id, type: unsigned, references: users, default: { claim: sub } }
           - { name: body, type: string, multiline: true, max: 2000 }
       favorites:
-        read: { article: *visible }
-        write: { user_id: { claim: sub } }
+        read: { or: [{ user_id: { claim: sub } }, { article: *visible }] }
+        add: { user_id: { claim: sub } }
+        remove: { or: [{ user_id: { claim: sub } }, { article: { author_id: { claim: sub } } }] }
         key: [article_id, user_id]
         fields:
           - { name: article_id, type: unsigned, references: articles }

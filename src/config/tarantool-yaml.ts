@@ -88,7 +88,10 @@ function readScalars(document: Document, text: string, report: Report): void {
   visit(document, {
     Alias(_key, alias) {
       if (!isKnown(alias, document))
-        report(alias.range?.[0] ?? 0, 'unknown alias: put quotes around a string that begins with *');
+        report(
+          alias.range?.[0] ?? 0,
+          'unknown alias: name an earlier &anchor, or put quotes around a string that begins with *',
+        );
     },
     Pair(_key, pair, path) {
       const problem = problemWithKey(pair);

@@ -16,6 +16,7 @@ import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { fieldPermissionsOf, readOf } from '../../records/model/permissions.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { rulesCheck } from './rules-check.js';
 
 /** The configuration, and facts about the files that it names. */
 interface SettingsFacts extends Configuration {
@@ -106,22 +107,7 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
         ? ok(settings.trustedProxies.join(', ') || 'none is trusted')
         : warning('all visitors behind a proxy share the limits of its address', 'set TRUSTED_PROXIES'),
   },
-  rules: {
-    rule: 'Rules by row have no mistakes, and apply to every client.',
-    run: ({ settings, cluster: { spaces } }) => {
-      const mistakes = spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
-      if (mistakes.length > 0) return mistakes.map((text) => error(text, 'correct it: its space is closed'));
-      const ruled = spaces.flatMap(({ name, hasRules }) => (hasRules ? name : [])).join(', ');
-      return ruled === '' ||
-        accessModeOf(settings) === 'token-required' ||
-        settings.anonymousPermissions !== null
-        ? ok(ruled || 'none are declared')
-        : warning(
-            `the rules of ${ruled} do not apply to clients without a token`,
-            'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS',
-          );
-    },
-  },
+  rules: rulesCheck,
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
     run: ({ cluster, login }) => {
@@ -167,10 +153,14 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
   },
   warnings: {
     rule: 'The gateway starts without a warning, such as one about a misspelt setting.',
-    run: ({ warnings }) =>
-      warnings.length === 0
+    run: ({ warnings, cluster }) => {
+      // The check `rules` has these.
+      const mistakes = cluster.spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
+      const others = warnings.filter((text) => !mistakes.some((mistake) => text.includes(mistake)));
+      return others.length === 0
         ? ok('none')
-        : warnings.map((text): Finding => ({ level: 'warning', text, fix: null })),
+        : others.map((text): Finding => ({ level: 'warning', text, fix: null }));
+    },
   },
   introspection: {
     rule: 'Introspection is off, or only this machine can connect.',

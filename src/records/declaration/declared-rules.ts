@@ -132,6 +132,8 @@ function parseConditions(given: unknown, field: SpaceField, outer: Place): Rule 
     const names = [...operators.map((each) => each.name), ...(canEqual ? ['claim'] : [])];
     if (operator === undefined)
       return mistake(place, `is unknown; use ${names.join(', ') || 'another field'}`);
+    if ('claim' in asObject(value))
+      return mistake(place, `must be a value; for a claim, write ${field.name}: { claim: … }`);
     const condition = { kind: 'condition', field: field.name, operator: operator.name } as const;
     if (operator.operand === 'flag')
       return typeof value === 'boolean'

@@ -56,6 +56,6 @@ export function refusalOf(coordinate: string, permission: string) {
     const extensions = { code: 'FORBIDDEN', coordinate, permission };
     return { message: `${coordinate} needs the permission ${permission}`, extensions };
   }
-  const message = `${coordinate} needs a token for which the rule ${rule} ${rows === 'all' ? 'matches every row' : 'can match a row'}`;
+  const message = `${coordinate} needs a token for which the rule ${rule} ${rows === 'all' ? 'matches every row, such as by a permission that it names' : 'can match a row'}`;
   return { message, extensions: { code: 'FORBIDDEN', coordinate, rule } };
 }

@@ -15,8 +15,16 @@ import {
 import { formatId } from '../model/ids.js';
 import { avoiding, camelCase, pascalCase } from '../model/names.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
-import type { Space } from '../model/space.js';
-import { isComputed, maxSteps, newRowOf, type InputAt, type Write } from '../query/write.js';
+import { rulePathOf, type Space } from '../model/space.js';
+import {
+  isComputed,
+  maxSteps,
+  newRowOf,
+  writeRulesOf,
+  type InputAt,
+  type Step,
+  type Write,
+} from '../query/write.js';
 import { parseFields } from './replies.js';
 import type { Attempt } from './writes.js';
 
@@ -142,6 +150,13 @@ function inputErrorOf(rejection: Rejection, write: RejectedWrite): InputError {
   };
 }
 
+/** A node does not tell which of them the row has failed. A retry of an own operation can lack the step. */
+function nameRules(step: Step | undefined): string {
+  if (step === undefined) return '';
+  const paths = [rulePathOf(step.space, 'read') ?? [], writeRulesOf(step)].flat();
+  return `: it must match ${paths.join(' and ')}`;
+}
+
 function recordErrorOf(rejection: Rejection, write: RejectedWrite, errors: readonly InputError[]): Error {
   const { code, id } = rejection;
   const [end, message] = Object.entries(recordErrorMessages).find(([each]) => code.endsWith(each)) ?? [];
@@ -152,7 +167,8 @@ function recordErrorOf(rejection: Rejection, write: RejectedWrite, errors: reado
   const text = end === '_EXISTS' && given.length > 0 ? `has the same ${given.join(' and ')}` : message;
   const row = id == null || !isReadable(rejection, write) ? null : formatId(id);
   const unnamed = `${end === '_EXISTS' ? 'Another' : 'The'} ${type}`;
-  return new RecordError(`${row === null ? unnamed : `${type} ${row}`} ${text}`, {
+  const rules = end === '_FORBIDDEN' ? nameRules(write.steps[rejection.place ?? 0]) : '';
+  return new RecordError(`${row === null ? unnamed : `${type} ${row}`} ${text}${rules}`, {
     code,
     id: row,
     field: inputErrorOf(rejection, write).field,

@@ -1,6 +1,6 @@
 import type { Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
-import type { Space, SpaceField } from '../model/space.js';
+import { rulePathOf, type Space, type SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { RowFilter } from './filter.js';
 
@@ -82,3 +82,19 @@ export function newValueOf(step: Step, field: SpaceField): StoredValue {
   const row = newRowOf(step);
   return row && (row[field.index] ?? field.default);
 }
+
+/** The fields that the caller sets in a step: not those with a preset. */
+export const givenFieldsOf = (step: Step): readonly SpaceField[] =>
+  step.space.fields.filter(({ name, index }) =>
+    step.kind === 'add'
+      ? (step.given ?? step.values)[index] != null
+      : step.kind === 'update' && name in step.changes,
+  );
+
+/** The paths of the rules that the row of a step must match, besides `read`. */
+export const writeRulesOf = (step: Step): readonly string[] =>
+  [
+    rulePathOf(step.space, 'write'),
+    rulePathOf(step.space, step.kind),
+    ...givenFieldsOf(step).map(({ writeRule }) => writeRule),
+  ].filter((path) => path !== null);

@@ -17,7 +17,14 @@ import { parseValue } from '../model/values.js';
 import { allOf, everyRow, combined, relationsIn, replaceRelations, type RowFilter } from '../query/filter.js';
 import type { Read, ReadKind } from '../query/read.js';
 import { filterOfRule, inputsOfClaim } from '../query/rule-filter.js';
-import { isComputed, newValueOf, type Step, type Write } from '../query/write.js';
+import {
+  givenFieldsOf,
+  isComputed,
+  newValueOf,
+  writeRulesOf,
+  type Step,
+  type Write,
+} from '../query/write.js';
 
 export interface Caller {
   readonly subject: string | null;
@@ -148,21 +155,13 @@ export class Access {
     throw new GraphQLError(message, { extensions });
   }
 
-  /** What the row of a step must match, before and after. The step is as it was given: a preset is not set by the caller. */
+  /** What the row of a step must match, before and after. */
   #writableBy(step: Step): RowFilter {
-    const { space, kind } = step;
-    const set = space.fields.filter(({ name, index }) =>
-      kind === 'add' ? step.values[index] != null : kind === 'update' && name in step.changes,
-    );
-    const expected = kind === 'add' ? [] : space.fields.filter(({ name }) => name in step.expected);
-    const unique = uniqueKeysOf(space).filter((key) => key.some((field) => set.includes(field)));
+    const [{ space }, given] = [step, givenFieldsOf(step)];
+    const expected = step.kind === 'add' ? [] : space.fields.filter(({ name }) => name in step.expected);
+    const unique = uniqueKeysOf(space).filter((key) => key.some((field) => given.includes(field)));
     this.#assertVisible(space, [...expected, ...unique.flat()]);
-    const paths = [
-      rulePathOf(space, 'write'),
-      rulePathOf(space, kind),
-      ...set.map(({ writeRule }) => writeRule),
-    ];
-    return allOf(paths.map((path) => this.filterOf(space, path)));
+    return allOf(writeRulesOf(step).map((path) => this.filterOf(space, path)));
   }
 
   #withPresets(step: Step): Step {

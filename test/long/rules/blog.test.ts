@@ -10,6 +10,7 @@ import { Launched, Place } from '../../support/processes/launched.js';
 /* examples/blog, set up as its README says. Each test continues the one before. */
 
 const example = join(packageRoot, 'examples/blog');
+const program = [process.execPath, join(packageRoot, 'dist/src/cli/employee-gateway.js')];
 const readme = await readFile(join(example, 'README.md'), 'utf8');
 const [setup = '', signUp = '', feed = ''] = Array.from(
   readme.matchAll(/^```\w+\n(.*?)^```/gms),
@@ -32,8 +33,7 @@ beforeAll(async () => {
     place.configPath,
     config.replaceAll(/:330(\d)/g, (_, number) => `:${place.ports[number - 1]}`),
   );
-  const start = [process.execPath, join(packageRoot, 'dist/src/cli/employee-gateway.js'), 'start'];
-  gateway = new Launched(start, place.environment, place.directory);
+  gateway = new Launched([...program, 'start'], place.environment, place.directory);
   await gateway.waitForOutput(/Ctrl-C stops everything/);
   visitor = callerOf(place.url);
 });
@@ -95,8 +95,8 @@ test('only its author knows a draft, and changes an article', async () => {
   const publish = 'updateArticle(input: { id: 1, status: PUBLISHED })';
   expect([await codesOf(visitor, add), await codesOf(ann, add)]).toEqual([['FORBIDDEN'], []]);
   expect(await Promise.all([ann, bob, visitor].map(titlesOf))).toEqual([['First'], [], []]);
-  expect(await codesOf(bob, publish)).toEqual(['ARTICLE_NOT_FOUND']);
-  expect(await codesOf(bob, 'addFavorite(input: { articleId: 1 })')).toEqual(['FAVORITE_FORBIDDEN']);
+  for (const mutation of [publish, 'addFavorite(input: { articleId: 1 })'])
+    expect(await codesOf(bob, mutation)).toEqual(['ARTICLE_NOT_FOUND']);
   expect(await codesOf(ann, publish)).toEqual([]);
   expect(await Promise.all([bob, visitor].map(titlesOf))).toEqual([['First'], ['First']]);
   expect(await codesOf(bob, 'removeArticle(input: { id: 1 })')).toEqual(['ARTICLE_FORBIDDEN']);
@@ -118,7 +118,10 @@ test('a comment is changed by its author, and removed also by the author of the 
 test('users change only their own favorites and follows, which make the feed', async () => {
   expect(await codesOf(bob, 'addFavorite(input: { articleId: 1 })')).toEqual([]);
   expect(await codesOf(bob, `addFollow(input: { authorId: ${ann.id} })`)).toEqual([]);
-  expect(await codesOf(ann, `removeFavorite(input: { id: "1:${bob.id}" })`)).toEqual(['FAVORITE_FORBIDDEN']);
+  const { errors } = await ann.post(
+    `mutation { removeFollow(input: { id: "${bob.id}:${ann.id}" }) { bookmark } }`,
+  );
+  expect(errors?.[0]?.message).toMatch(/cannot be written .*: it must match spaces.follows.write$/);
   const first = { title: 'First', author: { username: 'ann' }, favorites: { totalCount: 1 } };
   expect(await bob.post(feed, { me: bob.id })).toEqual({ data: { articles: { nodes: [first] } } });
   expect(await ann.post(feed, { me: ann.id })).toEqual({ data: { articles: { nodes: [] } } });
@@ -133,4 +136,23 @@ test('an article that is withdrawn takes its comments and favorites out of sight
     data: { comments: { totalCount: 0 }, favorites: { totalCount: 0 } },
   });
   expect(await ann.post(counts)).toEqual(all);
+});
+
+test('an author removes an article with what others have added to it', async () => {
+  const removals = [
+    'removeComments(input: { comments: [{ id: 1 }, { id: 3 }] })',
+    `removeFavorite(input: { id: "1:${bob.id}" })`,
+    'removeArticle(input: { id: 1 })',
+  ];
+  for (const removal of removals) expect(await codesOf(ann, removal)).toEqual([]);
+});
+
+test('check finds nothing in the rules and the files', async () => {
+  const check = new Launched(
+    [...program, 'check', '--environment-file', '.env'],
+    place.environment,
+    place.directory,
+  );
+  expect(await check.exit()).toBe(0);
+  expect(check.output).toMatch(/ok +rules/);
 });

@@ -68,7 +68,7 @@ describe('the watcher of config.yaml', () => {
     [
       'with an alias where quotes are missing',
       () => writeFile(path, 'credentials: {}\niproto:\n  listen: [{uri: *:3302}]\n'),
-      'it is not YAML: line 3, column 18: unknown alias: put quotes around a string that begins with *',
+      'it is not YAML: line 3, column 18: unknown alias: name an earlier &anchor, or put quotes around a string that begins with *',
     ],
     ['that merges a number', () => writeFile(path, '<<: 3\n'), 'Tarantool has no merge keys (<<)'],
     [

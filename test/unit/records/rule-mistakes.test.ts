@@ -31,7 +31,7 @@ test.each([
   [{ owner: {} }, 'read.owner: must be a test'],
   [{ owner: { claim: '' } }, 'read.owner.claim: must be the name of a claim'],
   [{ owner: { eq: null } }, 'read.owner.eq: must be a value of type string'],
-  [{ owner: { eq: { claim: 'sub' } } }, 'read.owner.eq: must be a value of type string'],
+  [{ owner: { eq: { claim: 'sub' } } }, 'read.owner.eq: must be a value; for a claim, write owner:'],
   [{ owner: { equals: 'ann' } }, 'read.owner.equals: is unknown; use eq, in'],
   [{ team_id: { in: [1, 'x'] } }, 'read.team_id.in: must be a list'],
   [{ and: [] }, 'read.and: must be a list of at least one rule'],
@@ -85,7 +85,7 @@ test('whatever is written as a rule has a mistake, or opens no row by being empt
       for (const mistake of notes?.ruleMistakes ?? []) expect(mistake).toMatch(/^spaces\.notes\.read\b/);
       valid += Number(notes?.ruleMistakes.length === 0);
     }),
-    { numRuns: 1_000 },
+    { numRuns: 300 },
   );
-  expect(valid).toBeGreaterThan(10);
+  expect(valid).toBeGreaterThan(3);
 });

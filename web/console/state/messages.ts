@@ -12,7 +12,8 @@ export interface ClusterStatus {
 }
 
 export function clusterStatusOf({ link, snapshot }: LiveState): ClusterStatus {
-  if (link === 'forbidden') return { tone: 'unknown', headline: 'No permission to view the cluster' };
+  if (link === 'forbidden')
+    return { tone: 'unknown', headline: 'Your access is to rows, not to the cluster' };
   if (snapshot === null)
     return {
       tone: 'unknown',

@@ -64,7 +64,21 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toEqual({});
     expect((await problemsOf({ CLUSTER_CONFIG: own }))['rules']).toMatch(/^warning: the rules of employees/);
     await declare('{ nmae: { claim: name } }');
-    expect((await problemsOf(production()))['rules']).toMatch(/^error: spaces\.employees\.read\.nmae: /);
+    expect(await problemsOf(production())).toEqual({
+      rules: expect.stringMatching(/^error: spaces\.employees\.read\.nmae: /),
+    });
+  });
+
+  test.each([
+    ['read: { name: { claim: name } }', /cannot read employees.position can still set it/],
+    ['default: { claim: job }', /can give employees.position another value/],
+  ])('report a field with %s, unless it has a write rule', async (keys, problem) => {
+    const config = await readFile(own, 'utf8');
+    const declare = (more: string) => writeFile(own, config.replace('name: position,', `$& ${more},`));
+    await declare(keys);
+    expect(await problemsOf(production())).toEqual({ rules: expect.stringMatching(problem) });
+    await declare(`${keys}, write: true`);
+    expect(await problemsOf(production())).toEqual({});
   });
 
   test('report what visitors can do beyond reading, and a missing proxy', async () => {
