@@ -6,7 +6,8 @@ export const messageOf = (error: unknown): string => asError(error).message;
 /** An entry of `extensions.errors`: docs/errors.md#errors-of-a-form. */
 export interface InputError {
   readonly field: string;
-  readonly code: 'REQUIRED' | 'INVALID' | 'EXISTS' | 'NOT_FOUND' | 'CHANGED' | 'IN_USE' | 'FORBIDDEN';
+  readonly code:
+    'REQUIRED' | 'INVALID' | 'EXISTS' | 'NOT_FOUND' | 'CHANGED' | 'IN_USE' | 'FORBIDDEN' | 'OUT_OF_RANGE';
   /** For people: completes a sentence that begins with the label of the field. */
   readonly reason: string;
 }

@@ -81,8 +81,12 @@ type Changes<Name extends SpaceName> = Optional<Omit<Row<Name>, 'id' | Extract<P
 /** Writes are applied in their order, in one transaction, after the function has returned. Its reads do not see them. */
 interface Writes<Name extends SpaceName> {
   add(row: Part<Name, 'newRow'>): void;
-  /** The mutation changes nothing unless the row still has the `expected` values. */
-  update(id: Id<Name>, changes: Changes<Name>, options?: { readonly expected: Changes<Name> }): void;
+  /** The mutation changes nothing unless the row still has the `expected` values. `increment` adds to stored numbers. */
+  update(
+    id: Id<Name>,
+    changes: Changes<Name>,
+    options?: { readonly expected?: Changes<Name>; readonly increment?: Changes<Name> },
+  ): void;
   remove(id: Id<Name>): void;
   /** `expected` is compared as in `update`. */
   remove(id: Id<Name>, options?: { readonly expected: Changes<Name> }): void;

@@ -6,10 +6,15 @@ import { countCost } from '../records/api/lists.js';
 import { parsePageRequest, readPage } from '../records/api/page.js';
 import type { RecordContext } from '../records/context.js';
 import type { Id } from '../records/model/ids.js';
-import { hasSerialIds, orderNameOf, type Space } from '../records/model/space.js';
-import { parseValue } from '../records/model/values.js';
+import { hasSerialIds, incrementableFieldsOf, orderNameOf, type Space } from '../records/model/space.js';
 import { filterCostOf } from '../records/query/filter-cost.js';
-import { parseExpected, parseNewRow, valuesIn, type Input } from '../records/query/inputs.js';
+import {
+  parseExpected,
+  parseIncrement,
+  parseNewRow,
+  parseNewValues,
+  type Input,
+} from '../records/query/inputs.js';
 import { keyOf, ordersBy, type OrderBy } from '../records/query/order.js';
 import { parseFilter } from '../records/query/parse-filter.js';
 import { leaderMode } from '../records/query/read-mode.js';
@@ -36,6 +41,7 @@ interface FindOptions {
 
 interface WriteOptions {
   readonly expected?: Input;
+  readonly increment?: Input;
 }
 
 /** The reads and writes of one call of a function. */
@@ -164,23 +170,35 @@ function findOrderName(space: Space, name: string): string {
 
 function writesOf(space: Space, queue: (values: Input, parse: () => Step) => void) {
   const { one } = space.names;
-  const expectedIn = (options: WriteOptions, id: Id) => {
-    assertKeys(options, ['expected'], 'option of a write');
-    return parseExpected(space, checkValues(space, options.expected ?? {}, id), one);
+  const expectedIn = ({ expected }: WriteOptions, id: Id) =>
+    parseExpected(space, checkValues(space, expected ?? {}, id), one);
+  const amountsIn = ({ increment = {} }: WriteOptions, id: Id) => {
+    const names = incrementableFieldsOf(space).map(({ graphqlName }) => graphqlName);
+    assertKeys(increment, names, `number of ${space.name}`);
+    return checkValues(space, increment, id);
   };
   return {
     add: (row: Input) => queue({ ...row }, () => parseNewRow(space, checkNewRow(space, row), one)),
     update: (given: unknown, values: Input, options: WriteOptions = {}) =>
       queue({ ...values, id: given }, () => {
         const id = idOf(space, given);
-        const changes = valuesIn(space, checkValues(space, values, id), (value, field) =>
-          parseValue(value, field, `${one}.${field.graphqlName}`),
-        );
-        return { kind: 'update', space, path: one, id, changes, expected: expectedIn(options, id) };
+        assertKeys(options, ['expected', 'increment'], 'option of a write');
+        const changes = parseNewValues(space, checkValues(space, values, id), one);
+        const increment = parseIncrement(space, amountsIn(options, id), values, one);
+        return {
+          kind: 'update',
+          space,
+          path: one,
+          id,
+          changes,
+          increment,
+          expected: expectedIn(options, id),
+        };
       }),
     remove: (given: unknown, options: WriteOptions = {}) =>
       queue({ id: given }, () => {
         const id = idOf(space, given);
+        assertKeys(options, ['expected'], 'option of a write');
         return { kind: 'remove', space, path: one, id, expected: expectedIn(options, id) };
       }),
   };

@@ -1,5 +1,11 @@
-import { privatePermissionsOf } from '../model/permissions.js';
-import { changeableFieldsOf, type Space, type SpaceField } from '../model/space.js';
+import { inSomeRows, privatePermissionsOf } from '../model/permissions.js';
+import {
+  changeableFieldsOf,
+  incrementableFieldsOf,
+  incrementNameOf,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
 import { parseUpdate } from '../query/inputs.js';
 import { newValuePermissionsOf } from './add.js';
 import { membersOf, type Addition, type Feature } from './feature.js';
@@ -14,11 +20,43 @@ export const canUpdate = (space: Space): boolean =>
 export const update: Feature = (space) =>
   canUpdate(space) ? [defineMutation(space, updateOf(space)), defineExpected(space)] : [];
 
-/** `updateEmployees`. */
-export const updateMany: Feature = (space, { names }) =>
-  canUpdate(space)
-    ? defineMutation(space, { ...updateOf(space), ...manyOf(space, 'update', parseUpdate) }, names)
-    : [];
+/** `updateEmployees`, and the input `increment` of both. */
+export const updateMany: Feature = (space, { names }) => {
+  if (!canUpdate(space)) return [];
+  const many = { ...updateOf(space), ...manyOf(space, 'update', parseUpdate) };
+  if (incrementableFieldsOf(space).length === 0) return defineMutation(space, many, names);
+  const type = names.allocate(`Increment${space.names.type}Input`);
+  const field = `"Adds to the stored values. Fails with ${space.names.code}_OUT_OF_RANGE if a field cannot have its sum." ${incrementNameOf(space)}: ${type}`;
+  return [
+    defineMutation(space, { ...many, fields: `${many.fields} ${field}` }, names),
+    defineIncrement(space, type),
+    { typeDefs: `extend input Update${space.names.type}Input { ${field} }`, members: {} },
+  ];
+};
+
+function defineIncrement(space: Space, type: string): Addition {
+  const fields = incrementableFieldsOf(space);
+  return {
+    typeDefs: `"Amounts, which can be negative. A field without a value counts as 0." input ${type} { ${lines(fields, typed)} }`,
+    // A refusal tells something about the stored value.
+    members: membersOf(fields, (field) => [
+      `${type}.${field.graphqlName}`,
+      {
+        requires: [
+          ...privatePermissionsOf([field]),
+          ...changePermissionsOf(space, field),
+          ...inSomeRows(field.writeRule),
+        ],
+      },
+    ]),
+  };
+}
+
+/** The error `_EXISTS` reveals all fields of a unique key. */
+const changePermissionsOf = (space: Space, field: SpaceField): readonly string[] => [
+  ...newValuePermissionsOf(field),
+  ...privatePermissionsOf(space.unique.filter((key) => key.includes(field)).flat()),
+];
 
 function updateOf(space: Space): Mutation {
   const { one, type, code } = space.names;
@@ -31,11 +69,7 @@ function updateOf(space: Space): Mutation {
       rows: `The ${one} after the update.`,
     },
     fields: `id: ID! ${lines(changeableFieldsOf(space), changedField)} ${expectedIn(space, 'update')}`,
-    // The error `_EXISTS` reveals all fields of a unique key.
-    requiresFor: (field) => [
-      ...newValuePermissionsOf(field),
-      ...privatePermissionsOf(space.unique.filter((key) => key.includes(field)).flat()),
-    ],
+    requiresFor: (field) => changePermissionsOf(space, field),
     parse: (input) => [parseUpdate(space, input, 'input')],
   };
 }

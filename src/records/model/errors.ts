@@ -40,6 +40,7 @@ export const recordErrorMessages = {
   _CHANGED: 'is not as expected: another client has changed it',
   _IN_USE: 'is in use: other rows refer to it',
   _FORBIDDEN: 'cannot be written like this with your token',
+  _OUT_OF_RANGE: 'cannot have this sum: it is outside the limits of its field',
 } as const;
 
 /** Every code that `RecordError` has for a space. */

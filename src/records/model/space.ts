@@ -1,4 +1,4 @@
-import type { TypeName } from '../values/field-types.js';
+import { fieldTypes, type TypeName } from '../values/field-types.js';
 import type { Limits, StoredValue } from '../values/stored-value.js';
 import { avoiding, snakeCase, type SpaceNames } from './names.js';
 import type { Rule } from './rule.js';
@@ -125,6 +125,19 @@ export const inputFieldsOf = ({ fields, bucketField }: Space): readonly SpaceFie
 /** The fields that an update can change: a row keeps its id and its bucket. */
 export const changeableFieldsOf = (space: Space): readonly SpaceField[] =>
   inputFieldsOf(space).filter((field) => !field.isKey && !space.shardingKey?.includes(field));
+
+/** The numbers that an update can add to. */
+export const incrementableFieldsOf = (space: Space): readonly SpaceField[] =>
+  changeableFieldsOf(space).filter(
+    (field) => fieldTypes[field.type].limits?.of === 'value' && field.references === null,
+  );
+
+/** The input of an update that has these amounts. It gives way to a field. */
+export const incrementNameOf = ({ fields }: Space): string =>
+  avoiding(
+    'increment',
+    fields.map(({ graphqlName }) => graphqlName),
+  );
 
 /** A space whose fields are all in its key has nothing to update. */
 export function mutationNamesOf(space: Space): readonly string[] {

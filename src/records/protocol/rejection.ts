@@ -15,7 +15,7 @@ import {
 import { formatId } from '../model/ids.js';
 import { avoiding, camelCase, pascalCase } from '../model/names.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
-import { rulePathOf, type Space } from '../model/space.js';
+import { incrementNameOf, rulePathOf, type Space } from '../model/space.js';
 import {
   isComputed,
   maxSteps,
@@ -128,6 +128,7 @@ const conflicts = [
   { code: 'CHANGED', reason: 'has changed in the meantime' },
   { code: 'IN_USE', reason: 'is still in use' },
   { code: 'FORBIDDEN', reason: 'is not allowed' },
+  { code: 'OUT_OF_RANGE', reason: 'would leave its limits' },
 ] as const;
 
 const fieldsOf = ({ field }: Rejection): readonly string[] =>
@@ -143,8 +144,9 @@ function inputErrorOf(rejection: Rejection, write: RejectedWrite): InputError {
   const step = write.steps[place];
   const idField = step !== undefined && newRowOf(step) !== null ? step.space.key[0].graphqlName : 'id';
   const [name = code === 'CHANGED' ? 'expected' : idField, ...others] = fieldsOf(rejection);
+  const isAmount = code === 'OUT_OF_RANGE' && step !== undefined && !isComputed(write.origin);
   return {
-    field: inputAt(place, name),
+    field: inputAt(place, isAmount ? `${incrementNameOf(step.space)}.${name}` : name),
     code,
     reason: others.length > 0 ? `${reason} for this ${others.join(' and ')}` : reason,
   };

@@ -70,7 +70,8 @@ function identityOfGiven(write: Write): string | null {
 
 const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
   add: ({ values }) => ({ rows: [withoutTrailingNulls(values)] }),
-  update: ({ id, changes, expected }) => ({ id, changes, expected }),
+  update: ({ id, changes, increment, expected }) =>
+    increment ? { id, changes, increment, expected } : { id, changes, expected },
   // Older nodes refuse `expected`, even an empty one.
   remove: ({ id, expected }) => (Object.keys(expected).length > 0 ? { id, expected } : { id }),
 };

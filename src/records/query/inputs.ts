@@ -4,13 +4,14 @@ import { asObject } from '../../json.js';
 import { keyOfId, parseId } from '../model/ids.js';
 import {
   changeableFieldsOf,
+  incrementNameOf,
   isRequired,
   uniqueKeysOf,
   type Fields,
   type Space,
   type SpaceField,
 } from '../model/space.js';
-import { keyMakerOf, parseOperand, parseValue, toStoredIn } from '../model/values.js';
+import { keyMakerOf, parseOperand, parseValue, toStored, toStoredIn } from '../model/values.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { maxSteps, type FieldValues, type Step } from './write.js';
@@ -87,11 +88,31 @@ export function parseRemoval(space: Space, input: Input, path: string): Step<'re
 }
 
 export function parseUpdate(space: Space, input: Input, path: string): Step<'update'> {
-  const [{ id, expected }, changes] = parseBoth(
+  const name = incrementNameOf(space);
+  const [{ id, expected }, [increment, changes]] = parseBoth(
     () => parseRemoval(space, input, path),
-    () => parseChanges(space, input, path),
+    () => {
+      const amounts = parseIncrement(space, asObject(input[name]), input, `${path}.${name}`);
+      return [amounts, (amounts ? parseNewValues : parseChanges)(space, input, path)] as const;
+    },
   );
-  return { kind: 'update', space, path, id, changes, expected };
+  return { kind: 'update', space, path, id, changes, increment, expected };
+}
+
+/** `changes` has the fields that the same update sets. Undefined without an amount. Only the node knows whether a sum is valid. */
+export function parseIncrement(
+  space: Space,
+  amounts: Input,
+  changes: Input,
+  path: string,
+): FieldValues | undefined {
+  if (Object.keys(amounts).length === 0) return undefined;
+  const increment = valuesIn(space, amounts, (amount, { graphqlName }) => {
+    if (amount === null) return undefined;
+    if (changes[graphqlName] === undefined) return toStored(amount);
+    throw new BadInputError(`${path}.${graphqlName}`, 'cannot be both set and incremented');
+  });
+  return Object.keys(increment).length > 0 ? increment : undefined;
 }
 
 export type ParseStep = (space: Space, input: Input, path: string) => Step;
@@ -115,11 +136,12 @@ export function parseItems(space: Space, inputs: unknown, parse: ParseStep): rea
   );
 }
 
+export const parseNewValues = (space: Space, input: Input, path: string): FieldValues =>
+  valuesIn(space, input, (value, field) => parseValue(value, field, `${path}.${field.graphqlName}`));
+
 /** The changes of an update: at least one field. */
 export function parseChanges(space: Space, input: Input, path = 'input'): FieldValues {
-  const changes = valuesIn(space, input, (value, field) =>
-    parseValue(value, field, `${path}.${field.graphqlName}`),
-  );
+  const changes = parseNewValues(space, input, path);
   if (Object.keys(changes).length > 0) return changes;
   const names = changeableFieldsOf(space).map(({ graphqlName }) => graphqlName);
   // Created only here: the first ListFormat takes 20 ms. British English has no comma before "and".

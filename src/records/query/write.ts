@@ -14,7 +14,13 @@ export type FieldValues = Readonly<Record<string, StoredValue>>;
 interface Arguments {
   /** In the order of the fields. Without an id, the cluster chooses one. `given`: the values before presets were filled in. */
   add: { readonly values: readonly StoredValue[]; readonly given?: readonly StoredValue[] };
-  update: { readonly id: Id; readonly changes: FieldValues; readonly expected: FieldValues };
+  /** `increment` has amounts that the node adds to the stored values. */
+  update: {
+    readonly id: Id;
+    readonly changes: FieldValues;
+    readonly increment?: FieldValues | undefined;
+    readonly expected: FieldValues;
+  };
   remove: { readonly id: Id; readonly expected: FieldValues };
 }
 
@@ -88,7 +94,7 @@ export const givenFieldsOf = (step: Step): readonly SpaceField[] =>
   step.space.fields.filter(({ name, index }) =>
     step.kind === 'add'
       ? (step.given ?? step.values)[index] != null
-      : step.kind === 'update' && name in step.changes,
+      : step.kind === 'update' && (name in step.changes || name in (step.increment ?? {})),
   );
 
 /** The paths of the rules that the row of a step must match, besides `read`. */

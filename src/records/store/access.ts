@@ -158,7 +158,8 @@ export class Access {
   /** What the row of a step must match, before and after. */
   #writableBy(step: Step): RowFilter {
     const [{ space }, given] = [step, givenFieldsOf(step)];
-    const expected = step.kind === 'add' ? [] : space.fields.filter(({ name }) => name in step.expected);
+    const compared = { ...('expected' in step && step.expected), ...('increment' in step && step.increment) };
+    const expected = space.fields.filter(({ name }) => name in compared);
     const unique = uniqueKeysOf(space).filter((key) => key.some((field) => given.includes(field)));
     this.#assertVisible(space, [...expected, ...unique.flat()]);
     return allOf(writeRulesOf(step).map((path) => this.filterOf(space, path)));

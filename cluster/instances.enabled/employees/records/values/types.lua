@@ -13,6 +13,7 @@
 --   shown_as_text(value)  names a part of a stored value that clients cannot tell from a string, or nil
 --   check(field, value) returns why a parsed value cannot be stored, or nil and the stored form; replaces the check of min and max
 --   forms(value)        all stored values that count as equal to it
+--   sum(value, amount)  a stored value plus an amount from the gateway, for parse(); nil if the type cannot have it exactly
 --   lacks(value)        why parse() has no result for a value that a newer Tarantool has, or nil
 --   nearest(value)      for such a value of an ordered type: the nearest one of this Tarantool, and true if that is smaller
 --   is_declarable(value)  false if config.yaml cannot have this value
@@ -137,6 +138,14 @@ local function integer_limits(min, max)
     return min and min >= -MAX_SAFE and min or nil, max and max <= MAX_SAFE and max or nil
 end
 
+local MIN_INT64, MAX_INT64 = decimal.new('-9223372036854775808'), decimal.new('9223372036854775807')
+
+-- In decimals, because integers of 64 bits wrap around. parse() rejects what they cannot have.
+local function sum_of_integers(value, amount)
+    local sum = decimal.new(integer_key(value)) + decimal.new(type(amount) == 'string' and amount or integer_key(amount))
+    return sum >= MIN_INT64 and tostring(sum) or nil
+end
+
 types.unsigned = {
     scalars = {'Int', 'BigInt', 'ID'},
     operators = ORDERED,
@@ -148,6 +157,7 @@ types.unsigned = {
     less = less,
     key = integer_key,
     is_declarable = is_exact,
+    sum = sum_of_integers,
     limits = {min = 0, max = MAX_INT, check = check_natural, convert = integer_limits},
     lowest = 0,
 }
@@ -166,6 +176,11 @@ types.integer = {
     end,
     key = integer_key,
     is_declarable = is_exact,
+    -- Tarantool's type goes further than the gateway's.
+    sum = function(value, amount)
+        local sum = sum_of_integers(value, amount)
+        return sum ~= nil and decimal.new(sum) <= MAX_INT64 and sum or nil
+    end,
     limits = {min = -MAX_INT - 1, max = MAX_INT, check = check_whole, convert = integer_limits},
     alias = 'int',
 }
@@ -190,6 +205,7 @@ types.number = {
         return a < b or (a ~= a and b == b)
     end,
     key = tonumber,
+    sum = function(value, amount) return to_double(value) + tonumber(amount) end,
     limits = {},
 }
 
@@ -197,6 +213,10 @@ types.number = {
 types.number.verbatim = setmetatable({
     parse = function(value) return parse_integer(value) or types.number.parse(value) end,
     key = function(value) return integer_key(is_wide_integer(value) and value or tonumber(value)) end,
+    sum = function(value, amount)
+        local is_whole = parse_integer(value) ~= nil and is_integer(value) and parse_integer(amount) ~= nil
+        return (is_whole and sum_of_integers or types.number.sum)(value, amount)
+    end,
 }, {__index = types.number})
 
 types.double = setmetatable({alias = 'float', verbatim = false}, {__index = types.number})
@@ -273,6 +293,12 @@ types.decimal = {
     end,
     nearest = nearest_decimal,
     has = decimal.is_decimal,
+    sum = function(value, given)
+        local amount = decimal.new(decimal_text(given))
+        local sum = value + amount
+        local is_exact_sum = sum - value == amount and sum - amount == value
+        return is_exact_sum and decimal.precision(sum) <= MAX_DIGITS and tostring(sum) or nil
+    end,
     less = less,
     -- Adding zero turns -0 into 0, and 1E+2 into 100.
     key = function(value) return tostring(decimal.trim(value + 0)) end,

@@ -5,6 +5,7 @@
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
+local increments = require('records.write.increments')
 local indexes = require('records.catalog.indexes')
 local rejections = require('records.write.rejections')
 local spaces = require('records.catalog.spaces')
@@ -70,6 +71,15 @@ local function parse_update(space, given, place)
         end
         changes[field.number] = stored == nil and box.NULL or stored
     end
+    validation.check_keys(given.increment, space.by_name, 'a write')
+    for name, amount in pairs(given.increment or {}) do
+        local field = space.by_name[name]
+        local is_fixed = field.is_key or (space.sharding_key ~= nil and decides_bucket(space, field))
+        if field.type.sum == nil or field.references ~= nil or is_fixed then
+            return nil, rejections.of_value(field, 'cannot be incremented', amount, place)
+        end
+    end
+    write.increment = given.increment
     write.changes, write.known = changes, constraints.look_ahead(space, changes)
     return write
 end
@@ -109,13 +119,13 @@ local function find(space, write)
 end
 
 -- The rules come before all other checks.
-local function check_rules(space, row, write)
+local function check_rules(space, row, write, changes)
     if write.guard == nil then
         return nil
     elseif row == nil then
         return rejections.of_row(space, '_NOT_FOUND', {id = write.id})
     end
-    return write.guard:check(space, row, write.id) or write.changes and write.guard:check(space, spaces.change(row, write.changes), write.id)
+    return write.guard:check(space, row, write.id) or changes and write.guard:check(space, spaces.change(row, changes), write.id)
 end
 
 local function check_expected(space, row, write)
@@ -127,11 +137,15 @@ end
 -- update_row(), delete_row() and remove_row() return the row, or nil and a rejection.
 local function update_row(space, write)
     local row = find(space, write)
-    local rejection = check_rules(space, row, write) or row and check_json(space, row, write.changes) or check_expected(space, row, write)
+    if row == nil then
+        return nil, rejections.of_row(space, '_NOT_FOUND', {id = write.id})
+    end
+    local changes, out_of_range = increments.apply(space, row, write)
+    local rejection = check_rules(space, row, write, changes) or check_json(space, row, changes) or check_expected(space, row, write) or out_of_range
     if rejection ~= nil then
         return nil, rejection
     end
-    local changed = spaces.change(row, write.changes)
+    local changed = spaces.change(row, changes)
     rejection = constraints.check(space, changed, row, write.known, write.guard)
     if rejection ~= nil then
         return nil, rejection
@@ -194,7 +208,7 @@ local function remove_many(space, writes)
 end
 
 local update = {
-    arguments = validation.set({'id', 'changes', 'expected'}),
+    arguments = validation.set({'id', 'changes', 'increment', 'expected'}),
     parse = parse_update,
     targets = function(space, write, list)
         table.insert(list, {space = space, write = write, key = write.key, values = write.changes})
