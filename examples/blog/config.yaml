@@ -29,7 +29,7 @@ roles_cfg:
           - { name: author_id, type: unsigned, references: users, default: { claim: sub } }
           - { name: status, type: string, values: [DRAFT, PUBLISHED], default: DRAFT, index: true }
           - { name: title, type: string }
-          - { name: body, type: string, multiline: true, max: 20000 }
+          - { name: body, type: string, multiline: true, trim: false, max: 20000 }
       comments:
         read: { or: [{ author_id: { claim: sub } }, { article: *visible }] }
         add: { author_id: { claim: sub } }

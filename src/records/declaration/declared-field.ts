@@ -34,6 +34,7 @@ const fieldKeys = {
   permission: 'string',
   read: 'any',
   references: 'string',
+  trim: 'boolean',
   type: 'any',
   unique: 'boolean',
   values: 'list',
@@ -99,6 +100,7 @@ export function parseField(given: unknown, place: FieldPlace, report: Report): S
   const limits = parseLimits(keys, unlimited, path, report);
   const field = { ...unlimited, ...limits, values: parseValues(keys, unlimited, `${path}.values`, report) };
   report(`${path}.multiline`, field.isMultiline && type !== 'string' && 'is for strings only');
+  report(`${path}.trim`, keys.trim !== undefined && type !== 'string' && 'is for strings only');
   report(`${path}.collation`, keys.collation !== undefined && problemWithCollation(field));
   report(`${path}.inverse`, keys.inverse !== undefined && problemWithInverse(field));
   report(path, (field.isKey || field.isIndexed) && problemWithIndexOn(field));
@@ -145,6 +147,7 @@ function fieldOf(
     isIndexed: space.key[0] === index || keys.index === true || keys.unique === true || references !== null,
     isUnique: isWholeKey || keys.unique === true,
     isMultiline: keys.multiline === true,
+    keepsEnds: keys.trim === false,
     ...noLimits,
     references,
     inverse: isIdentifier(keys.inverse) ? keys.inverse : null,

@@ -6,7 +6,7 @@ import { nameOfValue } from '../values/enum-type.js';
 
 /** Enough for all countries or currencies. */
 const maxValues = 500;
-const textKeys = ['collation', 'max', 'min', 'multiline'];
+const textKeys = ['collation', 'max', 'min', 'multiline', 'trim'];
 
 /** `place` continues the path of `values`. */
 type Problem = readonly [place: string, problem: string];

@@ -10,6 +10,8 @@ export interface Limits {
   readonly max: number | null;
   /** True if texts can have line breaks and tabs. */
   readonly isMultiline?: boolean;
+  /** True if texts keep the spaces and line breaks at their ends. */
+  readonly keepsEnds?: boolean;
 }
 
 /** Makes the tests of a text for a part of it. */

@@ -2,12 +2,14 @@ import { GraphQLString } from 'graphql';
 import { collatedSearch, compareBytes, compareCollated, isEqualCollated } from './collation.js';
 import { checkNatural, type FieldType } from './field-type.js';
 import {
+  formsOfPart,
   formsOfText,
   loneSurrogate,
   normalText,
   problemWithSearchText,
   problemWithText,
   problemWithVerbatimText,
+  untrimmedText,
 } from './texts.js';
 
 export const textType: FieldType = {
@@ -31,6 +33,12 @@ export const textType: FieldType = {
   normalize: (value) => normalText(String(value)),
 };
 
+const untrimmed: FieldType = {
+  ...textType,
+  forms: (value) => formsOfPart(String(value)),
+  normalize: (value) => untrimmedText(String(value)),
+};
+
 /** The texts of keys and of existing spaces, which are stored and compared as they are given. */
 export const verbatimText: FieldType = {
   scalar: GraphQLString,
@@ -48,17 +56,24 @@ const collated = (type: FieldType): FieldType => ({
   isEqual: (a, b) => isEqualCollated(String(a), String(b)),
   search: collatedSearch,
 });
-const [collatedText, collatedVerbatimText] = [collated(textType), collated(verbatimText)];
+const [collatedText, collatedUntrimmed, collatedVerbatimText] = [
+  collated(textType),
+  collated(untrimmed),
+  collated(verbatimText),
+];
 
 /** What decides on the type of a text field. */
 export interface TextField {
   readonly references: string | null;
   readonly isKey: boolean;
   readonly isExisting: boolean;
+  readonly keepsEnds?: boolean;
   readonly collation: 'unicode_ci' | null;
 }
 
-export function textTypeOf({ isKey, isExisting, references, collation }: TextField): FieldType {
-  if (collation !== null) return isExisting ? collatedVerbatimText : collatedText;
-  return isKey || isExisting || references !== null ? verbatimText : textType;
+export function textTypeOf({ isKey, isExisting, references, collation, keepsEnds }: TextField): FieldType {
+  if (isKey || isExisting || references !== null)
+    return collation === null ? verbatimText : collatedVerbatimText;
+  if (keepsEnds) return collation === null ? untrimmed : collatedUntrimmed;
+  return collation === null ? textType : collatedText;
 }

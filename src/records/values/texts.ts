@@ -26,6 +26,9 @@ export function normalText(text: string): string {
   return settled.slice(start, end);
 }
 
+/** The same for a field that keeps the ends of its texts. */
+export const untrimmedText = (text: string): string => (isInvisible.test(toNfc(text)) ? '' : toNfc(text));
+
 /** The forms in which other programs and version 0.3 can have stored a text. */
 export function formsOfText(text: string): readonly string[] {
   const normal = normalText(text);
@@ -53,10 +56,10 @@ export const problemWithSearchText = (text: string): string | null =>
   loneSurrogate.test(text) ? surrogateRule : null;
 
 /** Returns why a text cannot be stored, or null. */
-export function problemWithText(given: string, { min, max, isMultiline = false }: Limits): string | null {
+export function problemWithText(given: string, { min, max, isMultiline, keepsEnds }: Limits): string | null {
   if (loneSurrogate.test(given)) return surrogateRule;
   const [shortest, longest] = [min ?? 0, max ?? Infinity];
-  const text = normalText(given);
+  const text = keepsEnds ? untrimmedText(given) : normalText(given);
   if (text === '' && given !== '' && shortest > 0) return 'must not be blank';
   // A character has two UTF-16 units at most.
   const length = text.length > 2 * longest ? Infinity : lengthOf(text);

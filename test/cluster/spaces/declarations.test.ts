@@ -234,7 +234,7 @@ const declarations: readonly Story[] = [
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, description, index, inverse, is_nullable, max, min, multiline, name, permission, read, references, type, unique, values, write',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, description, index, inverse, is_nullable, max, min, multiline, name, permission, read, references, trim, type, unique, values, write',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
     ],
   ],

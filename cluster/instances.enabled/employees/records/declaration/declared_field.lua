@@ -13,7 +13,7 @@ local declared_field = {}
 local FIELD_KEYS = {
     collation = 'string', default = 'any', description = 'string', index = 'boolean', inverse = 'string', is_nullable = 'boolean',
     max = 'number', min = 'number', multiline = 'boolean', name = 'any', permission = 'string', read = 'any', references = 'string',
-    type = 'any', unique = 'boolean', values = 'list', write = 'any',
+    trim = 'boolean', type = 'any', unique = 'boolean', values = 'list', write = 'any',
 }
 local SERIAL_KEYS = {description = 'string', name = 'any', type = 'any'}
 local PRIMARY_KEY_KEYS = {
@@ -81,7 +81,8 @@ local function field_of(given, place)
     return {
         name = given.name,
         number = place.number,
-        type = (is_key or space.is_existing or given.references ~= nil) and field_type.verbatim or field_type,
+        type = (is_key or space.is_existing or given.references ~= nil) and field_type.verbatim
+            or given.trim == false and field_type.untrimmed or field_type,
         type_name = given.type,
         is_key = is_key,
         is_serial = is_key and space.is_serial,
@@ -129,6 +130,7 @@ function declared_field.parse(given, place, report)
     field.values = given.values and declared_values.parse(given, field.is_key and #space.key == 1, path .. '.values', report)
     field.has_value = field.values and validation.set(field.values)
     report(path .. '.multiline', given.multiline and given.type ~= 'string' and 'is for strings only')
+    report(path .. '.trim', given.trim ~= nil and given.type ~= 'string' and 'is for strings only')
     report(path .. '.collation', field.collation and problem_with_collation(field))
     report(path .. '.inverse', given.inverse and problem_with_inverse(field))
     report(path, (field.is_key or field.is_indexed) and declared_field.problem_with_index_on(field))

@@ -207,6 +207,11 @@ function texts.normal(text)
     return text:sub(first, last)
 end
 
+-- The same for a field that keeps the ends of its texts.
+function texts.untrimmed(text)
+    return texts.normal(text) == '' and '' or to_nfc(text)
+end
+
 -- True for printable ASCII without leading or trailing spaces. Such a text has only one form.
 local function is_plain(text)
     local last = #text

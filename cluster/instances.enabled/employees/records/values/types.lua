@@ -19,6 +19,7 @@
 --   is_declarable(value)  false if config.yaml cannot have this value
 --   limits              if fields can declare min and max: {min, max: the defaults; check(limit): a problem or nil; convert(min, max)}
 --   verbatim            its variant for keys and existing spaces, which stores and compares values as they are given
+--   untrimmed           its variant for `trim: false`
 --   is_unordered        Tarantool has no index for it
 --   lowest              an index rejects keys below it
 --   alias, example      for messages: its name in other programs, and a value
@@ -76,6 +77,18 @@ local function length_rule(min, max)
     return ('must be %d%s characters long'):format(min, max == nil and ' or more' or max == min and '' or (' to %d'):format(max))
 end
 
+-- `text` is the stored form.
+local function check_text(field, given, text)
+    local length = utf8.len(text)
+    if text == '' and given ~= '' and field.min > 0 then
+        return 'must not be blank', nil
+    elseif length < field.min or length > field.max then
+        return length_rule(field.min, field.max), nil
+    end
+    local problem = texts.problem(text, field.is_multiline)
+    return problem, problem == nil and text or nil
+end
+
 types.string = {
     scalars = {'String'},
     operators = {equality = true, list = true, range = true, text = true},
@@ -83,17 +96,7 @@ types.string = {
     has = is_text,
     less = less,
     key = texts.normal,
-    check = function(field, given)
-        local text = texts.normal(given)
-        local length = utf8.len(text)
-        if text == '' and given ~= '' and field.min > 0 then
-            return 'must not be blank', nil
-        elseif length < field.min or length > field.max then
-            return length_rule(field.min, field.max), nil
-        end
-        local problem = texts.problem(text, field.is_multiline)
-        return problem, problem == nil and text or nil
-    end,
+    check = function(field, given) return check_text(field, given, texts.normal(given)) end,
     forms = function(value)
         local forms, normal = texts.forms(value)
         -- Version 0.3 did not trim texts.
@@ -105,6 +108,12 @@ types.string = {
     alias = 'text',
     example = 'a text in quotes',
 }
+
+types.string.untrimmed = setmetatable({
+    key = texts.untrimmed,
+    check = function(field, given) return check_text(field, given, texts.untrimmed(given)) end,
+    forms = function(value) return (texts.forms(value, true)) end,
+}, {__index = types.string})
 
 types.string.verbatim = setmetatable({
     key = tostring,
