@@ -57,6 +57,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     'Node',
     'ChangeKind',
     'ThingChange',
+    'IncrementThingInput',
     'DeclarationProblem',
     'ShardBuckets',
     'TopologySnapshot',

@@ -81,6 +81,6 @@ test('no input has the bucket, no update the sharding key, and relations over sh
   const fieldsOf = (type: string) =>
     Object.keys(Object(buildSchema(text).getType(type)).getFields()).toSorted();
   expect(fieldsOf('NewBillInput')).toEqual(['id', 'total', 'userId']);
-  expect(fieldsOf('UpdateBillInput')).toEqual(['expected', 'id', 'idempotencyKey', 'total']);
+  expect(fieldsOf('UpdateBillInput')).toEqual(['expected', 'id', 'idempotencyKey', 'increment', 'total']);
   expect(text).toMatch(/^type Post implements Node \{[^}]*^ {2}user: User$/m);
 });
