@@ -27,8 +27,9 @@ function increments.apply(space, row, write)
         end
         if amount ~= nil then
             changes[number] = field.type.has(value) and sum_of(field, value, amount) or nil
-            local is_refused = changes[number] == nil
-            rejection = rejections.join(rejection, is_refused and rejections.of_row(space, '_OUT_OF_RANGE', {id = write.id, field = field.name}) or nil)
+            if changes[number] == nil then
+                rejection = rejections.join(rejection, rejections.of_row(space, '_OUT_OF_RANGE', {id = write.id, field = field.name}))
+            end
         end
     end
     return changes, rejection
