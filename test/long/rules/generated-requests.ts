@@ -62,7 +62,7 @@ export class RequestGenerator {
       `addMember(input: { id: ${this.#newId++}, login: "ann", teamId: ${id()}, score: 1 }) { member { secret } }`,
       `updateNote(input: { ${note()} ${expected} }) { note ${this.#selection('Note', 1)} }`,
       `updateNotes(input: { notes: [{ ${note()} }, { ${note()} }] }) { notes { title } }`,
-      `updateMember(input: { id: ${id()}, ${pick([`score: ${score()}`, `teamId: ${id()}`, 'secret: 1'])} }) { member { secret } }`,
+      `updateMember(input: { id: ${id()}, ${pick([`score: ${score()}`, `teamId: ${id()}`, 'secret: 1', 'increment: { score: 1 }'])} }) { member { secret } }`,
       `removeNote(input: { id: ${id()} ${expected} }) { note { title } }`,
       `removeMember(input: { id: ${2 * id()} }) { member { id } }`,
       `rename(id: ${id()}) { title member { secret } }`,

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { plain } from '../../../../src/terminal.js';
+import { directName } from '../../../../tools/bench/bench-targets.js';
 import { renderResults, renderSummary } from '../../../../tools/bench/report.js';
 import type { Results } from '../../../../tools/bench/results.js';
 
@@ -31,7 +32,7 @@ this gateway  900         1.50 (1.40 to 1.60)  1.3     10.0    62`);
 });
 
 test('the last line has the relative throughput under each workload, and the number of checked responses', () => {
-  expect(renderSummary(results)).toBe(
-    'Throughput of this gateway relative to mercurius+jit: point read 0.75, mutation 1.50. 1,851,852 responses, all correct',
+  expect(renderSummary([...results, result('mutation', directName, 960, 1.6)])).toBe(
+    'Throughput of this gateway relative to mercurius+jit: point read 0.75, mutation 1.50. With DIRECT_EXECUTION: mutation 1.60. 2,469,136 responses, all correct',
   );
 });
