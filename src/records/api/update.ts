@@ -1,11 +1,5 @@
 import { inSomeRows, privatePermissionsOf } from '../model/permissions.js';
-import {
-  changeableFieldsOf,
-  incrementableFieldsOf,
-  incrementNameOf,
-  type Space,
-  type SpaceField,
-} from '../model/space.js';
+import { changeableFieldsOf, incrementableFieldsOf, type Space, type SpaceField } from '../model/space.js';
 import { parseUpdate } from '../query/inputs.js';
 import { newValuePermissionsOf } from './add.js';
 import { membersOf, type Addition, type Feature } from './feature.js';
@@ -26,7 +20,7 @@ export const updateMany: Feature = (space, { names }) => {
   const many = { ...updateOf(space), ...manyOf(space, 'update', parseUpdate) };
   if (incrementableFieldsOf(space).length === 0) return defineMutation(space, many, names);
   const type = names.allocate(`Increment${space.names.type}Input`);
-  const field = `"Adds to the stored values. Fails with ${space.names.code}_OUT_OF_RANGE if a field cannot have its sum." ${incrementNameOf(space)}: ${type}`;
+  const field = `"Adds to the stored values. Fails with ${space.names.code}_OUT_OF_RANGE if a field cannot have its sum." ${space.incrementName}: ${type}`;
   return [
     defineMutation(space, { ...many, fields: `${many.fields} ${field}` }, names),
     defineIncrement(space, type),

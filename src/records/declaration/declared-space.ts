@@ -1,5 +1,5 @@
 import { asObject } from '../../json.js';
-import { namesOf, snakeCase, type SpaceNames } from '../model/names.js';
+import { avoiding, namesOf, snakeCase, type SpaceNames } from '../model/names.js';
 import { hasCertainSingular, pluralOf, singularOf } from '../model/plurals.js';
 import type { Fields, Space, SpaceField } from '../model/space.js';
 import {
@@ -101,7 +101,11 @@ export function parseSpace(name: string, all: Entry, report: Report): ParsedSpac
   // declaration.ts completes these, which need the other spaces.
   const later = { referrers: [], rules: new Map(), hasRules: false, ruleMistakes: [] };
   const hasMutations = !isReadOnly && keys.mutations !== false;
-  return { space: { ...space, ...sharding, ...later, hasMutations }, rows: firstRows };
+  const incrementName = avoiding(
+    'increment',
+    fields.map(({ graphqlName }) => graphqlName),
+  );
+  return { space: { ...space, ...sharding, ...later, hasMutations, incrementName }, rows: firstRows };
 }
 
 function parseNames(

@@ -54,6 +54,8 @@ export interface Space {
   readonly isReadOnly: boolean;
   /** False if the API has no generated mutations for it. */
   readonly hasMutations: boolean;
+  /** The input of an update that has the amounts to add. It gives way to a field. */
+  readonly incrementName: string;
   /** Those of the space and of its fields, by their paths. */
   readonly rules: ReadonlyMap<string, Rule>;
   /** True if the nodes refuse calls that say nothing about rules. Also for `read: { permission }`, which is kept as `permission`. */
@@ -130,13 +132,6 @@ export const changeableFieldsOf = (space: Space): readonly SpaceField[] =>
 export const incrementableFieldsOf = (space: Space): readonly SpaceField[] =>
   changeableFieldsOf(space).filter(
     (field) => fieldTypes[field.type].limits?.of === 'value' && field.references === null,
-  );
-
-/** The input of an update that has these amounts. It gives way to a field. */
-export const incrementNameOf = ({ fields }: Space): string =>
-  avoiding(
-    'increment',
-    fields.map(({ graphqlName }) => graphqlName),
   );
 
 /** A space whose fields are all in its key has nothing to update. */

@@ -15,7 +15,7 @@ import {
 import { formatId } from '../model/ids.js';
 import { avoiding, camelCase, pascalCase } from '../model/names.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
-import { incrementNameOf, rulePathOf, type Space } from '../model/space.js';
+import { rulePathOf, type Space } from '../model/space.js';
 import {
   isComputed,
   maxSteps,
@@ -146,7 +146,7 @@ function inputErrorOf(rejection: Rejection, write: RejectedWrite): InputError {
   const [name = code === 'CHANGED' ? 'expected' : idField, ...others] = fieldsOf(rejection);
   const isAmount = code === 'OUT_OF_RANGE' && step !== undefined && !isComputed(write.origin);
   return {
-    field: inputAt(place, isAmount ? `${incrementNameOf(step.space)}.${name}` : name),
+    field: inputAt(place, isAmount ? `${step.space.incrementName}.${name}` : name),
     code,
     reason: others.length > 0 ? `${reason} for this ${others.join(' and ')}` : reason,
   };

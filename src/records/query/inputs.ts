@@ -4,7 +4,6 @@ import { asObject } from '../../json.js';
 import { keyOfId, parseId } from '../model/ids.js';
 import {
   changeableFieldsOf,
-  incrementNameOf,
   isRequired,
   uniqueKeysOf,
   type Fields,
@@ -88,7 +87,7 @@ export function parseRemoval(space: Space, input: Input, path: string): Step<'re
 }
 
 export function parseUpdate(space: Space, input: Input, path: string): Step<'update'> {
-  const name = incrementNameOf(space);
+  const name = space.incrementName;
   const [{ id, expected }, [increment, changes]] = parseBoth(
     () => parseRemoval(space, input, path),
     () => {

@@ -27,7 +27,10 @@ export function normalText(text: string): string {
 }
 
 /** The same for a field that keeps the ends of its texts. */
-export const untrimmedText = (text: string): string => (isInvisible.test(toNfc(text)) ? '' : toNfc(text));
+export function untrimmedText(text: string): string {
+  const settled = toNfc(text);
+  return isInvisible.test(settled) ? '' : settled;
+}
 
 /** The forms in which other programs and version 0.3 can have stored a text. */
 export function formsOfText(text: string): readonly string[] {

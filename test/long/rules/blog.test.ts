@@ -75,7 +75,7 @@ test('visitors sign up and sign in', async () => {
     return { ...callerOf(place.url, session.data?.signIn.token), id: data?.signUp.user.id ?? '' };
   };
   [ann, bob] = await Promise.all([register('ann'), register('bob')]);
-  const wrong = ['ann', 'nobody'].map((name) =>
+  const wrong = ['ann', 'unknown'].map((name) =>
     visitor.codesOf(`{ signIn(email: "${name}@example.com", password: "a guess") { token } }`),
   );
   expect(await Promise.all(wrong)).toEqual([['WRONG_PASSWORD'], ['WRONG_PASSWORD']]);

@@ -57,7 +57,7 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toEqual({});
   });
 
-  test('report rules that apply to nobody, and fail for a mistake in one', async () => {
+  test('report rules that apply to no client, and fail for a mistake in one', async () => {
     const config = await readFile(own, 'utf8');
     const declare = (rule: string) => writeFile(own, config.replace(/^( +)fields:/m, `$1read: ${rule}\n$&`));
     await declare('{ name: { claim: name } }');

@@ -63,8 +63,13 @@ local function find_duplicate(space, unique, row, previous)
     return nil
 end
 
+-- The row that a reference leads to, or nil.
+function constraints.find_target(field, row)
+    return indexes.get(field.references, binary.pack({values.for_index(field, row[field.number])}))
+end
+
 local function has_target(field, row, guard)
-    local target = indexes.get(field.references, binary.pack({values.for_index(field, row[field.number])}))
+    local target = constraints.find_target(field, row)
     return target ~= nil and (guard == nil or guard:shows(field.references, target))
 end
 

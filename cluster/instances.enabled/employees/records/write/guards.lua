@@ -3,8 +3,8 @@
 -- match before and after. Each target gets a guard, which its step asks in the transaction.
 --
 -- All relations are solved before the first change, so no row permits the next.
-local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
+local constraints = require('records.write.constraints')
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
 local rejections = require('records.write.rejections')
@@ -12,7 +12,6 @@ local relations = require('records.read.relations')
 local rules = require('records.read.rules')
 local spaces = require('records.catalog.spaces')
 local validation = require('records.values.validation')
-local values = require('records.values.values')
 
 local guards = {}
 
@@ -53,10 +52,6 @@ local function references_of(target)
     return fields
 end
 
-local function find_referenced(field, target)
-    return indexes.get(field.references, binary.pack({values.for_index(field, target.values[field.number])}))
-end
-
 -- The rows that the steps can test, by the names of their spaces. The new values of an update stand for its new row.
 local function rows_of(all)
     local found = {}
@@ -69,7 +64,7 @@ local function rows_of(all)
         add(target.space.name, target.key and indexes.get(target.space.name, target.key))
         for _, field in ipairs(references_of(target)) do
             if all.read[field.references] ~= nil and (target.write.known or {})[field] == nil then
-                add(field.references, find_referenced(field, target))
+                add(field.references, constraints.find_target(field, target.values))
             end
         end
     end
@@ -112,7 +107,7 @@ local function look_ahead(all)
     for _, target in ipairs(all.targets) do
         for field, exists in pairs(target.write.known or {}) do
             local rule = exists and all.read[field.references]
-            local row = rule and find_referenced(field, target)
+            local row = rule and constraints.find_target(field, target.values)
             target.write.known[field] = exists and (rule == nil or (row ~= nil and rules.hold(rule, {row})))
         end
     end

@@ -6,8 +6,11 @@ local increments = {}
 
 -- Nil if the field cannot have it. Decimals raise an error if they overflow.
 local function sum_of(field, value, amount)
+    if value == nil then
+        value = field.default or field.type.parse(0)
+    end
     local done, sum = pcall(field.type.sum, value, amount)
-    if not done or sum == nil then
+    if not field.type.has(value) or not done or sum == nil then
         return nil
     end
     local problem, stored = values.check(field, sum)
@@ -21,12 +24,9 @@ function increments.apply(space, row, write)
     end
     local changes, rejection = table.copy(write.changes), nil
     for number, field in ipairs(space.fields) do
-        local amount, value = write.increment[field.name], row[number]
-        if value == nil then
-            value = field.default or field.type.parse(0)
-        end
+        local amount = write.increment[field.name]
         if amount ~= nil then
-            changes[number] = field.type.has(value) and sum_of(field, value, amount) or nil
+            changes[number] = sum_of(field, row[number], amount)
             if changes[number] == nil then
                 rejection = rejections.join(rejection, rejections.of_row(space, '_OUT_OF_RANGE', {id = write.id, field = field.name}))
             end
