@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { useCluster } from '../../support/cluster.js';
+import { TestCluster, useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
 import { expectNothingLost, waitForLinks, waitForReplication } from '../../support/replication.js';
 
@@ -99,10 +99,27 @@ describe('right after the restart of a follower, one election is enough', () => 
 });
 
 /** Counts the elections that a node has started, by the log of Tarantool 3. */
-async function candidaciesOf(name: string): Promise<number> {
-  const log = await readFile(join(cluster().directory, 'data', name, 'node.log'), 'utf8');
+async function candidaciesOf(name: string, { directory } = cluster()): Promise<number> {
+  const log = await readFile(join(directory, 'data', name, 'node.log'), 'utf8');
   return log.split('enter candidate state').length - 1;
 }
+
+test('a leader that is stopped is not elected again while the others back off', async (context) => {
+  context.skip(cluster().tarantool.engine !== 'tarantool3', ownVotes);
+  // With the usual timeouts, its own election would begin before its exit.
+  const usual = await TestCluster.start();
+  context.onTestFinished(() => usual.stop());
+  const leader = await usual.waitForLeader();
+  const others = usual.names.filter((name) => name !== leader);
+  const setMode = (mode: string) =>
+    Promise.all(others.map((name) => usual.evaluate(name, 'box.cfg({election_mode = ...})', mode)));
+  await setMode('voter');
+  await usual.evaluate(leader, holdUp, join(usual.directory, 'never'));
+  const before = await candidaciesOf(leader, usual);
+  await usual.kill(leader, 'SIGTERM');
+  await setMode('candidate');
+  expect(await candidaciesOf(leader, usual)).toBe(before);
+});
 
 /** Slows down replication on a node until 0.5 s after a process has exited: within one backoff, however busy the machine is. */
 const applySlowly = `

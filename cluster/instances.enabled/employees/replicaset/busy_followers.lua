@@ -3,6 +3,7 @@
 -- A follower applies rows one after another, and meanwhile neither reads the leader's heartbeats nor answers them (applier.cc,
 -- applier_process_batch). So with strict fencing, the leader would step down after two heartbeats, and after four the followers would elect
 -- another. Instead, the leader asks its peers by calls, which they answer while they are busy, to start no election.
+local candidate_backoff = require('replicaset.candidate_backoff')
 local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
@@ -33,13 +34,6 @@ local function has_majority()
     return ask_majority('replicaset.yield_candidacy', request, function(answer) return answer.yields end)
 end
 
--- At once. Fencing would wait until the connections of the followers have timed out.
-local function step_down()
-    log.warn('Stepping down: no majority answers while the followers are busy')
-    box.cfg({election_mode = 'voter'})
-    box.cfg({election_mode = 'candidate'})
-end
-
 -- Steps down after three heartbeats without a majority: another leader is elected after four at the earliest. A follower that completes an
 -- index of a million rows answers nothing for one or two.
 local function lead_until_committed(state)
@@ -49,7 +43,9 @@ local function lead_until_committed(state)
         if has_majority() then
             confirmed_at = asked_at
         elseif not state.has_ended and clock.monotonic() > confirmed_at + 3 * box.cfg.replication_timeout then
-            step_down()
+            log.warn('Stepping down: no majority answers while the followers are busy')
+            -- Fencing would wait until the connections of the followers have timed out.
+            candidate_backoff.step_down()
             return
         end
         fiber.sleep(INTERVAL)

@@ -25,6 +25,7 @@ local candidate_backoff = {}
 local is_electing = false
 local backs_off_until = 0
 local is_excluded_orphan = false
+local is_retired = false
 
 -- Half of what a split vote costs.
 local function duration()
@@ -45,6 +46,25 @@ function candidate_backoff.is_active()
     return box.cfg.election_mode ~= 'candidate'
 end
 
+local function stand_again()
+    if not is_retired then
+        box.cfg({election_mode = 'candidate'})
+    end
+end
+
+-- For a node that stops. If it were elected, it could log its PROMOTE and exit before it has sent it. After its restart, the
+-- others would refuse that record as a split brain (gh-8095).
+function candidate_backoff.retire()
+    is_retired = true
+    box.cfg({election_mode = 'voter'})
+end
+
+-- Ends the leadership of this node at once.
+function candidate_backoff.step_down()
+    box.cfg({election_mode = 'voter'})
+    stand_again()
+end
+
 local function back_off(term)
     backs_off_until = fiber.clock() + duration()
     if candidate_backoff.is_active() then
@@ -58,7 +78,7 @@ local function back_off(term)
             local has_new_leader = election.term > term and election.leader ~= 0
         until has_new_leader or fiber.clock() >= backs_off_until
         if not is_excluded_orphan then
-            box.cfg({election_mode = 'candidate'})
+            stand_again()
         end
         return false
     end)
@@ -90,7 +110,7 @@ local function update_candidacy(orphan_since)
         box.cfg({election_mode = 'voter'})
     elseif is_excluded_orphan and not must_exclude then
         log.info('This node is no longer an orphan: it can be a candidate')
-        box.cfg({election_mode = 'candidate'})
+        stand_again()
         is_excluded_orphan = false
     end
 end

@@ -4,6 +4,7 @@ local candidate_backoff = require('replicaset.candidate_backoff')
 local early_election = require('replicaset.early_election')
 local fiber = require('fiber')
 local log = require('log')
+local members = require('replicaset.members')
 local passwords = require('replicaset.passwords')
 local process = require('replicaset.process')
 local readiness = require('replicaset.readiness')
@@ -19,16 +20,17 @@ local running = {}
 -- The next leader is writable about 5 ms later, instead of after four heartbeats. This node stays up to vote: otherwise
 -- two candidates split the remaining votes, which costs an election timeout (measured: 90 of 103 times).
 local function resign()
-    if box.info.election.state ~= 'leader' then
+    local was_leader = box.info.election.state == 'leader'
+    local done, err = pcall(candidate_backoff.retire)
+    if not done then
+        log.warn('This node stops without resigning: %s', err)
         return
     end
-    local done, err = pcall(box.ctl.demote)
-    if not done then
-        log.warn('The leader stops without resigning: %s', err)
-        return
+    local function can_be_replaced()
+        return members.quorum() > 1 and candidate_backoff.has_voters()
     end
     local deadline = fiber.clock() + RESIGN_TIMEOUT
-    while box.info.election.leader == 0 and fiber.clock() < deadline do
+    while was_leader and box.info.election.leader == 0 and can_be_replaced() and fiber.clock() < deadline do
         fiber.sleep(0.001)
     end
 end
