@@ -11,6 +11,7 @@ generates:
       scalars:
         Base64: string
         BigInt: string
+        Date: string
         DateTime: string
         Decimal: string
         JSON: unknown

@@ -103,6 +103,7 @@ export function createContextFactory(
       readModes: new Map(),
       leadership,
       idempotencyKeys: new IdempotencyKeys(idempotencyKey),
+      transaction: null,
     };
   };
 }

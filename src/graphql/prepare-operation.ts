@@ -21,6 +21,7 @@ import { limitExceeded } from './limits/limits.js';
 import { rateLimited, type RateLimiter } from './limits/rate-limiter.js';
 import { checkVariableDepth } from './limits/variable-depth.js';
 import { PersistedQueries } from './persisted-queries.js';
+import { beginTransaction } from './transactions.js';
 import { checkOperationType } from './transport.js';
 import type { TrustedDocuments } from './trusted-documents.js';
 
@@ -98,7 +99,8 @@ export function createPrepare(
       checkOperationType(operation.operation, contextValue) ??
       checkCost(valid, identity) ??
       authorize(valid, identity) ??
-      checkIdempotencyKey(valid, contextValue);
+      checkIdempotencyKey(valid, contextValue) ??
+      beginTransaction(schema, valid, contextValue);
     if (error !== null) return [error];
     persistedQueries.remember(found);
     trustedDocuments?.logUntrusted(found.text, operation.name?.value);

@@ -3,7 +3,7 @@ import { type ClusterDefinition, readConfigText } from '../config/cluster-config
 import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../errors.js';
-import { isShardedById, uniqueKeysOf, type Space } from '../records/model/space.js';
+import { hasDefault, isShardedById, uniqueKeysOf, type Space } from '../records/model/space.js';
 import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
@@ -145,7 +145,7 @@ const formatOf = (space: Space) => ({
   format: space.fields.map((field) => ({
     name: field.name,
     type: field.type,
-    is_nullable: field.isNullable || field.default !== null,
+    is_nullable: field.isNullable || hasDefault(field),
     references: field.references,
     values: field.values,
   })),

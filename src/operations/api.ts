@@ -36,6 +36,7 @@ export const t = {
   decimal: type<string>('scalar', { name: 'Decimal' }),
   uuid: type<string>('scalar', { name: 'UUID' }),
   dateTime: type<string>('scalar', { name: 'DateTime' }),
+  date: type<string>('scalar', { name: 'Date' }),
   json: type<unknown>('scalar', { name: 'JSON' }),
   base64: type<string>('scalar', { name: 'Base64' }),
   /** An argument that the client omits is null. */
@@ -78,13 +79,42 @@ interface Reads<Name extends SpaceName> {
 
 type Changes<Name extends SpaceName> = Optional<Omit<Row<Name>, 'id' | Extract<Part<Name, 'key'>, string>>>;
 
+/** By the names of their lists: the rows that refer to a row. Their spaces must be in `writes` too. */
+type Children<Name extends SpaceName> = Spaces[Name] extends Record<'children', infer T> ? T : {};
+
+type NewChild<Of> = Of extends readonly [infer Name extends SpaceName, infer Reference extends string]
+  ? Omit<Part<Name, 'newRow'>, Reference> & NewChildren<Name>
+  : never;
+
+type NewChildren<Name extends SpaceName> = {
+  readonly [List in keyof Children<Name>]?: readonly NewChild<Children<Name>[List]>[] | undefined;
+};
+
+type ChildChanges<Name extends SpaceName> = {
+  readonly [List in keyof Children<Name>]?: Children<Name>[List] extends readonly [
+    infer Child extends SpaceName,
+    string,
+  ]
+    ? Optional<{
+        add: readonly NewChild<Children<Name>[List]>[];
+        update: readonly ({ readonly id: Id<Child> } & Changes<Child> & ChildChanges<Child>)[];
+        remove: readonly { readonly id: Id<Child> }[];
+      }>
+    : never;
+};
+
 /** Writes are applied in their order, in one transaction, after the function has returned. Its reads do not see them. */
 interface Writes<Name extends SpaceName> {
-  add(row: Part<Name, 'newRow'>): void;
+  add(row: Part<Name, 'newRow'> & NewChildren<Name>): void;
+  /** Adds the row, or updates the one with the same values in the unique key `by`: one field, or several. The default is the id. */
+  upsert(
+    row: Part<Name, 'newRow'>,
+    options?: { readonly by: keyof Row<Name> | readonly (keyof Row<Name>)[] },
+  ): void;
   /** The mutation changes nothing unless the row still has the `expected` values. `increment` adds to stored numbers. */
   update(
     id: Id<Name>,
-    changes: Changes<Name>,
+    changes: Changes<Name> & ChildChanges<Name>,
     options?: { readonly expected?: Changes<Name>; readonly increment?: Changes<Name> },
   ): void;
   remove(id: Id<Name>): void;

@@ -5,25 +5,19 @@ import { callCost } from '../records/api/feature.js';
 import { countCost } from '../records/api/lists.js';
 import { parsePageRequest, readPage } from '../records/api/page.js';
 import type { RecordContext } from '../records/context.js';
-import type { Id } from '../records/model/ids.js';
-import { hasSerialIds, incrementableFieldsOf, orderNameOf, type Space } from '../records/model/space.js';
+import { hasSerialIds, orderNameOf, type Space } from '../records/model/space.js';
 import { filterCostOf } from '../records/query/filter-cost.js';
-import {
-  parseExpected,
-  parseIncrement,
-  parseNewRow,
-  parseNewValues,
-  type Input,
-} from '../records/query/inputs.js';
+import type { Input } from '../records/query/inputs.js';
 import { keyOf, ordersBy, type OrderBy } from '../records/query/order.js';
 import { parseFilter } from '../records/query/parse-filter.js';
 import { leaderMode } from '../records/query/read-mode.js';
 import { rowById } from '../records/query/read.js';
-import { maxSteps, type InputAt, type Step } from '../records/query/write.js';
+import { asChild, maxSteps, type InputAt, type Step } from '../records/query/write.js';
 import { maxRows, type OwnOperation } from './declaration.js';
 import { InputPaths, type GivenRow } from './input-paths.js';
-import { assertKeys, checkFilter, checkNewRow, checkValues, idOf, withAllArguments } from './inputs.js';
+import { assertKeys, checkFilter, idOf, withAllArguments } from './inputs.js';
 import { fromPlainRow, toPlainRows } from './values.js';
+import { writesOf, type Parent } from './writes.js';
 
 interface OrderStep {
   readonly field: string;
@@ -37,11 +31,6 @@ interface FindOptions {
   readonly thenBy?: readonly OrderStep[];
   readonly first?: number;
   readonly after?: Input;
-}
-
-interface WriteOptions {
-  readonly expected?: Input;
-  readonly increment?: Input;
 }
 
 /** The reads and writes of one call of a function. */
@@ -58,10 +47,11 @@ export class UnitOfWork {
 
   constructor(operation: OwnOperation, args: Input, context: RecordContext) {
     const drawId = context.store.createIdDrawer({ spaces: operation.writes, steps: this.#writes });
+    const queue = { spaces: context.spaces, add: this.#queue.bind(this) };
     const methodsOf = (space: Space) =>
       withAllArguments(space, {
         ...readsOf(space, context, { read: this.#read.bind(this), paths: this.#paths }),
-        ...writesOf(space, (values, parse) => this.#queue({ space, values }, parse)),
+        ...writesOf(space, queue),
         newId: () => drawId(space, () => newIdOf(space)),
       });
     this.#operation = operation;
@@ -98,15 +88,15 @@ export class UnitOfWork {
     return result;
   }
 
-  #queue(row: GivenRow, parse: () => Step): void {
+  #queue(row: GivenRow, parse: () => Step, parent: Parent | undefined): number {
     const write = this.#paths.parse(row, parse);
     const { name, writes: spaces } = this.#operation;
     if (!spaces.some((space) => space.name === write.space.name))
       throw new TypeError(`${name} must be a mutation that has ${write.space.name} in writes`);
     if (this.#writes.length === maxSteps)
       throw new BadInputError(name, `would change more than ${maxSteps} rows`);
-    this.#writes.push(write);
-    this.#given.push(row);
+    this.#writes.push(parent ? asChild(write, parent, this.#writes) : write);
+    return this.#given.push(row) - 1;
   }
 }
 
@@ -166,42 +156,6 @@ function findOrderName(space: Space, name: string): string {
   const field = space.fields.find(({ graphqlName }) => graphqlName === name);
   if (field !== undefined && ordersBy(space, field).length > 0) return orderNameOf(field);
   throw new TypeError(`${space.name} has no index on ${name}`);
-}
-
-function writesOf(space: Space, queue: (values: Input, parse: () => Step) => void) {
-  const { one } = space.names;
-  const expectedIn = ({ expected }: WriteOptions, id: Id) =>
-    parseExpected(space, checkValues(space, expected ?? {}, id), one);
-  const amountsIn = ({ increment = {} }: WriteOptions, id: Id) => {
-    const names = incrementableFieldsOf(space).map(({ graphqlName }) => graphqlName);
-    assertKeys(increment, names, `number of ${space.name}`);
-    return checkValues(space, increment, id);
-  };
-  return {
-    add: (row: Input) => queue({ ...row }, () => parseNewRow(space, checkNewRow(space, row), one)),
-    update: (given: unknown, values: Input, options: WriteOptions = {}) =>
-      queue({ ...values, id: given }, () => {
-        const id = idOf(space, given);
-        assertKeys(options, ['expected', 'increment'], 'option of a write');
-        const changes = parseNewValues(space, checkValues(space, values, id), one);
-        const increment = parseIncrement(space, amountsIn(options, id), values, one);
-        return {
-          kind: 'update',
-          space,
-          path: one,
-          id,
-          changes,
-          increment,
-          expected: expectedIn(options, id),
-        };
-      }),
-    remove: (given: unknown, options: WriteOptions = {}) =>
-      queue({ id: given }, () => {
-        const id = idOf(space, given);
-        assertKeys(options, ['expected'], 'option of a write');
-        return { kind: 'remove', space, path: one, id, expected: expectedIn(options, id) };
-      }),
-  };
 }
 
 function newIdOf(space: Space): number | string {

@@ -23,7 +23,7 @@ export function assertKeys(given: unknown, known: readonly string[], noun: strin
 
 type Method = (...args: never[]) => unknown;
 
-const maxArguments: Readonly<Record<string, number>> = { newId: 0, update: 3, remove: 2 };
+const maxArguments: Readonly<Record<string, number>> = { newId: 0, update: 3, upsert: 2, remove: 2 };
 
 /** Makes the methods of `db` refuse an argument that they would ignore. */
 export function withAllArguments(space: Space, methods: Readonly<Record<string, Method>>): object {

@@ -2,7 +2,7 @@ import { GraphQLError, type GraphQLFieldResolver } from 'graphql';
 import type { Identity } from '../auth/identity.js';
 import { within, type Clock } from '../clock.js';
 import { parseBoth } from '../errors.js';
-import { beginMutation, type MutationCall } from '../records/api/mutation.js';
+import { beginMutation, type MutationCall } from '../records/api/mutations/mutation.js';
 import type { RecordContext } from '../records/context.js';
 import { IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/model/errors.js';
 import { rowClassOf } from '../records/model/row.js';

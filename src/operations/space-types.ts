@@ -5,6 +5,7 @@ import { messageOf, OperatorError } from '../errors.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
 import { permissionsOfSpaces } from '../records/model/permissions.js';
 import { isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
+import { childrenOf } from '../records/query/children.js';
 import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter-keys.js';
 import { operatorsOf } from '../records/query/filter.js';
 import { ordersBy } from '../records/query/order.js';
@@ -47,7 +48,10 @@ export const printSpaceTypes = (spaces: readonly Space[]): string =>
     ...spaces.flatMap((space) => ['', ...rowOf(space)]),
     '',
     // Inside the module, its own names would hide those of rows. No row type begins with _.
-    ...block('interface _Spaces', spaces.flatMap(partsOf)),
+    ...block(
+      'interface _Spaces',
+      spaces.flatMap((space) => partsOf(space, spaces)),
+    ),
     '',
     ...block("declare module 'employee-gateway'", ['interface Spaces extends _Spaces {}']),
     '',
@@ -87,7 +91,10 @@ const rowOf = ({ names, description, fields }: Space): string[] => [
   ]),
 ];
 
-function partsOf(space: Space): string[] {
+function partsOf(space: Space, spaces: readonly Space[]): string[] {
+  const children = childrenOf(space, spaces).map(
+    (each) => `${each.name}: [${union([each.space.name])}, ${union([each.field.graphqlName])}];`,
+  );
   const { name, names, fields } = space;
   const ordered = fields.filter((field) => ordersBy(space, field).length > 0);
   const parts = [
@@ -95,9 +102,10 @@ function partsOf(space: Space): string[] {
     ...(fields.some(isId) ? [] : [`key: ${union(namesOf(space.key))};`]),
     ...block(
       'newRow:',
-      fields.map((field) => newValueOf(space, field)),
+      fields.filter(({ isUpdateTime }) => !isUpdateTime).map((field) => newValueOf(space, field)),
       ';',
     ),
+    ...(children.length > 0 ? block('children:', children, ';') : []),
     ...block(
       'filter:',
       filterKeysOf(space).flatMap((key) => filterKeyOf(space, key)),

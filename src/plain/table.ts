@@ -1,4 +1,5 @@
 import type { Space, SpaceField } from '../records/model/space.js';
+import { fieldTypes } from '../records/values/field-types.js';
 import { readStoredSpace, type StoredField, type StoredIndex, type StoredSpace } from './catalog.js';
 import { isUnicodeCi, type Part } from './order.js';
 import { PrivilegeMissing, type Session } from './session.js';
@@ -72,7 +73,7 @@ const accepts = (part: Part, field: SpaceField | undefined): boolean =>
   field !== undefined && includesType(part, field) && (field.collation === null || isUnicodeCi(part));
 
 const includesType = ({ type }: Part, field: SpaceField): boolean =>
-  type === field.type ||
+  type === (fieldTypes[field.type].storedAs ?? field.type) ||
   type === 'scalar' ||
   (type === 'number' && (field.type === 'double' || field.type === 'decimal')) ||
   numbers.slice(0, numbers.indexOf(type) + 1).includes(field.type);

@@ -15,6 +15,8 @@ export interface RecordContext {
   readonly spaces: readonly Space[];
   readonly store: Store;
   readonly idempotencyKeys: IdempotencyKeys;
+  /** Set before the execution of a `mutation @transaction`. */
+  transaction: { payloadOf(responseKey: string, context: RecordContext): Promise<object> } | null;
   /** By the response key of each root field that does not read from the leader in the default mode. */
   readonly readModes: Map<string | number, ReadMode>;
   /** Replaces `after` for a subscription that has begun with an earlier declaration. */

@@ -1,5 +1,5 @@
 import type { GraphQLResolveInfo } from 'graphql';
-import { beginMutation, type MutationCall } from './api/mutation.js';
+import { beginMutation, type MutationCall } from './api/mutations/mutation.js';
 import { parsePageRequest, readPage } from './api/page.js';
 import type { RecordContext } from './context.js';
 import { parseId } from './model/ids.js';

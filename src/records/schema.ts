@@ -1,14 +1,17 @@
-import { add } from './api/add.js';
+import { add } from './api/mutations/add.js';
 import { changes } from './api/changes.js';
+import { children } from './api/mutations/children.js';
 import { forEachSpace, type SchemaFeature } from './api/feature.js';
 import { filters } from './api/filters.js';
 import { lists } from './api/lists.js';
 import { nodes } from './api/nodes.js';
 import { orders } from './api/orders.js';
 import { relations } from './api/relations.js';
-import { remove, removeMany } from './api/remove.js';
+import { remove, removeMany } from './api/mutations/remove.js';
 import { rows } from './api/rows.js';
-import { update, updateMany } from './api/update.js';
+import { transactions } from './api/mutations/transaction.js';
+import { update, updateMany } from './api/mutations/update.js';
+import { upsert } from './api/mutations/upsert.js';
 import { rowClassOf, type Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
 
@@ -18,7 +21,12 @@ export const firstFeatures: readonly SchemaFeature[] = [
 ];
 
 /** They are added after the operations of a project, and allocate their names, so that a valid project stays valid. */
-export const laterFeatures: readonly SchemaFeature[] = [forEachSpace(updateMany, removeMany, changes), nodes];
+export const laterFeatures: readonly SchemaFeature[] = [
+  forEachSpace(updateMany, removeMany, changes),
+  nodes,
+  forEachSpace(upsert, children),
+  transactions,
+];
 
 /** The spaces of the schema that is being built, or was built last. */
 let currentSpaces: readonly Space[] = [];

@@ -1,11 +1,8 @@
 import {
   getArgumentValues,
-  getDirectiveValues,
   getNamedType,
   getVariableValues,
   GraphQLError,
-  GraphQLIncludeDirective,
-  GraphQLSkipDirective,
   type DocumentNode,
   type FieldNode,
   type GraphQLField,
@@ -23,6 +20,7 @@ import {
   appliesTo,
   collectFields,
   fragmentsOf,
+  isSkipped,
   keyOfSelections,
   objectTypesOf,
   selectionsInside,
@@ -80,18 +78,6 @@ function forbidden(
     path,
     extensions: { ...extensions, http: { status: 403 } },
   });
-}
-
-function isSkipped(selection: SelectionNode, variables: Variables): boolean {
-  try {
-    return (
-      getDirectiveValues(GraphQLSkipDirective, selection, variables)?.['if'] === true ||
-      getDirectiveValues(GraphQLIncludeDirective, selection, variables)?.['if'] === false
-    );
-  } catch {
-    // The condition is null, which execution reports.
-    return false;
-  }
 }
 
 interface SelectedField {

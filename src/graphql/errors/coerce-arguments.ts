@@ -37,6 +37,7 @@ const scalarRules: Readonly<Record<string, string>> = {
   Base64: 'must be Base64, such as "aGk="',
   BigInt: 'must be a whole number, such as "42"',
   Boolean: 'must be true or false',
+  Date: 'must be a day without a time, such as "2026-01-31"',
   DateTime: 'must be a date with time and offset, such as "2026-01-31T12:00:00Z"',
   Decimal: 'must be a number of up to 38 digits, such as "12.50"',
   Float: 'must be a number',

@@ -8,6 +8,7 @@ export const errorCodes = {
   IDEMPOTENCY_KEY_REUSED: { retryable: false },
   IDS_EXHAUSTED: { retryable: false },
   SEVERAL_SHARDS: { retryable: false },
+  TRANSACTION_ABORTED: { retryable: false },
   CURSOR_EXPIRED: { retryable: false },
   CHANGES_NOT_RECORDED: { retryable: false },
   NOT_AVAILABLE: { retryable: false },

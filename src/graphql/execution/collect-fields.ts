@@ -1,4 +1,7 @@
 import {
+  getDirectiveValues,
+  GraphQLIncludeDirective,
+  GraphQLSkipDirective,
   isAbstractType,
   isObjectType,
   Kind,
@@ -51,6 +54,18 @@ export function collectFields(
   };
   for (const set of sets) collect(set);
   return fields;
+}
+
+export function isSkipped(selection: SelectionNode, variables: Readonly<Record<string, unknown>>): boolean {
+  try {
+    return (
+      getDirectiveValues(GraphQLSkipDirective, selection, variables)?.['if'] === true ||
+      getDirectiveValues(GraphQLIncludeDirective, selection, variables)?.['if'] === false
+    );
+  } catch {
+    // The condition is null, which execution reports.
+    return false;
+  }
 }
 
 /** The name of the type that a fragment is for; undefined for a field, and for a fragment without a condition. */

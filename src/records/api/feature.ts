@@ -11,7 +11,9 @@ import {
 } from 'graphql';
 import { Names } from '../model/names.js';
 import type { Space } from '../model/space.js';
+import type { GivenRow } from '../query/children.js';
 import type { Input } from '../query/inputs.js';
+import type { Step, Written } from '../query/write.js';
 
 /** The estimated size of a list: the value or the length of an argument in `by`, up to `max`, or `otherwise`. */
 export interface Items {
@@ -36,6 +38,17 @@ export const callCost = 10;
 
 export const fixed = (count: number): Items => ({ max: count, otherwise: count });
 
+/** A generated mutation with its arguments. */
+export interface PlannedMutation {
+  readonly idempotencyKey: unknown;
+  /** With their children. */
+  readonly rows: readonly GivenRow[];
+  /** The steps of its rows, then those of each list of children. @throws BadInputError */
+  readonly parse: () => readonly (readonly Step[])[];
+  /** `first` is the place of its first row. */
+  readonly payloadOf: (written: Written, first: number) => object;
+}
+
 declare module 'graphql' {
   interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
     /** Permissions. Also of input fields and enum values. */
@@ -45,6 +58,8 @@ declare module 'graphql' {
     cost?: FieldCost;
     /** The checks of the resolver, without its effects. Any value can be null. @throws BadInputError */
     checkArguments?: (args: Input) => void;
+    /** Of a generated mutation. */
+    plan?: (args: Input) => PlannedMutation;
     /** The name before it gave way to another. */
     wantedName?: string;
   }
@@ -75,7 +90,7 @@ export interface Addition {
   readonly members: Members;
 }
 
-interface Api {
+export interface Api {
   readonly spaces: readonly Space[];
   /** Has all that the schema has so far. */
   readonly names: Names;

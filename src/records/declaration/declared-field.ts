@@ -31,6 +31,8 @@ const fieldKeys = {
   min: 'number',
   multiline: 'boolean',
   name: 'any',
+  on_remove: 'string',
+  on_update: 'string',
   permission: 'string',
   read: 'any',
   references: 'string',
@@ -52,6 +54,7 @@ const primaryKeyKeys = {
   max: 'number',
   min: 'number',
   name: 'any',
+  on_remove: 'string',
   references: 'string',
   type: 'any',
   unique: 'boolean',
@@ -66,6 +69,7 @@ export interface Outline {
   /** The type of the first of them. */
   readonly keyType: unknown;
   readonly isSerial: boolean;
+  readonly isReadOnly: boolean;
 }
 
 export interface FieldPlace {
@@ -99,10 +103,8 @@ export function parseField(given: unknown, place: FieldPlace, report: Report): S
   const unlimited = fieldOf({ ...keys, name: name ?? '', type }, place);
   const limits = parseLimits(keys, unlimited, path, report);
   const field = { ...unlimited, ...limits, values: parseValues(keys, unlimited, `${path}.values`, report) };
-  report(`${path}.multiline`, field.isMultiline && type !== 'string' && 'is for strings only');
-  report(`${path}.trim`, keys.trim !== undefined && type !== 'string' && 'is for strings only');
-  report(`${path}.collation`, keys.collation !== undefined && problemWithCollation(field));
-  report(`${path}.inverse`, keys.inverse !== undefined && problemWithInverse(field));
+  for (const [key, problemOf] of Object.entries(keyChecks))
+    report(`${path}.${key}`, Reflect.get(keys, key) !== undefined && problemOf(field, keys, space));
   report(path, (field.isKey || field.isIndexed) && problemWithIndexOn(field));
   const defaultValue = parseDefault(keys.default, field, `${path}.default`, report);
   return name === null ? null : { ...field, default: defaultValue };
@@ -111,15 +113,32 @@ export function parseField(given: unknown, place: FieldPlace, report: Report): S
 export const problemWithIndexOn = ({ type }: SpaceField): string | null =>
   fieldTypes[type].isUnordered ? `a field of type ${type} cannot be in a key or an index` : null;
 
-function problemWithCollation({ type, references, collation }: SpaceField): string | null {
-  if (type !== 'string' || references !== null) return 'is for strings only, not for references';
-  return collation === null ? 'must be unicode_ci' : null;
-}
+type KeyCheck = (field: SpaceField, keys: FieldKeys, space: Outline) => string | false;
 
-function problemWithInverse({ references, inverse }: SpaceField): string | null {
-  if (references === null) return 'is for a field with references only';
-  return inverse === null ? identifierRule : null;
-}
+/** Each returns why a field cannot have its key, in the order of declared_field.lua. */
+const keyChecks: Partial<Record<keyof FieldKeys, KeyCheck>> = {
+  multiline: ({ isMultiline, type }) => isMultiline && type !== 'string' && 'is for strings only',
+  trim: ({ type }) => type !== 'string' && 'is for strings only',
+  collation({ type, references, collation }) {
+    if (type !== 'string' || references !== null) return 'is for strings only, not for references';
+    return collation === null && 'must be unicode_ci';
+  },
+  inverse({ references, inverse }) {
+    if (references === null) return 'is for a field with references only';
+    return inverse === null && identifierRule;
+  },
+  on_remove({ references, onRemove, isNullable }, { on_remove: given }, { isReadOnly }) {
+    if (references === null) return 'is for a field with references only';
+    if (onRemove === 'restrict') return given !== onRemove && 'must be restrict, cascade or set_null';
+    if (isReadOnly) return 'is not for a space with read_only: true';
+    return onRemove === 'set_null' && !isNullable && 'set_null needs is_nullable: true';
+  },
+  on_update({ type, isNullable }, keys) {
+    if (keys.on_update !== 'now' || type !== 'datetime')
+      return 'must be now, and is for the type datetime only';
+    return keys.default == null && !isNullable && 'needs default: now, or is_nullable: true';
+  },
+};
 
 function parseValues(keys: FieldKeys, field: SpaceField, path: string, report: Report): SpaceField['values'] {
   if (keys.values === undefined) return null;
@@ -157,8 +176,20 @@ function fieldOf(
     ...accessOf(keys, path),
     description,
     default: null,
+    ...actionsOf(keys),
   };
 }
+
+const actionsOf = ({
+  type,
+  default: given,
+  on_update: onUpdate,
+  on_remove: onRemove,
+}: FieldKeys): Pick<SpaceField, 'defaultsToNow' | 'isUpdateTime' | 'onRemove'> => ({
+  defaultsToNow: given === 'now' && (type === 'datetime' || type === 'date'),
+  isUpdateTime: onUpdate !== undefined,
+  onRemove: onRemove === 'cascade' || onRemove === 'set_null' ? onRemove : 'restrict',
+});
 
 /** declared-rules.ts checks the rules, and the preset. */
 function accessOf(
@@ -188,10 +219,10 @@ function problemWithType({ type, references }: FieldKeys, { outlineOf }: FieldPl
 function parseDefault(given: unknown, field: SpaceField, path: string, report: Report): StoredValue {
   if (given == null || isEntry(given)) return null;
   report(path, field.isKey && 'can only name a claim in a key: { claim: sub }');
-  const problem = problemWith(given, field);
+  const problem = field.defaultsToNow ? null : problemWith(given, field);
   report(path, problem);
   report(path, (field.isNullable || field.isUnique) && 'is not for a nullable or unique field');
-  return problem === null && isStoredValue(given) ? toNormal(given, field) : null;
+  return problem === null && !field.defaultsToNow && isStoredValue(given) ? toNormal(given, field) : null;
 }
 
 /** The declared limits of a field, or the defaults of its type. */
@@ -219,7 +250,7 @@ function parseLimits(keys: FieldKeys, field: SpaceField, path: string, report: R
 /** Returns why a default or a first row cannot have this value, or null. */
 export function problemWith(value: unknown, field: SpaceField): string | null {
   if (value == null)
-    return field.isNullable || (field.isSerial && field.graphqlName === 'id')
+    return field.isNullable || field.defaultsToNow || (field.isSerial && field.graphqlName === 'id')
       ? null
       : `must not be null: add a value for ${field.name}, or give that field a default or is_nullable`;
   const { accepts, acceptsDeclared = accepts, example, limits, check } = storedTypeOf(field);

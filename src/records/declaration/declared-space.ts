@@ -71,7 +71,7 @@ function outlineOf(given: Entry): Outline {
   const keyType = asObject(listOf(given['fields'])[key[0] ?? 0])['type'];
   const isExisting = given['existing'] === true;
   const isSerial = !isExisting && key.length === 1 && key[0] === 0 && keyType === 'unsigned';
-  return { isExisting, key, keyType, isSerial };
+  return { isExisting, key, keyType, isSerial, isReadOnly: given['read_only'] === true };
 }
 
 /** `all` has the entries of all spaces. Null if the space has no valid names or no valid field. */

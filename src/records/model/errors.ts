@@ -40,7 +40,7 @@ export const recordErrorMessages = {
   _CHANGED: 'is not as expected: another client has changed it',
   _IN_USE: 'is in use: other rows refer to it',
   _FORBIDDEN: 'cannot be written like this with your token',
-  _OUT_OF_RANGE: 'cannot have this sum: it is outside the limits of its field',
+  _OUT_OF_RANGE: 'cannot have this sum',
 } as const;
 
 /** Every code that `RecordError` has for a space. */
@@ -54,6 +54,32 @@ export class IdempotencyKeyReusedError extends StoreError {
   }
 }
 
+/** A node has rejected a transaction for one of its mutations, whose error is the `cause`. */
+export class RejectedMutationError extends Error {
+  readonly responseKey: string;
+
+  constructor(responseKey: string, cause: Error) {
+    super(`${responseKey} was rejected`, { cause });
+    this.responseKey = responseKey;
+  }
+}
+
+/** The error of the other mutations of a transaction. `failed` has response keys. */
+export class TransactionAbortedError extends StoreError {
+  constructor([failed]: Iterable<string>) {
+    super('TRANSACTION_ABORTED', `Nothing was applied, because ${failed} has failed`, { failed });
+  }
+}
+
+/** `on_remove` would change more rows than one transaction may. Nothing was applied. */
+export class TooManyDependentsError extends StoreError {
+  constructor(limit: 'dependentRows' | 'dependentBytes', max: number) {
+    const amount = `${max} ${limit === 'dependentRows' ? 'rows' : 'bytes of rows'}`;
+    const message = `Nothing was removed: more than ${amount} depend on this removal. Remove some of them first`;
+    super('LIMIT_EXCEEDED', message, { limit, max });
+  }
+}
+
 /** No more ids can be generated. Nothing was applied. */
 export class IdsExhaustedError extends StoreError {
   constructor() {
@@ -63,10 +89,10 @@ export class IdsExhaustedError extends StoreError {
 
 /** Nothing was applied. `groups` has the places of the rows in the request, from 0, for each shard. */
 export class SeveralShardsError extends GraphQLError {
-  constructor(groups: readonly (readonly number[])[], { isOwnOperation }: { isOwnOperation: boolean }) {
-    const fix = isOwnOperation
-      ? 'this operation must be split, or write rows with equal sharding keys'
-      : 'send one for each group, with a new key';
+  constructor(groups: readonly (readonly number[])[], { isList }: { isList: boolean }) {
+    const fix = isList
+      ? 'send one for each group, with a new key'
+      : 'this operation must be split, or write rows with equal sharding keys';
     super(`One mutation cannot write rows of several shards: ${fix}`, {
       extensions: { code: 'SEVERAL_SHARDS', groups },
     });

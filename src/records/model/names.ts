@@ -1,3 +1,4 @@
+import { dateScalar } from '../values/date.js';
 import { fieldScalars, fieldTypes, type TypeName } from '../values/field-types.js';
 import { jsonScalar } from '../values/json.js';
 import { base64Scalar } from '../values/scalars.js';
@@ -132,11 +133,11 @@ export const builtInNames: readonly string[] = [
   'Query.leadershipHistory',
   'Query.topology',
   ...[...fieldScalars]
-    .filter((scalar) => scalar !== jsonScalar && scalar !== base64Scalar)
+    .filter((scalar) => ![jsonScalar, base64Scalar, dateScalar].some((newer) => newer === scalar))
     .flatMap(namesOfScalar),
 ];
 
-/** `JSON` and `Base64` are taken only if a field needs them, so that older declarations stay valid. */
+/** `JSON`, `Base64` and `Date` are taken only if a field needs them, so that older declarations stay valid. */
 export const builtInNamesWith = (fields: readonly { readonly type: TypeName }[]): readonly string[] => [
   ...builtInNames,
   ...fields.flatMap(({ type }) => namesOfScalar(fieldTypes[type].scalar)),

@@ -25,6 +25,8 @@ export interface SpaceField extends Required<Limits> {
   readonly references: string | null;
   /** The declared name of the list on the other side of a reference. */
   readonly inverse: string | null;
+  /** What happens to the row when the one that it refers to is removed. */
+  readonly onRemove: 'restrict' | 'cascade' | 'set_null';
   /** If set, texts are compared without case and accents. */
   readonly collation: 'unicode_ci' | null;
   /** The only texts that the field can have, as they are stored. */
@@ -38,9 +40,14 @@ export interface SpaceField extends Required<Limits> {
   /** The claim whose value a new row gets if none is given. */
   readonly preset: string | null;
   readonly description: string | null;
-  /** Null if the field has no default. */
+  /** Null if the field has no default, or that is the time of the leader. */
   readonly default: StoredValue;
+  readonly defaultsToNow: boolean;
+  /** True if each update sets it to the time of the leader. No client can set it. */
+  readonly isUpdateTime: boolean;
 }
+
+export const hasDefault = (field: SpaceField): boolean => field.default !== null || field.defaultsToNow;
 
 export type Fields = readonly [SpaceField, ...SpaceField[]];
 
@@ -122,11 +129,17 @@ export const isShardedById = (shardingKey: Fields | null): boolean =>
 
 /** The fields that a client can give for a new row. */
 export const inputFieldsOf = ({ fields, bucketField }: Space): readonly SpaceField[] =>
-  fields.filter((field) => field !== bucketField);
+  fields.filter((field) => field !== bucketField && !field.isUpdateTime);
 
 /** The fields that an update can change: a row keeps its id and its bucket. */
 export const changeableFieldsOf = (space: Space): readonly SpaceField[] =>
   inputFieldsOf(space).filter((field) => !field.isKey && !space.shardingKey?.includes(field));
+
+/** The fields that `expected` can have. */
+export const comparableFieldsOf = (space: Space): readonly SpaceField[] => {
+  const changeable = changeableFieldsOf(space);
+  return space.fields.filter((field) => field.isUpdateTime || changeable.includes(field));
+};
 
 /** The numbers that an update can add to. */
 export const incrementableFieldsOf = (space: Space): readonly SpaceField[] =>
@@ -159,7 +172,7 @@ export function canBeGenerated({ key, shardingKey }: Space, field: SpaceField): 
 /** True if the input of a new row must have a value. */
 export const isRequired = (space: Space, field: SpaceField): boolean =>
   !field.isNullable &&
-  field.default === null &&
+  !hasDefault(field) &&
   field.preset === null &&
   field !== space.bucketField &&
   !canBeGenerated(space, field);

@@ -10,7 +10,9 @@ import {
   RecordError,
   recordErrorCodesOf,
   recordErrorMessages,
+  RejectedMutationError,
   RuleTooExpensiveError,
+  TooManyDependentsError,
 } from '../model/errors.js';
 import { formatId } from '../model/ids.js';
 import { avoiding, camelCase, pascalCase } from '../model/names.js';
@@ -51,17 +53,37 @@ export const parseRejection = (reply: Reply) => parseFields(rejectionFields, rep
 
 type RejectedWrite = Write & Attempt;
 
-/** The error of a write that a node has rejected. */
+const limitErrors: Readonly<Record<string, (max: number) => Error>> = {
+  IDS_EXHAUSTED: () => new IdsExhaustedError(),
+  ROW_TOO_LARGE: (max) => new BytesExceededError('rowBytes', max),
+  [replyTooLarge]: (max) => new BytesExceededError('mutationBytes', max),
+  TOO_MANY_EXAMINED: (max) => new RuleTooExpensiveError(max),
+  TOO_MANY_DEPENDENTS: (max) => new TooManyDependentsError('dependentRows', max),
+  DEPENDENTS_TOO_LARGE: (max) => new TooManyDependentsError('dependentBytes', max),
+};
+
+/** The error of a write that a node has rejected. For a step of a transaction, it is a RejectedMutationError. */
 export function errorOf(reply: Reply, write: RejectedWrite): Error {
   const rejection = parseRejection(reply);
+  const { origin } = write;
+  const owners =
+    origin.kind === 'sequence'
+      ? origin.lists.flatMap(({ size, owner }) => Array.from({ length: size }, () => owner))
+      : [];
+  const owner = owners[rejection.place ?? -1];
+  if (owner === undefined) return errorOfRejection(rejection, write);
+  // The problems of later mutations can follow from those of the first.
+  const others = rejection.others.filter(({ place }) => owners[place ?? -1] === owner);
+  return new RejectedMutationError(owner, errorOfRejection({ ...rejection, others }, write));
+}
+
+function errorOfRejection(rejection: ReturnType<typeof parseRejection>, write: RejectedWrite): Error {
   const { code, max, place, others } = rejection;
   const path = inputOf(write)(place ?? 0, null);
   if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(write.idempotencyKey);
-  if (code === 'IDS_EXHAUSTED') return new IdsExhaustedError();
-  if (code === 'ROW_TOO_LARGE') return new BytesExceededError('rowBytes', max);
-  if (code === replyTooLarge) return new BytesExceededError('mutationBytes', max);
+  const limit = limitErrors[code];
+  if (limit !== undefined) return limit(max);
   if (code === 'TOO_MANY_WRITES') return new BadInputError(path, `would change more than ${maxSteps} rows`);
-  if (code === 'TOO_MANY_EXAMINED') return new RuleTooExpensiveError(max);
   if (code === 'NOT_AVAILABLE') return new NotAvailableError(rejection);
   // A batch ends at its first rejected step, whose place only the first problem has.
   const all = [rejection, ...others].map((each) =>
@@ -142,8 +164,12 @@ function inputErrorOf(rejection: Rejection, write: RejectedWrite): InputError {
   const { code, reason } = conflict;
   if (code === 'FORBIDDEN') return { field: inputAt(place, null), code, reason };
   const step = write.steps[place];
-  const idField = step !== undefined && newRowOf(step) !== null ? step.space.key[0].graphqlName : 'id';
-  const [name = code === 'CHANGED' ? 'expected' : idField, ...others] = fieldsOf(rejection);
+  // The input of a child lacks the reference to its parent.
+  const isGiven = (name: string) => name !== step?.parent?.field.graphqlName;
+  const key =
+    step !== undefined && newRowOf(step) !== null ? step.space.key.map((each) => each.graphqlName) : [];
+  const unnamed = code === 'CHANGED' ? 'expected' : (key.find(isGiven) ?? 'id');
+  const [name = unnamed, ...others] = fieldsOf(rejection).filter(isGiven);
   const isAmount = code === 'OUT_OF_RANGE' && step !== undefined && !isComputed(write.origin);
   return {
     field: inputAt(place, isAmount ? `${step.space.incrementName}.${name}` : name),
@@ -153,11 +179,28 @@ function inputErrorOf(rejection: Rejection, write: RejectedWrite): InputError {
 }
 
 /** A node does not tell which of them the row has failed. A retry of an own operation can lack the step. */
-function nameRules(step: Step | undefined): string {
+function nameRules(step: Step | undefined, { id }: Rejection): string {
   if (step === undefined) return '';
-  const paths = [rulePathOf(step.space, 'read') ?? [], writeRulesOf(step)].flat();
+  const paths = [
+    rulePathOf(step.space, 'read') ?? [],
+    writeRulesOf(step).at(id == null ? -1 : 0) ?? [],
+  ].flat();
   return `: it must match ${paths.join(' and ')}`;
 }
+
+function nameLimits(step: Step | undefined, { field: [name] }: Rejection): string {
+  const field = step?.space.fields.find((each) => each.name === name);
+  if (field === undefined) return '';
+  const { graphqlName, type, min, max } = field;
+  const limits = [min === null ? [] : `at least ${min}`, max === null ? [] : `at most ${max}`].flat();
+  return `: ${graphqlName} must ${limits.length > 0 ? `be ${limits.join(' and ')}` : `fit the type ${type}`}`;
+}
+
+/** By the suffix of a code: the end of its message. */
+const details: Readonly<Record<string, typeof nameRules>> = {
+  _FORBIDDEN: nameRules,
+  _OUT_OF_RANGE: nameLimits,
+};
 
 function recordErrorOf(rejection: Rejection, write: RejectedWrite, errors: readonly InputError[]): Error {
   const { code, id } = rejection;
@@ -169,7 +212,7 @@ function recordErrorOf(rejection: Rejection, write: RejectedWrite, errors: reado
   const text = end === '_EXISTS' && given.length > 0 ? `has the same ${given.join(' and ')}` : message;
   const row = id == null || !isReadable(rejection, write) ? null : formatId(id);
   const unnamed = `${end === '_EXISTS' ? 'Another' : 'The'} ${type}`;
-  const rules = end === '_FORBIDDEN' ? nameRules(write.steps[rejection.place ?? 0]) : '';
+  const rules = details[end]?.(write.steps[rejection.place ?? 0], rejection) ?? '';
   return new RecordError(`${row === null ? unnamed : `${type} ${row}`} ${text}${rules}`, {
     code,
     id: row,

@@ -4,7 +4,8 @@ import type { Reply } from '../../tarantool/reply.js';
 import type { Permissions } from '../model/permissions.js';
 import { parseRows, type Row } from '../model/row.js';
 import { encodeBookmark } from '../query/bookmark.js';
-import { isComputed, type Step, type StepKind, type Write, type Written } from '../query/write.js';
+import type { RowFilter } from '../query/filter.js';
+import { isComputed, newRowOf, type Step, type StepKind, type Write, type Written } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { list, parseFields } from './replies.js';
 
@@ -18,6 +19,8 @@ interface Operation {
   readonly space?: string | null;
   readonly operation: string;
   readonly arguments: object;
+  /** `place` counts the rows of the write. */
+  readonly parent?: { readonly place: number; readonly field: string };
 }
 
 /** What a node cannot see about one step, because it is on another shard. */
@@ -51,22 +54,32 @@ export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attemp
   return Object.assign(encodeWrite(write), sender, write.access && { access: encodeAccess(write.access) });
 }
 
-/** Equal rules of steps are sent once. `rows` has the number of each step's rule, from 1. */
+/** Equal rules of steps are sent once. `rows` has the number of each step's rule, from 1; for an upsert, a list of two. */
 function encodeAccess({ read, write }: NonNullable<Write['access']>) {
-  const texts = write.map((rule) => JSON.stringify(rule));
-  const distinct = new Map(write.map((rule, at) => [texts[at], rule]));
-  const order = [...distinct.keys()];
-  return { read, write: [...distinct.values()], rows: texts.map((text) => order.indexOf(text) + 1) };
+  const distinct = new Map<string, { rule: RowFilter; number: number }>();
+  const numberOf = (rule: RowFilter): number => {
+    const text = JSON.stringify(rule);
+    const known = distinct.get(text) ?? { rule, number: distinct.size + 1 };
+    distinct.set(text, known);
+    return known.number;
+  };
+  const rows = write.map((rules) => rules.map(numberOf)).map((each) => (each.length > 1 ? each : each[0]));
+  return { read, write: [...distinct.values()].map(({ rule }) => rule), rows };
 }
 
 /** Presets come from the token, and a retry can have another. Null without any, so that the arguments identify the retry. */
 function identityOfGiven(write: Write): string | null {
   if (!write.steps.some((step) => 'given' in step)) return null;
-  const rows = write.steps.map((step) =>
-    step.kind === 'add' ? withoutTrailingNulls(step.given ?? step.values) : null,
+  const steps = write.steps.map((step) =>
+    'values' in step ? { ...step, values: step.given ?? step.values } : step,
   );
-  return hash('sha256', JSON.stringify(rows), 'base64');
+  return hash('sha256', JSON.stringify(encodeGiven({ ...write, steps })), 'base64');
 }
+
+const itemOfUpsert = ({ values, changes }: Step<'upsert'>) => ({
+  row: withoutTrailingNulls(values),
+  changes,
+});
 
 const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
   add: ({ values }) => ({ rows: [withoutTrailingNulls(values)] }),
@@ -74,6 +87,7 @@ const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object
     increment ? { id, changes, increment, expected } : { id, changes, expected },
   // Older nodes refuse `expected`, even an empty one.
   remove: ({ id, expected }) => (Object.keys(expected).length > 0 ? { id, expected } : { id }),
+  upsert: (step) => ({ by: step.by.map(({ name }) => name), items: [itemOfUpsert(step)] }),
 };
 
 const operationOf = <Kind extends StepKind>(step: Step<Kind>): Operation => ({
@@ -88,15 +102,34 @@ const withoutTrailingNulls = (values: readonly StoredValue[]): readonly StoredVa
 
 const batchOf = (writes: readonly Operation[]): Operation => ({ operation: 'batch', arguments: { writes } });
 
-function encodeGiven({ origin, steps }: Write): Operation {
+/** `place` is that of the step. */
+const withParent = (operation: Operation, { parent }: Step, place: number): Operation =>
+  parent ? { ...operation, parent: { place: place - parent.distance, field: parent.field.name } } : operation;
+
+/** The steps have one kind, space and parent. `place` is that of the first. */
+function encodeList(steps: readonly Step[], place: number): Operation {
   const [first] = steps;
   if (first === undefined) throw new TypeError('A write without steps');
-  if (origin.kind === 'row') return operationOf(first);
-  const space = first.space.name;
-  const rows = steps.flatMap((step) => (step.kind === 'add' ? [withoutTrailingNulls(step.values)] : []));
-  if (rows.length > 0) return { space, operation: 'add', arguments: { rows } };
-  const items = steps.map((step) => operationOf(step).arguments);
-  return { space, operation: `${first.kind}_many`, arguments: { items } };
+  const named = (operation: string, args: object) =>
+    withParent({ space: first.space.name, operation, arguments: args }, first, place);
+  if (first.kind === 'add')
+    return named('add', { rows: steps.map((step) => withoutTrailingNulls(newRowOf(step) ?? [])) });
+  const items = steps.map((step) =>
+    step.kind === 'upsert' ? itemOfUpsert(step) : operationOf(step).arguments,
+  );
+  if (first.kind === 'upsert') return named('upsert', { ...operationOf(first).arguments, items });
+  return named(`${first.kind}_many`, { items });
+}
+
+function encodeGiven({ origin, steps }: Write): Operation {
+  if (origin.kind === 'row' && steps[0] !== undefined) return operationOf(steps[0]);
+  if (origin.kind !== 'sequence') return encodeList(steps, 0);
+  let end = 0;
+  const writes = origin.lists.map(({ size }) => {
+    end += size;
+    return encodeList(steps.slice(end - size, end), end - size);
+  });
+  return { operation: 'sequence', arguments: { writes } };
 }
 
 /** `identity` identifies a retry instead of `arguments`, if these were computed. */
@@ -112,20 +145,34 @@ function encodeWrite(write: Write): Operation & { readonly identity: string | nu
     return { space: names[0] ?? null, ...batchOf(steps.map(operationOf)), identity };
   // A stored reply names no spaces, and a retry can have other steps. But a reply is nested like its request. So each step is
   // a batch with one place for each space, and the other places are empty. A batch without places marks a failure.
-  const placed = steps.map((step) =>
-    batchOf(names.map((name) => (name === step.space.name ? operationOf(step) : batchOf([])))),
+  const placed = steps.map((step, place) =>
+    batchOf(
+      names.map((name) =>
+        name === step.space.name ? withParent(operationOf(step), step, place) : batchOf([]),
+      ),
+    ),
   );
   return { space: null, ...batchOf(origin.hasFailed ? [batchOf([])] : placed), identity };
 }
 
 const writtenFields = z.compile(
-  z.object({ rows: list, applied_at: z.number(), shard: z.string().optional() }),
+  z.object({
+    rows: list,
+    applied_at: z.number(),
+    shard: z.string().optional(),
+    added: z.array(z.number()).optional(),
+  }),
 );
 
 /** For the status `ok`. @throws TypeError for a malformed reply */
 export function parseWritten(reply: Reply, write: Write, requestId: string): Written {
-  const { rows, applied_at: appliedAt, shard } = parseFields(writtenFields, reply, 'records.write');
-  return { rows: rowsOf(rows, write), bookmark: encodeBookmark({ requestId, appliedAt, shard }) };
+  const {
+    rows,
+    applied_at: appliedAt,
+    shard,
+    added = [],
+  } = parseFields(writtenFields, reply, 'records.write');
+  return { rows: rowsOf(rows, write), added, bookmark: encodeBookmark({ requestId, appliedAt, shard }) };
 }
 
 function rowsOf(given: readonly unknown[], { origin, spaces, steps }: Write): readonly Row[] | null {
@@ -134,8 +181,10 @@ function rowsOf(given: readonly unknown[], { origin, spaces, steps }: Write): re
     if (given[0]?.length === 0) return null;
     return given.flatMap((places) => spaces.flatMap((space, at) => parseRows(space, places[at])));
   }
-  if (origin.kind !== 'resolver' && given.length !== steps.length)
+  const roots = origin.kind === 'sequence' ? steps.filter(({ parent }) => parent === undefined) : steps;
+  if (origin.kind !== 'resolver' && given.length !== roots.length)
     throw new TypeError('A reply without one row for each step');
+  if (origin.kind === 'sequence') return roots.flatMap(({ space }, at) => parseRows(space, [given[at]]));
   const rows = origin.kind === 'resolver' ? given.flat() : given;
   return spaces[0] === undefined ? [] : parseRows(spaces[0], rows);
 }

@@ -22,27 +22,39 @@ interface NewRow {
   /** An invalid value leaves a hole. */
   readonly values: StoredValue[];
   readonly path: string;
+  /** The field by which a child refers to its parent, which gives the value. */
+  readonly reference: SpaceField | undefined;
 }
 
 /** `path` names the input in errors. @throws BadInputError with all errors, like the other functions here */
-export const parseNewRow = (space: Space, input: Input, path: string): Step<'add'> =>
-  fillRow(space, input, { values: [], path });
+export const parseNewRow = (space: Space, input: Input, path: string, reference?: SpaceField): Step<'add'> =>
+  fillRow(space, input, { values: [], path, reference });
 
-function fillRow(space: Space, input: Input, { values, path }: NewRow): Step<'add'> {
+function fillRow(space: Space, input: Input, { values, path, reference }: NewRow): Step<'add'> {
   parseEach(space.fields, (field, index) => {
-    const value = field === space.bucketField ? null : (input[field.graphqlName] ?? null);
+    const value =
+      field === space.bucketField || field.isUpdateTime ? null : (input[field.graphqlName] ?? null);
     // The node chooses the id and the bucket, and stores the default.
-    const isOmitted = value === null && !isRequired(space, field);
+    const isOmitted = field === reference || (value === null && !isRequired(space, field));
     values[index] = isOmitted ? null : parseValue(value, field, `${path}.${field.graphqlName}`);
   });
   return { kind: 'add', space, path, values };
 }
 
-export function parseNewRows(space: Space, inputs: unknown, path: string): readonly Step<'add'>[] {
-  const rows = itemsOf(space, inputs, path).map((item) => ({ ...item, values: [] }));
+export function parseNewRows(
+  space: Space,
+  inputs: unknown,
+  path: string,
+  reference?: SpaceField,
+): readonly Step<'add'>[] {
+  const rows = itemsOf(space, inputs, path).map((item) => ({ ...item, values: [], reference }));
   return parseBoth(
     () => parseEach(rows, (row) => fillRow(space, row.input, row)),
-    () => parseEach(uniqueKeysOf(space), (fields) => assertDifferent(rows, fields)),
+    () =>
+      parseEach(uniqueKeysOf(space), (key) => {
+        const [first, ...others] = key.filter((field) => field !== reference);
+        if (first !== undefined) assertDifferent(rows, [first, ...others]);
+      }),
   )[0];
 }
 
@@ -92,7 +104,9 @@ export function parseUpdate(space: Space, input: Input, path: string): Step<'upd
     () => parseRemoval(space, input, path),
     () => {
       const amounts = parseIncrement(space, asObject(input[name]), input, `${path}.${name}`);
-      return [amounts, (amounts ? parseNewValues : parseChanges)(space, input, path)] as const;
+      const hasOthers =
+        amounts !== undefined || space.referrers.some((each) => input[each.graphqlName] != null);
+      return [amounts, (hasOthers ? parseNewValues : parseChanges)(space, input, path)] as const;
     },
   );
   return { kind: 'update', space, path, id, changes, increment, expected };
@@ -117,7 +131,12 @@ export function parseIncrement(
 export type ParseStep = (space: Space, input: Input, path: string) => Step;
 
 /** The items of a mutation that updates or removes rows: each row once. */
-export function parseItems(space: Space, inputs: unknown, parse: ParseStep): readonly Step[] {
+export function parseItems(
+  space: Space,
+  inputs: unknown,
+  listPath: string,
+  parse: ParseStep,
+): readonly Step[] {
   const paths = new Map<string | number, string>();
   const assertFirst = (input: Input, path: string): void => {
     const key = keyOfId(space, idIn(space, input, path));
@@ -126,7 +145,7 @@ export function parseItems(space: Space, inputs: unknown, parse: ParseStep): rea
     paths.set(key, path);
   };
   return parseEach(
-    itemsOf(space, inputs, `input.${space.names.many}`),
+    itemsOf(space, inputs, listPath),
     ({ input, path }) =>
       parseBoth(
         () => assertFirst(input, path),
@@ -136,7 +155,10 @@ export function parseItems(space: Space, inputs: unknown, parse: ParseStep): rea
 }
 
 export const parseNewValues = (space: Space, input: Input, path: string): FieldValues =>
-  valuesIn(space, input, (value, field) => parseValue(value, field, `${path}.${field.graphqlName}`));
+  valuesIn(space, input, (value, field) =>
+    // A copy of a row has it.
+    field.isUpdateTime ? undefined : parseValue(value, field, `${path}.${field.graphqlName}`),
+  );
 
 /** The changes of an update: at least one field. */
 export function parseChanges(space: Space, input: Input, path = 'input'): FieldValues {
@@ -145,7 +167,8 @@ export function parseChanges(space: Space, input: Input, path = 'input'): FieldV
   const names = changeableFieldsOf(space).map(({ graphqlName }) => graphqlName);
   // Created only here: the first ListFormat takes 20 ms. British English has no comma before "and".
   const list = new Intl.ListFormat('en-GB').format(names);
-  throw new BadInputError(path, `must have at least one of ${list}`);
+  const amount = input[space.incrementName] == null ? '' : `, or an amount in ${space.incrementName}`;
+  throw new BadInputError(path, `must have at least one of ${list}${amount}`);
 }
 
 /** Limits are not checked: a stored value can be older than its limit. */

@@ -1,7 +1,7 @@
 import { BadInputError } from '../../errors.js';
 import { formatId, toIdPart } from '../model/ids.js';
 import { Row } from '../model/row.js';
-import { orderNameOf, type Space, type SpaceField } from '../model/space.js';
+import { hasDefault, orderNameOf, type Space, type SpaceField } from '../model/space.js';
 import { hasType, toStored } from '../model/values.js';
 import { idTypeOf } from '../values/field-types.js';
 import { isFloat } from '../values/number-types.js';
@@ -135,7 +135,7 @@ export const keyOf = (row: Row, { parts, thenBy }: Order): Key =>
 function isValueOf(value: StoredValue, field: SpaceField): boolean {
   const { type, isKey, isSerial, isExisting, isNullable } = field;
   // A row that is older than a field with a default can have null.
-  if (value === null) return !isKey && (isNullable || isExisting || field.default !== null);
+  if (value === null) return !isKey && (isNullable || isExisting || hasDefault(field));
   if (!isKey) return hasType(value, type) || (isFloat(type) && typeof value === 'number');
   if (isSerial) return Number.isSafeInteger(value) && Number(value) >= 0;
   return idTypeOf(field).checkOperand?.(formatId(value), field) === null && toIdPart(field, value) === value;

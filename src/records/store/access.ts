@@ -156,21 +156,22 @@ export class Access {
   }
 
   /** What the row of a step must match, before and after. */
-  #writableBy(step: Step): RowFilter {
+  #writableBy(step: Step): readonly RowFilter[] {
     const [{ space }, given] = [step, givenFieldsOf(step)];
     const compared = { ...('expected' in step && step.expected), ...('increment' in step && step.increment) };
     const expected = space.fields.filter(({ name }) => name in compared);
     const unique = uniqueKeysOf(space).filter((key) => key.some((field) => given.includes(field)));
-    this.#assertVisible(space, [...expected, ...unique.flat()]);
-    return allOf(writeRulesOf(step).map((path) => this.filterOf(space, path)));
+    const foundBy = step.kind === 'upsert' ? step.by : step.parent && 'id' in step ? [step.parent.field] : [];
+    this.#assertVisible(space, [...expected, ...unique.flat(), ...foundBy]);
+    return writeRulesOf(step).map((paths) => allOf(paths.map((path) => this.filterOf(space, path))));
   }
 
   #withPresets(step: Step): Step {
     const { space, path } = step;
-    if (step.kind !== 'add' || space.fields.every(({ preset }) => preset === null)) return step;
+    if (!('values' in step) || space.fields.every(({ preset }) => preset === null)) return step;
     const values = parseEach(space.fields, (field) => {
       const given = step.values[field.index] ?? null;
-      if (given !== null || field.preset === null) return given;
+      if (given !== null || field.preset === null || field === step.parent?.field) return given;
       const [value = null, ...others] = inputsOfClaim(this.#caller.claims ?? {}, field.preset, field);
       const input = `${path}.${field.graphqlName}`;
       if (value !== null && others.length === 0) return parseValue(value, field, input);

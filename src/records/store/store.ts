@@ -106,6 +106,15 @@ export class Store {
     return new Store(this.#shared, this.#caller, this.#access, operation);
   }
 
+  /** The store of the same operation, for reads that may take `ms` at most. */
+  withTimeLimit(ms: number): Store {
+    const { deadlineAt } = this.#operation;
+    return this.during({
+      ...this.#operation,
+      deadlineAt: Math.min(deadlineAt, this.#shared.clock.now() + ms),
+    });
+  }
+
   /** The store of the same caller without its rules. Its errors still name no row that these can hide. */
   withAllRows(): Store {
     const [{ spaces }, own, { permissions }] = [this.#shared, this.#access, this.#caller];

@@ -17,6 +17,7 @@ export interface FieldType extends Comparison {
     | 'bigInteger'
     | 'boolean'
     | 'code'
+    | 'day'
     | 'decimal'
     | 'float'
     | 'id'
@@ -25,6 +26,8 @@ export interface FieldType extends Comparison {
     | 'key'
     | 'text'
     | 'time';
+  /** Its type in Tarantool, which has none of this name. */
+  readonly storedAs?: string;
   /** The name of the type in other programs, for the message about a mistake. */
   readonly alias?: string;
   /** For messages and example operations, if the name of the type does not tell how a value is written. */

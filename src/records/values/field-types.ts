@@ -2,6 +2,7 @@ import { GraphQLBoolean } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
 import { parseJson } from '../../json.js';
 import { compareTimes, dateTime, isNodeTime } from './date-time.js';
+import { dateScalar, isDate } from './date.js';
 import { enumTypeOf, type EnumField } from './enum-type.js';
 import { compareUnordered, type FieldType, type Value } from './field-type.js';
 import { jsonScalar } from './json.js';
@@ -36,7 +37,7 @@ const normalTime = (value: Value): string => dateTime.parseValue(value).toISOStr
 const table = <Name extends string>(types: Record<Name, FieldType>): Readonly<Record<Name, FieldType>> =>
   types;
 
-/** By their names in config.yaml, which must be field types of Tarantool. */
+/** By their names in config.yaml, which are those of Tarantool unless they have `storedAs`. */
 export const fieldTypes = table({
   string: textType,
   unsigned,
@@ -75,6 +76,15 @@ export const fieldTypes = table({
     // A project's own operations give texts.
     write: (value) => (isNodeTime(value) ? value : normalTime(value)),
     normalize: normalTime,
+  },
+  date: {
+    scalar: dateScalar,
+    storedAs: 'string',
+    operators: ['equality', 'list', 'range'],
+    compare: textType.compare,
+    input: 'day',
+    example: '2026-01-31',
+    accepts: isDate,
   },
   varbinary: {
     scalar: base64Scalar,

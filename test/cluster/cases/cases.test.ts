@@ -15,6 +15,9 @@ import { readSubjects, spacesOf, type Step, type Subject } from './table.js';
 
 const { engine } = await findTestTarantool();
 const fitsEngine = (subject: Subject): boolean => (subject.engine ?? engine) === engine;
+/** True if a kind with these traits can have the spaces of a subject. */
+const canHave = (traits: readonly string[], subject: Subject): boolean =>
+  fitsEngine(subject) && (engine === 'tarantool3' || !traits.includes(subject.withoutOnTarantool2 ?? ''));
 const subjects = readSubjects();
 const spaces = spacesOf(subjects.filter(fitsEngine));
 
@@ -30,7 +33,11 @@ const named = new Set([
   ...allPermissions,
   ...(inspect(spaces, { depth: null }).match(/(?<=permission: ')[^']+/g) ?? []),
 ]);
-const roles = [`all=${[...allPermissions].join()}`, ...[...named].map((each) => `${each}=${each}`)];
+const roles = [
+  `all=${[...allPermissions].join()}`,
+  'cluster:manage=cluster:manage',
+  ...[...named].map((each) => `${each}=${each}`),
+];
 
 let tokens: TokenIssuer;
 let tokenForAll: string;
@@ -62,7 +69,7 @@ describe.each(kinds)('$name', ({ traits, start }) => {
   let url: string;
 
   beforeAll(async () => {
-    const cluster = await start(spaces, keep);
+    const cluster = await start(spacesOf(subjects.filter((each) => canHave(traits, each))), keep);
     // Not the URL of the issuer: a fetch can time out while this process builds the schema.
     const keyFile = join(cluster.directory, 'key.json');
     await writeFile(keyFile, JSON.stringify(tokens.newest.publicJwk));
@@ -89,7 +96,7 @@ describe.each(kinds)('$name', ({ traits, start }) => {
     };
 
   for (const subject of subjects) {
-    describe.runIf(fitsEngine(subject) && !traits.some((trait) => trait === subject.without))(
+    describe.runIf(canHave(traits, subject) && !traits.some((trait) => trait === subject.without))(
       subject.file,
       () => {
         for (const [name, steps] of Object.entries(subject.cases))

@@ -40,7 +40,7 @@ end
 local function create(name, declared)
     local format, fields = {}, {}
     for i, field in ipairs(declared.fields) do
-        format[i] = {name = field.name, type = field.type, is_nullable = field.is_nullable}
+        format[i] = {name = field.name, type = field.type == 'date' and 'string' or field.type, is_nullable = field.is_nullable}
         fields[field.name] = field
     end
     local space = box.schema.space.create(name, {engine = given.engine, format = format})

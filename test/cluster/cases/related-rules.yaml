@@ -29,8 +29,35 @@ spaces:
       - [6, eve, null, false, 60]
       - [7, fay, 3, true, 70]
       - [8, gus, 3, false, 80]
+  baskets:
+    read: &own { owner: { claim: sub } }
+    write: *own
+    fields:
+      - { name: id, type: unsigned }
+      - { name: owner, type: string, default: { claim: sub } }
+  eggs:
+    read: { basket: *own }
+    add: { basket: *own, size: { lte: 3 } }
+    fields:
+      - { name: id, type: unsigned }
+      - { name: basket_id, type: unsigned, references: baskets }
+      - { name: size, type: unsigned, max: 9 }
 
 cases:
+  the rule of a child sees its new parent, also in a transaction:
+    - claims: &hen { sub: hen }
+      request: 'mutation { addBasket(input: { eggs: [{ size: 1 }, { size: 2 }] }) { basket { eggs { totalCount } } } }'
+      data: { addBasket: { basket: { eggs: { totalCount: 2 } } } }
+    - claims: *hen
+      request: 'mutation { addBasket(input: { eggs: [{ size: 1 }, { size: 4 }] }) { bookmark } }'
+      errors: [{ code: EGG_FORBIDDEN, field: 'input.eggs[1]' }]
+    - claims: *hen
+      request: 'mutation @transaction { addBasket(input: { id: 70 }) { __typename } addEgg(input: { basketId: 70, size: 1 }) { egg { size } } }'
+      data: { addBasket: { __typename: AddBasketPayload }, addEgg: { egg: { size: 1 } } }
+    - claims: { sub: fox }
+      request: 'mutation { updateBasket(input: { id: 70, eggs: { add: [{ size: 1 }] } }) { bookmark } }'
+      errors: [{ code: BASKET_NOT_FOUND, errors: [{ field: input.id }] }]
+
   a rule follows relations, in which no other rule applies:
     - { claims: { sub: ann }, list: seats, ids: [1, 2], orderedBy: { LOGIN DESC: [2, 1] } }
     - { claims: { sub: bob }, list: clubs, ids: [1, 2] }

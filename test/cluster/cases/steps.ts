@@ -105,7 +105,12 @@ async function expectList(list: string, wanted: Answer, send: Send): Promise<voi
   } while (scans.some(({ rest }) => rest.length > 0));
 }
 
-const refusalsOfGateway = new Set(['GRAPHQL_VALIDATION_FAILED', 'BAD_USER_INPUT', 'FORBIDDEN']);
+const refusalsOfGateway = new Set([
+  'GRAPHQL_VALIDATION_FAILED',
+  'BAD_USER_INPUT',
+  'FORBIDDEN',
+  'TRANSACTION_ABORTED',
+]);
 
 /** Without the role, each mutation fails that the gateway does not refuse by itself. */
 function errorsWithoutRole({ errors }: Answer, { data }: Response): Answer['errors'] {

@@ -48,6 +48,7 @@ const step = z.union([
 const subject = z.strictObject({
   engine: z.literal('tarantool3').optional(),
   without: trait.optional(),
+  withoutOnTarantool2: trait.optional(),
   spaces: z.record(z.string(), space),
   cases: z.record(
     z.string(),

@@ -26,6 +26,7 @@ const values: Record<TypeName, string> = {
   decimal: `map(require('decimal').new, {'0', '-0.0', '1.5', '1.50', '-0.5', '100', '1e2', '1e-7', '1e-38', ('9'):rep(38)})`,
   datetime: `map(require('datetime').new, {{}, {nsec = 1}, {msec = 1}, {hour = 2, tzoffset = 120}, {year = -1}, {year = 12026},
                {year = 1950, nsec = 999999999}, {year = 1950, sec = 1}})`,
+  date: `{'2026-01-31', '2024-02-29', '0001-01-01', '9999-12-31'}`,
   varbinary: `map(require('varbinary').new, {'', 'a', '\\255\\0'})`,
   map: `{{a = 1}, {b = {1, 'é'}}}`,
   array: '{{}, {1, {2}}}',

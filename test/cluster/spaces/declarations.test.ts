@@ -24,7 +24,6 @@ const { path, engine } = await findTestTarantool();
 type Story = readonly [what: string, yaml: string, problems: readonly string[]];
 
 const timeRule = 'must be of type datetime, such as "2026-01-31T12:00:00+01:00"';
-/** Tarantool 2.6 does not have them. */
 const times: Story = [
   'times without an offset',
   `
@@ -130,7 +129,7 @@ const declarations: readonly Story[] = [
       'spaces.desks.indexes[0]: must be a list of 2 or more different fields of the space',
       'spaces.desks.unique[0]: a field of type array cannot be in a key or an index',
       'spaces.logs.rows: is not for an existing space',
-      'spaces.logs.fields[0].permission: is unknown; use default, description, index, inverse, max, min, name, references, type, unique, values',
+      'spaces.logs.fields[0].permission: is unknown; use default, description, index, inverse, max, min, name, on_remove, references, type, unique, values',
       'spaces.maps.fields[0]: a field of type map cannot be in a key or an index',
       'spaces.maps.fields[1].type: must be string, as the primary key that it refers to',
       'spaces.uses.fields[1].references: the key of pairs must be a single field',
@@ -234,8 +233,36 @@ const declarations: readonly Story[] = [
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, description, index, inverse, is_nullable, max, min, multiline, name, permission, read, references, trim, type, unique, values, write',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, description, index, inverse, is_nullable, max, min, multiline, name, on_remove, on_update, permission, read, references, trim, type, unique, values, write',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
+    ],
+  ],
+  [
+    'on_remove, on_update and now',
+    `
+    logs: {read_only: true, fields: [${id}, {name: log_id, type: unsigned, references: logs, on_remove: cascade}]}
+    rooms:
+      fields:
+        - ${id}
+        - {name: size, type: unsigned, on_remove: cascade, default: now}
+        - {name: a_id, type: unsigned, references: rooms, on_remove: delete}
+        - {name: b_id, type: unsigned, references: rooms, on_remove: set_null}
+        - {name: c_id, type: unsigned, references: rooms, on_remove: restrict}
+        - {name: day, type: date, default: now, on_update: now}
+        - {name: seen, type: datetime, on_update: now}
+        - {name: made, type: datetime, default: now, is_nullable: true}
+        - {name: due, type: date, default: 2026-02-29}
+    `,
+    [
+      'spaces.logs.fields[1].on_remove: is not for a space with read_only: true',
+      'spaces.rooms.fields[1].on_remove: is for a field with references only',
+      'spaces.rooms.fields[1].default: must be of type unsigned',
+      'spaces.rooms.fields[2].on_remove: must be restrict, cascade or set_null',
+      'spaces.rooms.fields[3].on_remove: set_null needs is_nullable: true',
+      'spaces.rooms.fields[5].on_update: must be now, and is for the type datetime only',
+      'spaces.rooms.fields[6].on_update: needs default: now, or is_nullable: true',
+      'spaces.rooms.fields[7].default: is not for a nullable or unique field',
+      'spaces.rooms.fields[8].default: must be of type date, such as "2026-01-31"',
     ],
   ],
   [
@@ -249,7 +276,7 @@ const declarations: readonly Story[] = [
         - {name: size, type: float, min: 0.5, default: 1.5}
         - {name: floor, type: int, min: -1}
         - {name: title, type: text, multiline: true}
-        - {name: since, type: date, default: 2026-12-22}
+        - {name: since, type: timestamp, default: 2026-12-22}
         - {name: 5, type: [string]}
       rows:
         - [1, true, 1.5, 2, Blue, 2026-12-22, A]
@@ -305,7 +332,7 @@ const declarations: readonly Story[] = [
       'spaces.rooms.fields[14]: min and max must have up to 15 digits',
     ],
   ],
-  ...(engine === 'tarantool3' ? [times] : []),
+  times,
   [
     'first rows',
     `
@@ -532,11 +559,11 @@ async function problemsOnNode(texts: readonly string[]): Promise<readonly unknow
 }
 
 test.runIf(engine === 'tarantool2')(
-  'a node without the type datetime names the version that has it',
+  'for the times of another program, a node names the version that has them',
   async () => {
-    const yaml = `rooms: {fields: [${id}, {name: since, type: datetime, default: 2026-12-22}]}`;
+    const yaml = `rooms: {existing: true, fields: [${id}, {name: since, type: datetime}]}`;
     expect(await problemsOnNode([yaml])).toEqual([
-      ['spaces.rooms.fields[1].type: datetime needs Tarantool 2.10 or later'],
+      ['spaces.rooms.fields[1].type: datetime in an existing space needs Tarantool 2.10 or later'],
     ]);
   },
 );

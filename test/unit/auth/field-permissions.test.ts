@@ -50,10 +50,21 @@ test('a field with a permission is protected wherever its value can be seen, exc
     (coordinate) => /salary/i.test(coordinate) && !required.get(coordinate)?.includes('private:read'),
   );
   // A value that another row has is rejected, if it must be unique: this would reveal it.
-  expect(unprotected.toSorted()).toEqual(
-    ['AddEmployeeInput', 'NewEmployeeInput', 'UpdateEmployeeInput', 'UpdateEmployeesItem'].flatMap(
-      (input) => [`${input}.salary`, `${input}.salaryPayerId`],
-    ),
+  const inputs = [
+    'AddEmployeeInput',
+    'NewEmployeeInput',
+    'UpdateEmployeeInput',
+    'UpdateEmployeesItem',
+    'UpsertEmployeeInput',
+    'UpsertEmployeesItem',
+  ];
+  const ofNewChildren = ['id', 'salary', 'employees'].map((name) => `NewEmployeeOfSalaryPayerInput.${name}`);
+  expect(new Set(unprotected)).toEqual(
+    new Set([
+      ...inputs.flatMap((input) => [`${input}.salary`, `${input}.salaryPayerId`]),
+      ...ofNewChildren,
+      'EmployeesOfSalaryPayerInput.add',
+    ]),
   );
   // The list of the rows that refer to a row.
   expect(required.get('Employee.employees')).toEqual(['employees:read', 'private:read']);

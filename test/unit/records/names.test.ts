@@ -58,16 +58,28 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     'ChangeKind',
     'ThingChange',
     'IncrementThingInput',
+    'ThingUniqueKey',
+    'UpsertThingInput',
+    'UpsertThingPayload',
+    ...['Required16', 'Nullable16'].flatMap((relation) => [
+      `NewThingOf${relation}Input`,
+      `ThingsOf${relation}Input`,
+    ]),
     'DeclarationProblem',
     'ShardBuckets',
     'TopologySnapshot',
   ];
-  const takenIfUsed = ['JSON', 'Base64', 'Base64Filter', 'NullableBase64Filter'];
+  const takenIfUsed = [
+    'JSON',
+    ...['Base64', 'Date'].flatMap((name) => [name, `${name}Filter`, `Nullable${name}Filter`]),
+  ];
   const expected = [
     ...builtInNames,
     ...givingWay,
     ...takenIfUsed,
-    ...['Input', 'Item', 'Payload'].flatMap((suffix) => [`UpdateThings${suffix}`, `RemoveThings${suffix}`]),
+    ...['Input', 'Item', 'Payload'].flatMap((suffix) =>
+      ['Update', 'Remove', 'Upsert'].map((verb) => `${verb}Things${suffix}`),
+    ),
     ...spaces.flatMap(({ names: own }) => graphqlNamesOf(own)),
   ];
   expect(names.toSorted()).toEqual(expected.toSorted());

@@ -5,7 +5,7 @@ import { readNumber } from './number-text.js';
 /* The kinds of inputs. Each field type names one of them (src/records/values/field-types.ts). */
 
 interface InputKind {
-  readonly control: 'choice' | 'lines' | 'number' | 'text' | 'time';
+  readonly control: 'choice' | 'day' | 'lines' | 'number' | 'text' | 'time';
   /** That of a new condition. */
   readonly operator: 'contains' | 'eq' | 'gte';
   /** Returns null if the text is no such value. The gateway checks the limits. */
@@ -83,6 +83,12 @@ const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
   bigInteger: numberInput(toBigInteger, explainInteger),
   float: numberInput((text) => (Number.isFinite(Number(text)) ? Number(text) : null), explainFraction),
   decimal: numberInput((text) => text, explainFraction),
+  day: {
+    control: 'day',
+    operator: 'gte',
+    parse: (text) => parseTime(`${text.trim()}T00:00`)?.slice(0, 10) ?? null,
+    problem: () => 'Must be a date, such as 2026-01-31.',
+  },
   time: {
     control: 'time',
     operator: 'gte',

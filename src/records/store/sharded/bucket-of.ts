@@ -34,6 +34,15 @@ export function bucketOfStep(step: Step, bucketCount: number): number | null {
   return values.includes(null) ? null : bucketOf(key, values, bucketCount);
 }
 
+type End = readonly [Space, SpaceField];
+
+const isShardedBy = ([{ shardingKey }, field]: End): boolean =>
+  shardingKey?.length === 1 && shardingKey[0].name === field.name;
+
+/** True if rows of two spaces have the same bucket whenever these fields are equal. */
+export const sharesBuckets = (a: End, b: End): boolean =>
+  isShardedBy(a) && isShardedBy(b) && isShardedById(a[0].shardingKey) === isShardedById(b[0].shardingKey);
+
 /** Null unless the filter has `eq` on each field of the sharding key. */
 export function bucketOfFilter(
   { shardingKey }: Space,

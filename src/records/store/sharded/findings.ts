@@ -6,7 +6,7 @@ import { everyRow, withEqual, type RowFilter } from '../../query/filter.js';
 import { leaderMode } from '../../query/read-mode.js';
 import { firstRows, rowById, type Readable } from '../../query/read.js';
 import { idOfStep, newValueOf, type Step } from '../../query/write.js';
-import { bucketOf, bucketOfRow, bucketOfStep } from './bucket-of.js';
+import { bucketOf, bucketOfRow, bucketOfStep, sharesBuckets } from './bucket-of.js';
 
 /*
  * Reads from the leaders, just before a write, what its node cannot see. The node rejects the write, never the gateway: only
@@ -29,10 +29,17 @@ const hasIdsWithBucket = ({ shardingKey }: Space): boolean =>
 const crossesShards = (space: Space, other: string | null, spaces: readonly Space[]): boolean =>
   other !== null && (space.shardingKey !== null || findSpace(other, spaces).shardingKey !== null);
 
+/** The node finds the rows of a cascade, which are in the bucket of the removed one. */
+function mustAsk(space: Space, { space: name, field }: Referrer, spaces: readonly Space[]): boolean {
+  const isCascade =
+    field.onRemove !== 'restrict' && sharesBuckets([findSpace(name, spaces), field], [space, space.key[0]]);
+  return !isCascade && crossesShards(space, name, spaces);
+}
+
 export function needsFindings({ space, kind }: Step, spaces: readonly Space[]): boolean {
   if (!hasIdsWithBucket(space)) return true;
   return kind === 'remove'
-    ? space.referrers.some((referrer) => crossesShards(space, referrer.space, spaces))
+    ? space.referrers.some((referrer) => mustAsk(space, referrer, spaces))
     : space.fields.some(({ references }) => crossesShards(space, references, spaces));
 }
 
@@ -41,7 +48,7 @@ export function readFindings(steps: readonly Step[], search: Search): Promise<re
   const read = async (step: Step): Promise<Finding> => {
     const { space } = step;
     const referrers = space.referrers.filter(
-      (referrer) => step.kind === 'remove' && crossesShards(space, referrer.space, search.spaces),
+      (referrer) => step.kind === 'remove' && mustAsk(space, referrer, search.spaces),
     );
     const [bucket, missing, uses] = await Promise.all([
       locate(step, search),
@@ -57,7 +64,7 @@ async function locate(step: Step, { store, visible, bucketCount }: Search): Prom
   const { space } = step;
   const id = idOfStep(step);
   if (space.shardingKey === null || hasIdsWithBucket(space) || id === null) return null;
-  const rule = step.kind === 'add' ? undefined : visible[space.name];
+  const rule = 'id' in step ? visible[space.name] : undefined;
   const row = await store.read({ ...rowById(space, id, leaderMode), rule });
   if (row === null) return null;
   const values = space.shardingKey.map((field) => Row.idPart(row, field));
@@ -91,7 +98,7 @@ async function isUsedBy(
   const space = findSpace(name, spaces);
   const written = new Set(
     steps
-      .filter((step) => step.space.name === name && step.kind !== 'add')
+      .filter((step) => step.space.name === name && 'id' in step)
       .map((step) => keyOfId(space, idOfStep(step))),
   );
   const filter = withEqual(everyRow, field, [id].flat()[0] ?? null);

@@ -1,6 +1,6 @@
 import { GraphQLError } from 'graphql';
 import { fits, Row } from '../../model/row.js';
-import { findSpace, isShardedById, type Space, type SpaceField } from '../../model/space.js';
+import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import {
   allOf,
   combined,
@@ -10,6 +10,7 @@ import {
   type RowFilter,
 } from '../../query/filter.js';
 import type { Selection } from '../../query/read.js';
+import { sharesBuckets } from './bucket-of.js';
 import { maxListLength } from '../../values/operators.js';
 
 /** Of all relations of one filter. It is the number of values that a client can put in a filter itself. */
@@ -36,18 +37,11 @@ export function crossesShards(space: Space, filter: RowFilter, spaces: readonly 
   );
 }
 
-const isShardedBy = ({ shardingKey }: Space, field: SpaceField): boolean =>
-  shardingKey?.length === 1 && shardingKey[0].name === field.name;
-
 /** True if related rows are in one bucket, or both on the home shard. */
 function isWithinShard(space: Space, related: Related, other: Space): boolean {
   if (space.shardingKey === null) return other.shardingKey === null;
   const [near, far] = endsOf(space, related, other);
-  return (
-    isShardedBy(space, near) &&
-    isShardedBy(other, far) &&
-    isShardedById(space.shardingKey) === isShardedById(other.shardingKey)
-  );
+  return sharesBuckets([space, near], [other, far]);
 }
 
 /** Copies `eq` and `in` to the other side of a relation: one customer's orders are few, however many orders there are. */

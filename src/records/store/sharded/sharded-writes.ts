@@ -49,7 +49,7 @@ export class ShardedWrites {
     const reply = isRejected(first, 'FORWARDED') ? await sendTo(parseRejection(first).bucket) : first;
     if (!isRejected(reply, 'SEVERAL_SHARDS')) return reply;
     const groups = this.#group(parseRejection(reply).row_buckets);
-    throw new SeveralShardsError(groups, { isOwnOperation: isComputed(write.origin) });
+    throw new SeveralShardsError(groups, { isList: write.origin.kind === 'list' });
   }
 
   createIdDrawer({ spaces, steps }: Pick<Write, 'spaces' | 'steps'>): IdDrawer {

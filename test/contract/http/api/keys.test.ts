@@ -115,7 +115,14 @@ test('the schema has only mutations that can work, and says what is weaker', asy
   const { fields } = await ask('{ __type(name: "Mutation") { fields { name description } } }');
   const namesWith = (pattern: RegExp) =>
     [fields].flat().flatMap(({ name, description }) => (pattern.test(name + description) ? name : []));
-  expect(namesWith(/Rule|Tag/)).toEqual(['addTag', 'addTags', 'removeTag', 'removeTags']);
+  expect(namesWith(/Rule|Tag/)).toEqual([
+    'addTag',
+    'addTags',
+    'removeTag',
+    'removeTags',
+    'upsertTag',
+    'upsertTags',
+  ]);
   expect(namesWith(/asynchronous/)).toEqual([
     'addBook',
     'addBooks',
@@ -123,6 +130,8 @@ test('the schema has only mutations that can work, and says what is weaker', asy
     'removeBook',
     'updateBooks',
     'removeBooks',
+    'upsertBook',
+    'upsertBooks',
   ]);
 });
 

@@ -48,7 +48,8 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   // Filters look for a part of a line.
   if ((field.isMultiline || control === 'lines' || hadLines) && type === 'text')
     return <textarea {...attributes} rows={5} value={value} onInput={input} />;
-  if (control === 'time') return <TimeInput {...attributes} value={value} onInput={onInput} />;
+  if (control === 'time' || control === 'day')
+    return <TimeInput {...attributes} hasTime={control === 'time'} value={value} onInput={onInput} />;
   const listId = `${attributes.name}-suggestions`;
   return (
     <>
@@ -80,7 +81,12 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
 /** The text of a date that lacks a part. The browser reports it as '', like no date. */
 const incomplete = 'incomplete';
 
-function TimeInput({ value, onInput, ...attributes }: Omit<Props, 'field' | 'type'>) {
+function TimeInput({
+  value,
+  onInput,
+  hasTime,
+  ...attributes
+}: Omit<Props, 'field' | 'type'> & { hasTime: boolean }) {
   const element = useRef<HTMLInputElement>(null);
   // The input would be empty with more digits. The text keeps them until it is edited.
   const shown = value.replace(/(\.\d{3})\d+$/, '$1');
@@ -99,7 +105,7 @@ function TimeInput({ value, onInput, ...attributes }: Omit<Props, 'field' | 'typ
     <input
       {...attributes}
       ref={element}
-      type="datetime-local"
+      type={hasTime ? 'datetime-local' : 'date'}
       step={1}
       onInput={report}
       onKeyUp={report}

@@ -73,6 +73,25 @@ function buckets.of_key(space, key)
     return buckets.of_values(space, row)
 end
 
+local function is_sharded_by(space, field)
+    return space.sharding_key ~= nil and #space.sharding_key == 1 and space.sharding_key[1].name == field.name
+end
+
+-- True if rows of two spaces have the same bucket whenever these fields are equal.
+function buckets.are_shared(space, field, other, other_field)
+    return is_sharded_by(space, field) and is_sharded_by(other, other_field) and not space.is_sharded_by_id == not other.is_sharded_by_id
+end
+
+-- True if the bucket of a row depends on this field, or is in it.
+function buckets.depends_on(space, field)
+    for _, part in ipairs(space.sharding_key or {}) do
+        if part.number == field.number or space.bucket_number == field.number then
+            return true
+        end
+    end
+    return false
+end
+
 -- Adds its bucket to a new row whose key is complete, if the space stores buckets.
 function buckets.complete(space, row)
     if space.bucket_number ~= nil then

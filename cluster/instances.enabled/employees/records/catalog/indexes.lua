@@ -29,6 +29,11 @@ local function normal(type_name)
     return ALIASES[type_name:lower()] or type_name:lower()
 end
 
+-- The type of a field in Tarantool.
+function indexes.stored_type(field)
+    return field.type ~= nil and field.type.stored_as or field.type_name
+end
+
 -- True if the type `outer` has all values of `inner`.
 function indexes.type_includes(outer, inner)
     outer, inner = normal(outer), normal(inner)
@@ -38,7 +43,8 @@ end
 -- The result of the function is negative if `a` comes before `b`, and 0 if they are equal. Nulls come first.
 function indexes.comparison(field, part)
     local less = field.type.less
-    if less == nil or part.collation ~= field.collation or part.type ~= field.type_name or (part.type == 'number' and field.is_key) then
+    local is_same = part.collation == field.collation and part.type == indexes.stored_type(field)
+    if less == nil or not is_same or (part.type == 'number' and field.is_key) then
         local definition = key_def.new({{fieldno = 1, type = 'scalar', collation = part.collation, is_nullable = true}})
         return function(a, b)
             return definition:compare(binary.pack({a == nil and box.NULL or a}), binary.pack({b == nil and box.NULL or b}))
@@ -54,7 +60,7 @@ end
 
 -- False for a hash index that misses equal values of this field.
 function indexes.can_find(handle, field)
-    return handle.type ~= 'HASH' or not IS_UNHASHABLE[field.type_name]
+    return handle.type ~= 'HASH' or not IS_UNHASHABLE[indexes.stored_type(field)]
 end
 
 -- The iterator type that finds all rows with a key. In vinyl, EQ asks bloom filters, which hash the bytes; REQ does not.
@@ -79,7 +85,7 @@ end
 -- A field with a collation needs it in the index. Another field takes any index, but not one made for its former collation.
 local function serves(handle, part, field)
     local is_foreign = field.collation == nil and not handle.name:find(indexes.COLLATED, 1, true)
-    return (part.collation == field.collation or is_foreign) and indexes.type_includes(part.type, field.type_name)
+    return (part.collation == field.collation or is_foreign) and indexes.type_includes(part.type, indexes.stored_type(field))
         and indexes.can_find(handle, field)
 end
 

@@ -5,16 +5,28 @@ local problems = require('records.declaration.problems')
 
 local layout = {}
 
--- A field with a default is nullable, because rows that are older than the field lack it.
+-- A field with a default is nullable, because rows that are older than the field lack it. `holds` is the declared type of a text.
 function layout.format_of(space)
     local format = {}
     for number, field in ipairs(space.fields) do
-        local is_nullable = field.is_nullable or field.default ~= nil or nil
         format[number] = {
-            name = field.name, type = field.type_name, is_nullable = is_nullable, references = field.references, compared_by = field.collation,
+            name = field.name, type = indexes.stored_type(field), holds = field.type.stored_as and field.type_name,
+            is_nullable = field.is_nullable or field.has_default or nil, references = field.references, compared_by = field.collation,
         }
     end
     return format
+end
+
+-- True if Tarantool 2.6 has created a field of times here. All later ones are texts too, so that they can refer to each other.
+function layout.has_text_times()
+    for _, space in box.space._space:pairs() do
+        for _, field in ipairs(space.format) do
+            if field.holds == 'datetime' then
+                return true
+            end
+        end
+    end
+    return false
 end
 
 -- An index with a collation has another name, so that it can be built while the one without it serves.
@@ -64,7 +76,7 @@ end
 
 -- A field of a format. Two fields conflict if these texts differ.
 function layout.describe(field)
-    return ('%s, %s%s'):format(field.name, field.type, field.is_nullable and ', nullable' or '')
+    return ('%s, %s%s'):format(field.name, field.holds or field.type, field.is_nullable and ', nullable' or '')
 end
 
 local function difference_in_index(existing, wanted)

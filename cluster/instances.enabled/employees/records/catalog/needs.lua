@@ -17,7 +17,7 @@ function needs.index(space, fields, kind)
     for i, field in ipairs(fields) do
         local is_nullable = (format[field.number] or field).is_nullable
         local collation = field.collation and (", collation = '%s'"):format(field.collation) or ''
-        parts[i] = ("{%d, '%s'%s%s}"):format(field.number, field.type_name, is_nullable and ', is_nullable = true' or '', collation)
+        parts[i] = ("{%d, '%s'%s%s}"):format(field.number, indexes.stored_type(field), is_nullable and ', is_nullable = true' or '', collation)
     end
     -- vshard would move the rows by an index of its name.
     while existing.index[name] ~= nil or name == vshard.index_name() do
@@ -67,7 +67,8 @@ local function conflict_in_field(field, format)
         end
     end
     local stored = (format[field.number] or {}).type or 'any'
-    local is_possible = indexes.type_includes(stored, field.type_name) or indexes.type_includes(field.type_name, stored)
+    local wanted = indexes.stored_type(field)
+    local is_possible = indexes.type_includes(stored, wanted) or indexes.type_includes(wanted, stored)
     return not is_possible and ('declared as %s, but the space has type: %s'):format(field.type_name, stored) or nil
 end
 

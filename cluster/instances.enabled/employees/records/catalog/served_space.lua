@@ -3,7 +3,8 @@
 --   fields, by_name     in a space of this project, only those that the leader has added
 --   indexes, orders     for reads: catalog/indexes.lua, and the cache of read/plans.lua
 --   unique_keys         a list of {handle, fields, name}; for an index that is not declared, with its `definition`
---   referrers           the {space, field, handle} that refer to it; `handle` is nil without an index
+--   referrers           catalog/referrers.lua; `has_dependents` is true if any of them has `on_remove`
+--   timed_fields        for values/stamps.lua; also those that the leader is still filling, so that no new row lacks them
 --   text_types          {field number -> type} of the values that travel as text
 --   is_filled           the set of the fields whose default the leader has written into older rows
 --   write_obstacle, add_obstacle   messages, if such writes are refused
@@ -59,6 +60,10 @@ end
 
 -- Completes a copy of catalog/collated_fields.lua.
 local function new(space, existing, count)
+    space.timed_fields = {}
+    for _, field in ipairs(space.fields) do
+        space.timed_fields[#space.timed_fields + 1] = (field.defaults_to_now or field.is_update_time) and field or nil
+    end
     space.fields, space.by_name = {unpack(space.fields, 1, count)}, {}
     for _, field in ipairs(space.fields) do
         space.by_name[field.name] = not field.is_hidden and field or nil
@@ -98,12 +103,16 @@ function served_space.of_this_project(declared, existing)
         return nil
     end
     for number, part in ipairs(format) do
-        space.text_types[number] = types[part.type] and types[part.type].text and types[part.type]
+        local field_type = part.holds == 'datetime' and types.datetime.as_text or types[part.type]
+        space.text_types[number] = field_type and field_type.text and field_type
     end
     for _, fields in ipairs(space.sorted_by) do
         for _, field in ipairs(fields) do
             space.is_filled[field] = true
         end
+    end
+    for _, field in ipairs(space.fields) do
+        space.is_filled[field] = space.is_filled[field] or field.defaults_to_now or nil
     end
     space.is_sent_as_stored, space.has_serial_ids = next(space.text_types) == nil and space.bucket_number == nil, space.key[1].is_serial
     return with_indexes(space, existing)

@@ -2,12 +2,12 @@
 -- by node, a node's declaration can be older or newer than the spaces that the leader has created (schema/schema.lua).
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
-local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local readiness = require('replicaset.readiness')
+local referrers = require('records.catalog.referrers')
 local served_space = require('records.catalog.served_space')
 local validation = require('records.values.validation')
 
@@ -53,18 +53,6 @@ local function compare(space, existing)
     return existing and #conflicts == 0 and served_space.of_this_project(space, existing) or nil, conflicts
 end
 
--- A space of this project has its references in its format, so they hold even if this node does not declare them.
-local function add_referrers(existing, format)
-    local space = served[existing.name]
-    for number, given in ipairs(space and space.is_existing and space.fields or format) do
-        local target = served[given.references]
-        if target ~= nil then
-            local field = {name = given.name, number = number, type_name = target.key[1].type_name, is_nullable = given.is_nullable}
-            table.insert(target.referrers, {space = existing, field = field, handle = indexes.beginning_with(existing, {field})})
-        end
-    end
-end
-
 local function refresh()
     served, differences, all_problems = {}, {}, mistakes
     for name, space in pairs(spaces.declared) do
@@ -74,11 +62,7 @@ local function refresh()
         differences[name] = served[name] == nil and #found > 0 and found or nil
         all_problems = problems.sorted(all_problems, found)
     end
-    for _, row in box.space._space:pairs() do
-        if box.space[row.id] ~= nil then
-            add_referrers(box.space[row.id], row.format)
-        end
-    end
+    all_problems = problems.sorted(all_problems, referrers.add(served, spaces.declared))
 end
 
 -- Tarantool 2.6 has no box.info.schema_version.

@@ -31,7 +31,7 @@ end
 
 -- True if an index of Tarantool has such hints. `field` is that of its first part.
 function time_hints.are_in(handle, field)
-    return handle.type == 'TREE' and handle.hint ~= false and field ~= nil and field.type_name == 'datetime'
+    return handle.type == 'TREE' and handle.hint ~= false and field ~= nil and field.type_name == 'datetime' and not field.type.stored_as
 end
 
 function time_hints.has_misplaced_row(index)

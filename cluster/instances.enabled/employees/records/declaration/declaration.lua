@@ -11,14 +11,14 @@ local declaration = {}
 -- Each field costs the gateway memory for its schema.
 local MAX_FIELDS_IN_ALL = 5000
 
-local function parse_spaces(given, report)
+local function parse_spaces(given, report, has_text_times)
     local spaces = {}
     if not entries.is_map(given) then
         report('spaces', 'must be a map with at least one space')
         return spaces
     end
     for _, name in ipairs(entries.sorted_keys(given)) do
-        table.insert(spaces, (declared_space.parse(name, given, report)))
+        table.insert(spaces, (declared_space.parse(name, given, report, has_text_times)))
     end
     local count = 0
     for _, space in ipairs(spaces) do
@@ -33,13 +33,14 @@ local function parse_spaces(given, report)
 end
 
 -- Returns {name -> space} of the spaces without a mistake, and all mistakes as problems (declaration/problems.lua).
-function declaration.parse(given)
+-- `has_text_times` is from catalog/layout.lua.
+function declaration.parse(given, has_text_times)
     local mistakes, valid = {}, {}
     -- Ignores nil and false.
     local function report(path, message)
         mistakes[#mistakes + 1] = message and problems.at(path, message) or nil
     end
-    for _, space in ipairs(parse_spaces(given, report)) do
+    for _, space in ipairs(parse_spaces(given, report, has_text_times)) do
         valid[space.name] = space
     end
     for _, mistake in ipairs(mistakes) do

@@ -1,6 +1,7 @@
 -- One field of a declaration (declaration/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
--- is_indexed, is_unique, is_multiline, min, max, collation, values, references, inverse, default}. `type` is an entry of
--- values/types.lua. A serial field has the ids of write/ids.lua. `has_value` is the set of `values`.
+-- is_indexed, is_unique, is_multiline, min, max, collation, values, references, inverse, on_remove, default, defaults_to_now,
+-- has_default, is_update_time}. `type` is an entry of values/types.lua.
+-- A serial field has the ids of write/ids.lua. `has_value` is the set of `values`.
 -- `is_indexed` and `is_unique` ask for more than the primary index.
 local declared_values = require('records.declaration.declared_values')
 local entries = require('records.declaration.entries')
@@ -12,23 +13,23 @@ local declared_field = {}
 
 local FIELD_KEYS = {
     collation = 'string', default = 'any', description = 'string', index = 'boolean', inverse = 'string', is_nullable = 'boolean',
-    max = 'number', min = 'number', multiline = 'boolean', name = 'any', permission = 'string', read = 'any', references = 'string',
-    trim = 'boolean', type = 'any', unique = 'boolean', values = 'list', write = 'any',
+    max = 'number', min = 'number', multiline = 'boolean', name = 'any', on_remove = 'string', on_update = 'string', permission = 'string',
+    read = 'any', references = 'string', trim = 'boolean', type = 'any', unique = 'boolean', values = 'list', write = 'any',
 }
 local SERIAL_KEYS = {description = 'string', name = 'any', type = 'any'}
 local PRIMARY_KEY_KEYS = {
     default = 'any', description = 'string', index = 'boolean', inverse = 'string', max = 'number', min = 'number', name = 'any',
-    references = 'string', type = 'any', unique = 'boolean', values = 'list',
+    on_remove = 'string', references = 'string', type = 'any', unique = 'boolean', values = 'list',
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1
 
 -- Returns why a field cannot have its type, or nil. `wanted` is the type of the key that it refers to.
-local function problem_with_type(type_name, wanted)
+local function problem_with_type(type_name, wanted, space)
     if types[wanted] ~= nil and type_name ~= wanted then
         return ('must be %s, as the primary key that it refers to'):format(wanted)
     elseif types[type_name] ~= nil then
-        return types[type_name].unavailable
+        return space.is_existing and types[type_name].unavailable or nil
     end
     for name, field_type in pairs(types) do
         if type_name ~= nil and field_type.alias == type_name then
@@ -74,8 +75,31 @@ local function problem_with_inverse(field)
     return field.references == nil and 'is for a field with references only' or field.inverse == nil and entries.NAME_RULE
 end
 
+local function problem_with_on_remove(field, space)
+    if field.references == nil then
+        return 'is for a field with references only'
+    elseif field.on_remove == nil then
+        return false
+    elseif field.on_remove ~= 'cascade' and field.on_remove ~= 'set_null' then
+        return 'must be restrict, cascade or set_null'
+    elseif space.is_read_only then
+        return 'is not for a space with read_only: true'
+    end
+    return field.on_remove == 'set_null' and not field.is_nullable and 'set_null needs is_nullable: true'
+end
+
+local function problem_with_on_update(given)
+    if given.on_update ~= 'now' or given.type ~= 'datetime' then
+        return 'must be now, and is for the type datetime only'
+    end
+    return given.default == nil and not given.is_nullable and 'needs default: now, or is_nullable: true'
+end
+
 local function field_of(given, place)
     local space, field_type = place.space, types[given.type]
+    if not space.is_existing and (place.has_text_times or field_type.unavailable) then
+        field_type = field_type.as_text or field_type
+    end
     local is_key, is_first_of_key = space.is_key[place.number] == true, space.key[1] == place.number
     local is_unique = given.unique == true and not (is_key and #space.key == 1)
     return {
@@ -92,7 +116,10 @@ local function field_of(given, place)
         is_indexed = not is_first_of_key and (given.index == true or is_unique or given.references ~= nil),
         references = given.references,
         inverse = entries.is_name(given.inverse) and given.inverse or nil,
+        on_remove = given.on_remove ~= 'restrict' and given.on_remove or nil,
         collation = given.collation,
+        defaults_to_now = given.default == 'now' and field_type.at ~= nil,
+        is_update_time = given.on_update ~= nil,
     }
 end
 
@@ -102,13 +129,16 @@ local function parse_default(given, field, path, report)
         return nil
     end
     report(path, field.is_key and 'can only name a claim in a key: { claim: sub }')
-    local problem, default = values.check_declared(field, given)
+    local problem, default
+    if not field.defaults_to_now then
+        problem, default = values.check_declared(field, given)
+    end
     report(path, problem)
     report(path, (field.is_nullable or field.is_unique) and 'is not for a nullable or unique field')
     return default
 end
 
--- Returns the field, or nil if it is invalid. `place` is {number, path, space, outline_of(name)}: declaration/declared_space.lua.
+-- Returns the field, or nil if it is invalid. `place` is {number, path, space, outline_of(name), has_text_times}.
 function declared_field.parse(given, place, report)
     local path, space = place.path, place.space
     if not entries.is_map(given) then
@@ -117,7 +147,7 @@ function declared_field.parse(given, place, report)
     local keys = space.is_key[place.number] and (space.is_serial and SERIAL_KEYS or PRIMARY_KEY_KEYS) or FIELD_KEYS
     given = entries.check_keys(given, keys, path, report)
     report(path .. '.name', not entries.is_name(given.name) and entries.NAME_RULE)
-    local wrong_type = problem_with_type(given.type, given.references and place.outline_of(given.references).key_type)
+    local wrong_type = problem_with_type(given.type, given.references and place.outline_of(given.references).key_type, space)
     report(path .. '.type', wrong_type)
     local is_permission = given.permission == nil or given.permission:match('^[%w_-]+:[%w_-]+$')
     report(path .. '.permission', not is_permission and 'must have the form salaries:read')
@@ -133,8 +163,11 @@ function declared_field.parse(given, place, report)
     report(path .. '.trim', given.trim ~= nil and given.type ~= 'string' and 'is for strings only')
     report(path .. '.collation', field.collation and problem_with_collation(field))
     report(path .. '.inverse', given.inverse and problem_with_inverse(field))
+    report(path .. '.on_remove', given.on_remove and problem_with_on_remove(field, space))
+    report(path .. '.on_update', given.on_update and problem_with_on_update(given))
     report(path, (field.is_key or field.is_indexed) and declared_field.problem_with_index_on(field))
     field.default = parse_default(given.default, field, path .. '.default', report)
+    field.has_default = field.default ~= nil or field.defaults_to_now
     return entries.is_name(given.name) and field or nil
 end
 

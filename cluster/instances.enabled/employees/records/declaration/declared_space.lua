@@ -57,7 +57,10 @@ local function outline_of(given)
     local key, is_existing = numbers_of(given.key, given) or {1}, given.existing == true
     local key_type = entries.table_of(entries.table_of(given.fields)[key[1]]).type
     local is_serial = not is_existing and #key == 1 and key[1] == 1 and key_type == 'unsigned'
-    return {key = key, is_key = validation.set(key), key_type = key_type, is_existing = is_existing, is_serial = is_serial}
+    return {
+        key = key, is_key = validation.set(key), key_type = key_type, is_existing = is_existing, is_serial = is_serial,
+        is_read_only = given.read_only == true,
+    }
 end
 
 -- Returns the rows, with false in place of each invalid one.
@@ -114,13 +117,12 @@ local function parse_names(name, given, report)
 end
 
 -- Returns the valid fields.
-local function parse_fields(given, all, path, report)
+local function parse_fields(given, place, path, report)
     local list, fields = entries.table_of(given.fields), {}
     if #list < 1 or #list > MAX_FIELDS then
         report(path, ('must be a list of 1 to %d fields'):format(MAX_FIELDS))
         return fields
     end
-    local place = {space = outline_of(given), outline_of = function(name) return outline_of(entries.table_of(all[name])) end}
     for number, field in ipairs(list) do
         place.number, place.path = number, ('%s[%d]'):format(path, number - 1)
         fields[#fields + 1] = declared_field.parse(field, place, report)
@@ -176,7 +178,7 @@ local function has_rules(given)
 end
 
 -- `all` has the entries of all spaces. Returns nil if the space has no valid names or no valid field.
-function declared_space.parse(name, all, report)
+function declared_space.parse(name, all, report, has_text_times)
     local path = 'spaces.' .. name
     local name_problem = problem_with_space_name(name, entries.table_of(all[name]))
     report(path, name_problem)
@@ -190,7 +192,9 @@ function declared_space.parse(name, all, report)
     end
     report(path .. '.is_sync', not space.is_sync and not space.existing and 'can be false only with existing: true')
     report(path .. '.rows', #(given.rows or {}) > 0 and space.existing and 'is not for an existing space')
-    space.fields = parse_fields(given, all, path .. '.fields', report)
+    local place = {space = outline_of(given), has_text_times = has_text_times}
+    place.outline_of = function(other) return outline_of(entries.table_of(all[other])) end
+    space.fields = parse_fields(given, place, path .. '.fields', report)
     if #space.fields == 0 then
         return nil
     end

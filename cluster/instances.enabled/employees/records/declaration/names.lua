@@ -12,7 +12,7 @@ local BUILT_IN = {
     'Query.topology', 'Query.leadershipHistory',
 }
 -- Older declarations can have spaces with these names.
-local RESERVED_IF_USED = {Base64 = true, JSON = true}
+local RESERVED_IF_USED = {Base64 = true, Date = true, JSON = true}
 -- Used by the primary key, by the inputs of mutations, and by every JavaScript object.
 local RESERVED_FIELDS = {
     'id', 'expected', 'idempotencyKey', 'constructor', 'hasOwnProperty', 'isPrototypeOf', 'propertyIsEnumerable', 'toLocaleString',

@@ -13,7 +13,7 @@ local MAX_VALUES = 100
 -- A number that the field cannot have, such as -1 for an unsigned one, is kept: it can still be compared.
 local function parse_value(field, value)
     local parsed = field.type.parse(value)
-    if parsed == nil and (type(value) ~= 'number' or field.type_name == 'string') then
+    if parsed == nil and (type(value) ~= 'number' or (field.type.stored_as or field.type_name) == 'string') then
         validation.refuse('a value of another type in a filter of %s', field.name)
     end
     return parsed == nil and value or parsed

@@ -1,6 +1,7 @@
 -- Relations in filters. The gateway sends {space, by, is_list, filter, access}: `by` is the reference, a field of the other space if
 -- `is_list`. A parsed relation is {space, near, far, handle}: a row is related to those rows of `space` whose field `far`
 -- equals its field `near`. `handle` is an index of `far`.
+local buckets = require('records.catalog.buckets')
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
 local indexes = require('records.catalog.indexes')
@@ -11,10 +12,6 @@ local validation = require('records.values.validation')
 local relations = {}
 
 local KEYS = validation.set({'space', 'by', 'is_list', 'filter', 'access'})
-
-local function is_sharded_by(space, field)
-    return space.sharding_key ~= nil and #space.sharding_key == 1 and space.sharding_key[1].name == field.name
-end
 
 function relations.parse(space, given)
     validation.check_keys(given, KEYS, 'a relation')
@@ -29,8 +26,7 @@ function relations.parse(space, given)
         validation.refuse('a relation from %s.%s to %s', referrer.name, given.by, target.name)
     end
     local near, far = given.is_list and id or reference, given.is_list and reference or id
-    local share_buckets = is_sharded_by(space, near) and is_sharded_by(other, far) and not space.is_sharded_by_id == not other.is_sharded_by_id
-    if not share_buckets then
+    if not buckets.are_shared(space, near, other, far) then
         coverage.check_whole(other)
     end
     local handle = indexes.beginning_with(box.space[other.name], {far})

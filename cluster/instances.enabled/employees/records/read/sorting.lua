@@ -74,7 +74,7 @@ local function comparison_without_index(space, field)
     if field.type.is_unordered then
         validation.refuse('the order %s', field.name)
     end
-    local compare = indexes.comparison(field, {type = field.type_name, collation = field.collation})
+    local compare = indexes.comparison(field, {type = indexes.stored_type(field), collation = field.collation})
     local function shown(value)
         if value == nil then
             return field.default

@@ -16,6 +16,7 @@ local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
+local stamps = require('records.values.stamps')
 local survey = require('records.sharding.survey')
 local vshard = require('records.catalog.vshard')
 local wire = require('records.values.wire')
@@ -46,6 +47,22 @@ local function fill_default(space, field)
     local index = field.is_indexed and layout.find_index(box.space[space.name], layout.sort_index(space, {field}))
     if index then
         backfill.default(space, field, index)
+    elseif field.defaults_to_now and box.space[space.name]:format()[field.number] == nil then
+        backfill.default(space, field)
+    end
+end
+
+-- {declared field -> term} in which fill_times() has read all rows.
+local searched = setmetatable({}, {__mode = 'k'})
+
+-- For the rows that another program or a leader with an older declaration has added.
+local function fill_times(declared)
+    local space = bucket_field.placed(declared)
+    for _, field in ipairs(space.fields) do
+        if field.defaults_to_now and not field.is_indexed and searched[field] ~= leadership.term() then
+            backfill.default(space, field)
+            searched[field] = leadership.term()
+        end
     end
 end
 
@@ -75,7 +92,7 @@ local function ensure_first_rows(space)
     box.space._schema:insert({mark})
     if box.space[space.name]:len() == 0 then
         for _, row in ipairs(space.rows) do
-            row = table.copy(wire.parse_row(space, row))
+            row = stamps.complete(table.copy(wire.parse_row(space, row)), space.fields)
             row[1] = row[1] == nil and space.fields[1].is_serial and ids.next(space) or row[1]
             if not buckets.is_on() or buckets.readable().has[buckets.of_values(space, row)] then
                 box.space[space.name]:insert(binary.pack(buckets.complete(space, row)))
@@ -261,6 +278,7 @@ function space_schema.check_rows(declared, found)
     for number, field in ipairs(space.fields) do
         attempts.run(found, space, number, 'references', function() return check_references(space, field) end)
     end
+    attempts.run(found, space, nil, 'times', function() fill_times(declared) end)
     for i, fields in ipairs(space.unique) do
         attempts.run(found, space, fields[1].number, 'unique ' .. i, function() return ensure_unique(space, fields) end)
     end

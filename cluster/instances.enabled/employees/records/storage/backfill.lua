@@ -6,6 +6,7 @@ local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local spaces = require('records.catalog.spaces')
+local stamps = require('records.values.stamps')
 local triggers = require('records.catalog.triggers')
 
 local backfill = {}
@@ -41,11 +42,19 @@ local function fill(space, job)
     until last == nil
 end
 
--- Lets indexes sort older rows correctly. With an `index` that begins with the field, it reads only the rows without a value.
+local function job_for_default(field, next_batch, is_hidden)
+    local function value_of()
+        return stamps.default_of(field)
+    end
+    return {number = field.number, value_of = value_of, next_batch = next_batch, is_hidden = is_hidden}
+end
+
+-- Lets indexes sort older rows correctly, and gives them their time. With an `index` that begins with the field, it reads only
+-- the rows without a value.
 function backfill.default(space, field, index)
-    if field.default ~= nil then
+    if field.has_default then
         local next_batch = index and function() return index:select({box.NULL}, {limit = BATCH}) end
-        fill(space, {number = field.number, value_of = function() return field.default end, next_batch = next_batch})
+        fill(space, job_for_default(field, next_batch, field.defaults_to_now))
     end
 end
 
@@ -64,8 +73,8 @@ local function fill_bucket(space, field, bucket)
     local function next_batch()
         return space.bucket_index:pairs(bucket):filter(function(row) return row[field.number] == nil end):take(BATCH):totable()
     end
-    if field.default ~= nil and #next_batch() > 0 then
-        fill(space, {number = field.number, value_of = function() return field.default end, next_batch = next_batch, is_hidden = true})
+    if field.has_default and #next_batch() > 0 then
+        fill(space, job_for_default(field, next_batch, true))
     end
 end
 

@@ -180,7 +180,8 @@ function outcomes.store(write, reply)
     elseif exceeds(SOFT_LIMIT) then
         error(outcomes.NO_ROOM, 0)
     end
-    local head = {status = reply.status, applied_at = reply.applied_at, shard = reply.shard, parts = math.ceil(#rows / size)}
+    local head = table.copy(reply)
+    head.rows, head.parts = nil, math.ceil(#rows / size)
     local row = requests:update(key, {{'=', 'reply', head}})
     for i = 1, head.parts do
         local part = rows:sub((i - 1) * size + 1, i * size)
@@ -199,7 +200,8 @@ function outcomes.reply_of(row)
     for i = 1, reply.parts do
         parts[i] = space_for(row.bucket_id):get(key_of(part_id(row.id, i), row.bucket_id)).reply
     end
-    return {status = reply.status, applied_at = reply.applied_at, shard = reply.shard, rows = (msgpack.decode(table.concat(parts)))}
+    reply.parts, reply.rows = nil, msgpack.decode(table.concat(parts))
+    return reply
 end
 
 -- {seen_at, applied_at}, oldest first: the newest `applied_at` at the monotonic time `seen_at`.

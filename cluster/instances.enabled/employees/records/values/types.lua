@@ -20,6 +20,8 @@
 --   limits              if fields can declare min and max: {min, max: the defaults; check(limit): a problem or nil; convert(min, max)}
 --   verbatim            its variant for keys and existing spaces, which stores and compares values as they are given
 --   untrimmed           its variant for `trim: false`
+--   as_text             its variant for a database that was created by a Tarantool without the type
+--   stored_as           its type in Tarantool, if that has another name
 --   is_unordered        Tarantool has no index for it
 --   lowest              an index rejects keys below it
 --   alias, example      for messages: its name in other programs, and a value
@@ -31,9 +33,9 @@ local decimal = require('decimal')
 local ffi = require('ffi')
 local json_types = require('records.values.json_types')
 local texts = require('records.values.texts')
+local times = require('records.values.times')
 local utf8 = require('utf8')
 local uuid = require('uuid')
-local has_datetime, datetime = pcall(require, 'datetime')
 
 local types = {}
 
@@ -323,38 +325,6 @@ types.decimal = {
     example = '12.50',
 }
 
--- The format of src/records/values/date-time.ts. Years beyond 9999 have a sign and six digits there, which datetime.parse() rejects.
-local TIME = '^([+-]?)0*(%d%d%d%d+)(%-%d%d%-%d%dT%d%d:%d%d:%d%d%.?%d*)([Z+-][%d:]*)$'
-
-types.datetime = {
-    scalars = {'DateTime'},
-    operators = ORDERED,
-    parse = function(value)
-        local sign, year, rest, zone = tostring(value):upper():match(TIME)
-        local is_zone = zone == 'Z' or (zone ~= nil and zone:match('^[+-]%d%d:%d%d$'))
-        if not is_zone or rest:match('%.%d%d%d%d%d%d%d%d%d%d') then
-            return nil
-        end
-        local done, time = pcall(datetime.parse, (sign == '-' and sign or '') .. year .. rest .. zone)
-        -- Without a zone, as datetime.new() makes it: other programs find a row in vinyl only by the same bytes.
-        return done and datetime.new({timestamp = time.epoch, nsec = time.nsec}) or nil
-    end,
-    has = has_datetime and datetime.is_datetime,
-    less = less,
-    key = function(value) return ('%.0f.%09d'):format(value.epoch, value.nsec) end,
-    -- Always in UTC.
-    text = function(value)
-        local text = datetime.new({timestamp = value.epoch, nsec = value.nsec}):format()
-        if text:match('^%d%d%d%d%-') then
-            return text
-        end
-        local sign, year, rest = text:match('^(%-?)(%d+)(.*)$')
-        return ('%s%06d%s'):format(sign == '' and '+' or sign, year, rest)
-    end,
-    example = '2026-01-31T12:00:00+01:00',
-    unavailable = not has_datetime and 'datetime needs Tarantool 2.10 or later' or nil,
-}
-
 types.varbinary = {
     scalars = {'Base64'},
     operators = UNORDERED,
@@ -366,8 +336,10 @@ types.varbinary = {
     example = 'aGk=',
 }
 
-for name, field_type in pairs(json_types) do
-    types[name] = field_type
+for _, others in ipairs({json_types, times}) do
+    for name, field_type in pairs(others) do
+        types[name] = field_type
+    end
 end
 
 return types

@@ -47,7 +47,7 @@ function values.parse_row(fields, given, check)
     local row, problems = {}, {}
     for number, field in ipairs(fields) do
         local stored = field.default
-        if given[number] ~= nil or stored == nil then
+        if given[number] ~= nil or not field.has_default then
             problems[number], stored = check(field, given[number])
         end
         row[number] = stored == nil and box.NULL or stored

@@ -50,7 +50,8 @@ local function extracted_keys(definition, row)
     return is_valid and {key} or {}
 end
 
-local function find_duplicate(space, unique, row, previous)
+-- Another row with the same values in a unique key, or nil.
+function constraints.find_duplicate(space, unique, row, previous)
     local keys = unique.definition and extracted_keys(unique.definition, row)
         or is_new(unique.fields, row, previous) and keys_of(unique.fields, row) or {}
     for _, key in ipairs(keys) do
@@ -96,12 +97,24 @@ local function is_dangling(space, field, row, known, guard)
     return is_other and not has_target(field, row, guard)
 end
 
--- Returns one rejection for all duplicates and dangling references, or nil. `previous` is nil for a new row.
+-- Returns one rejection for all dangling references, or nil. `previous` is nil for a new row.
+function constraints.check_references(space, row, previous, known, guard)
+    local rejection
+    for _, field in ipairs(space.fields) do
+        if field.references ~= nil and is_new({field}, row, previous) and is_dangling(space, field, row, known, guard) then
+            local missing = rejections.of_row(spaces.declared[field.references], '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
+            rejection = rejections.join(rejection, missing)
+        end
+    end
+    return rejection
+end
+
+-- The same for duplicates too.
 function constraints.check(space, row, previous, known, guard)
     local obstacle = time_hints.obstacle(space, row)
     local rejection = obstacle and rejections.invalid(obstacle)
     for _, unique in ipairs(space.unique_keys) do
-        local other = find_duplicate(space, unique, row, previous)
+        local other = constraints.find_duplicate(space, unique, row, previous)
         if other ~= nil then
             local duplicate = rejections.of_row(space, '_EXISTS', {field = unique.name})
             if guard == nil or guard:shows_other(space.name, other) then
@@ -110,13 +123,7 @@ function constraints.check(space, row, previous, known, guard)
             rejection = rejections.join(rejection, duplicate)
         end
     end
-    for _, field in ipairs(space.fields) do
-        if field.references ~= nil and is_new({field}, row, previous) and is_dangling(space, field, row, known, guard) then
-            local missing = rejections.of_row(spaces.declared[field.references], '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
-            rejection = rejections.join(rejection, missing)
-        end
-    end
-    return rejection
+    return rejections.join(rejection, constraints.check_references(space, row, previous, known, guard))
 end
 
 -- Up to two rows that refer to a key. Skips the rows of buckets that arrive or have left: another shard answers for them.

@@ -32,7 +32,7 @@ local function released_parts(request, args)
     for _, values in ipairs(space and {args.changes or {}, args.expected or {}} or {}) do
         for _, field in ipairs(space.fields) do
             local value = values[field.name]
-            if not field.is_key and not field.is_nullable and field.default == nil then
+            if not field.is_key and not field.is_nullable and not field.has_default then
                 table.insert(parts, value == nil and box.NULL or value)
             elseif type(value) ~= 'nil' then
                 table.insert(optional, {field.name, value, values == args.expected})

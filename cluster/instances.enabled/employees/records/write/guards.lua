@@ -1,8 +1,9 @@
 -- The rules by row of a write (read/rules.lua). Its `access` is {read, write, rows}: `read` has, by space, the filter of the rows
 -- that exist for the caller; `rows` has, for each target (write/targets.lua), the number of the filter in `write` that its row must
--- match before and after. Each target gets a guard, which its step asks in the transaction.
+-- match before and after; for an upsert, one for an update and one for a new row.
+-- Each target gets a guard, which its step asks in the transaction.
 --
--- All relations are solved before the first change, so no row permits the next.
+-- All relations are solved before the first change, so no row of a list permits the next. See solve_again() for other steps.
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local filter = require('records.read.filter')
@@ -24,7 +25,7 @@ Guard.__index = Guard
 -- False if the row does not exist for the caller.
 function Guard:shows(name, row)
     local rule = self.all.read[name]
-    return rule == nil or filter.matches(rule, row, self.all.meter)
+    return rule == nil or filter.matches(rule, row, self.meter or self.all.meter)
 end
 
 -- For a row that was not known before the first change. False also if that cannot be told in this transaction.
@@ -37,9 +38,10 @@ function Guard:shows_other(name, row)
     return done and is_shown
 end
 
--- Returns a rejection unless the caller may write this row: a stored one, or what it is to become.
+-- Returns a rejection unless the caller may write this row: a stored one, or what it is to become. A new row has no `id`.
 function Guard:check(space, row, id)
-    local is_allowed = self:shows(space.name, row) and filter.matches(self.rule, row, self.all.meter)
+    local rule = id == nil and self.rule_of_new or self.rule
+    local is_allowed = self:shows(space.name, row) and filter.matches(rule, row, self.meter or self.all.meter)
     return not is_allowed and rejections.of_row(space, '_FORBIDDEN', {id = id}) or nil
 end
 
@@ -53,15 +55,15 @@ local function references_of(target)
 end
 
 -- The rows that the steps can test, by the names of their spaces. The new values of an update stand for its new row.
-local function rows_of(all)
+local function rows_of(all, targets)
     local found = {}
     local function add(name, row)
         found[name] = found[name] or {}
         table.insert(found[name], row)
     end
-    for _, target in ipairs(all.targets) do
+    for _, target in ipairs(targets) do
         add(target.space.name, target.values)
-        add(target.space.name, target.key and indexes.get(target.space.name, target.key))
+        add(target.space.name, target.key and indexes.get(target.space.name, target.key) or target.write.find and target.write.find())
         for _, field in ipairs(references_of(target)) do
             if all.read[field.references] ~= nil and (target.write.known or {})[field] == nil then
                 add(field.references, constraints.find_target(field, target.values))
@@ -79,8 +81,8 @@ local function freeze(relation, meter)
     end
 end
 
-local function solve(all)
-    local meter, rows = rules.new_meter(), #all.related > 0 and rows_of(all)
+local function solve_for(all, targets, meter)
+    local rows = #all.related > 0 and rows_of(all, targets)
     for _, rule in ipairs(all.related) do
         rules.prepare(rule, meter)
         rules.each_relation(rule, function(relation)
@@ -90,16 +92,39 @@ local function solve(all)
             freeze(relation, meter)
         end)
     end
-    all.meter = meter
 end
 
--- Calls solve_some(all). Returns a rejection if it has read too many rows.
-local function within_limit(solve_some, all)
-    local done, err = pcall(solve_some, all)
+local function solve(all)
+    all.meter = rules.new_meter()
+    solve_for(all, all.targets, all.meter)
+end
+
+-- Calls solve_some(all, ...). Returns a rejection if it has read too many rows.
+local function within_limit(solve_some, ...)
+    local done, err = pcall(solve_some, ...)
     if not done and not (type(err) == 'table' and err.exceeded) then
         error(err, 0)
     end
     return not done and table.copy(TOO_EXPENSIVE) or nil
+end
+
+-- Lets the rules of a step see the earlier steps, as if each were a write of its own: the rule of a child can ask for its new
+-- parent. Returns a rejection or nil.
+function guards.solve_again(targets)
+    local all = targets[1].write.guard and targets[1].write.guard.all
+    if all == nil or #all.related == 0 then
+        return nil
+    elseif all.is_mixed then
+        return targets[1].write.reference and validation.not_available('new children cannot have rules that read both memtx and vinyl')
+    end
+    local meter = rules.new_meter()
+    meter.steps = all.meter.steps
+    for _, target in ipairs(targets) do
+        target.write.guard.meter = meter
+    end
+    local rejection = within_limit(solve_for, all, targets, meter)
+    all.meter.steps = meter.steps
+    return rejection
 end
 
 -- A transaction cannot read both memtx and vinyl, so what needs the other engine is tested before it.
@@ -147,15 +172,20 @@ end
 function guards.parse(access, targets)
     validation.check_keys(access, ACCESS, 'the access of a write')
     local all, writable = {targets = targets, read = {}, related = {}}, {}
+    local function rule_at(number, space)
+        local key = number .. space.name
+        writable[key] = writable[key] or compile(all, space, access.write[number])
+        return writable[key]
+    end
     for i, target in ipairs(targets) do
         compile_read(all, target.space.name, access or {read = {}})
         for _, field in ipairs(references_of(target)) do
             compile_read(all, field.references, access or {read = {}})
         end
         if access ~= nil then
-            local key = access.rows[i] .. target.space.name
-            writable[key] = writable[key] or compile(all, target.space, access.write[access.rows[i]])
-            target.write.guard = setmetatable({all = all, rule = writable[key]}, Guard)
+            local numbers = type(access.rows[i]) == 'table' and access.rows[i] or {access.rows[i]}
+            local rule_of_new = numbers[2] and rule_at(numbers[2], target.space)
+            target.write.guard = setmetatable({all = all, rule = rule_at(numbers[1], target.space), rule_of_new = rule_of_new}, Guard)
         end
     end
     local rejection = access ~= nil and within_limit(look_ahead, all) or nil

@@ -8,6 +8,7 @@ local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
 local problems = require('records.declaration.problems')
 local rejections = require('records.write.rejections')
+local stamps = require('records.values.stamps')
 local uuid = require('uuid')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
@@ -35,10 +36,11 @@ local function missing_key(space, field)
 end
 
 -- Before the transaction: refuses a row whose key cannot be generated, or would use up a sequence.
-local function check_key(space, row)
+local function check_key(space, row, reference)
     for _, field in ipairs(space.has_serial_ids and {} or space.key) do
         local value = row[field.number]
-        if value == nil and field.type_name ~= 'uuid' and field.number ~= space.bucket_number and not has_sequence(space, field) then
+        local is_completed = field == reference or field.type_name == 'uuid' or field.number == space.bucket_number
+        if value == nil and not is_completed and not has_sequence(space, field) then
             validation.lack(missing_key(space, field))
         elseif value ~= nil and has_sequence(space, field) then
             local sequence = box.space._sequence:get(box.space[space.name].index[0].sequence_id)
@@ -49,14 +51,23 @@ local function check_key(space, row)
     end
 end
 
--- Returns a rejection if the row has a key, and another row has the same. `write.is_taken`: on another shard.
-local function check_unused(space, row, write)
+local function has_key(space, row)
     for _, field in ipairs(space.key) do
         if row[field.number] == nil then
-            return nil
+            return false
         end
     end
-    local other = write.is_taken and row or indexes.get(space.name, binary.pack(iterators.key_of(space.key, row)))
+    return true
+end
+
+-- The stored row with the key of a new one, or nil.
+local function find_same(space, row)
+    return has_key(space, row) and indexes.get(space.name, binary.pack(iterators.key_of(space.key, row))) or nil
+end
+
+-- Returns a rejection if the row has a key, and another row has the same. `write.is_taken`: on another shard.
+local function check_unused(space, row, write)
+    local other = write.is_taken and row or find_same(space, row)
     return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
 end
 
@@ -82,7 +93,10 @@ end
 
 -- Returns the row, or nil and a rejection. `write.known` is from constraints.look_ahead().
 local function add_row(space, write)
-    local row = table.copy(write.row)
+    if space.add_obstacle then
+        return nil, rejections.invalid(space.add_obstacle)
+    end
+    local row = stamps.complete(table.copy(write.row), space.timed_fields)
     local rejection = write.guard and write.guard:check(space, row)
         or rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write.known, write.guard))
     if rejection ~= nil then
@@ -119,7 +133,7 @@ end
 
 local add = {arguments = validation.set({'rows'})}
 
-function add.parse(space, given)
+function add.parse(space, given, _, reference)
     local writes = {}
     for i, row_values in ipairs(given.rows) do
         row_values = wire.parse_row(space, row_values)
@@ -128,12 +142,15 @@ function add.parse(space, given)
         if space.bucket_field ~= nil then
             invalid[space.bucket_field.number] = nil
         end
+        if reference ~= nil then
+            invalid[reference.number] = nil
+        end
         local number, problem = next(invalid)
         if problem ~= nil then
             return writes, rejections.of_value(space.fields[number], problem, row_values[number], i - 1)
         end
-        check_key(space, row)
-        writes[i] = {row = row, known = constraints.look_ahead(space, row)}
+        check_key(space, row, reference)
+        writes[i] = {row = row, reference = reference, known = constraints.look_ahead(space, row)}
     end
     if #writes < 1 or #writes > constraints.MAX_ROWS then
         validation.refuse('an add of %d rows', #writes)
@@ -148,9 +165,6 @@ function add.targets(space, writes, list)
 end
 
 function add.apply(space, writes)
-    if space.add_obstacle then
-        return rejections.invalid(space.add_obstacle)
-    end
     local added = {}
     for i, write in ipairs(writes) do
         local row, rejection = rejections.catch(add_row, space, write)
@@ -162,4 +176,4 @@ function add.apply(space, writes)
     return {status = 'ok', rows = wire.rows(space, added)}
 end
 
-return {add = add}
+return {add = add, add_row = add_row, find_same = find_same}

@@ -87,7 +87,7 @@ local function place(request, write, held)
         return true
     end
     for i, target in ipairs(write.targets) do
-        target.write.bucket, target.write.held = write.bucket, held
+        target.write.bucket, target.write.held, target.write.hold = write.bucket, held, hold
         targets.prepare(target, finding_of(request, i), hold)
     end
     return true

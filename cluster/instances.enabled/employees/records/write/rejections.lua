@@ -2,6 +2,7 @@
 local transient_errors = require('replicaset.transient_errors')
 local utf8 = require('utf8')
 local values = require('records.values.values')
+local wire = require('records.values.wire')
 
 local rejections = {}
 
@@ -29,7 +30,7 @@ function rejections.invalid(message)
 end
 
 -- Returns the first rejection, with the second and its `others` added to its own `others`. Each can be nil. `place` is
--- that of the second one's row in the request, from 0.
+-- that of the second one's row in the request, from 0; it is added to the places that these have within a step.
 function rejections.join(first, second, place)
     if second == nil then
         return first
@@ -37,12 +38,12 @@ function rejections.join(first, second, place)
     local added = {second, unpack(second.others or {})}
     second.others = nil
     for _, each in ipairs(added) do
-        each.place = place
+        each.place = place and place + (each.place or 0)
         if first == nil then
             first = each
         elseif #(first.others or {}) < MAX_REJECTIONS - 1 then
             first.others = first.others or {}
-            table.insert(first.others, {code = each.code, field = each.field, message = each.message, place = place})
+            table.insert(first.others, {code = each.code, field = each.field, message = each.message, place = each.place})
         end
     end
     return first
@@ -80,6 +81,16 @@ function rejections.catch(change, space, write)
         return nil, rejection or rejections.invalid(('a trigger of %s has skipped the write'):format(space.name))
     end
     return row, nil
+end
+
+-- Returns the reply for several rows. Continues after a rejection, to report all of them. The caller then rolls back.
+function rejections.change_all(change, space, writes)
+    local rows, first = {}, nil
+    for i, write in ipairs(writes) do
+        local row, rejection = rejections.catch(change, space, write)
+        rows[i], first = row, rejections.join(first, rejection, i - 1)
+    end
+    return first or {status = 'ok', rows = wire.rows(space, rows)}
 end
 
 return rejections

@@ -1,23 +1,36 @@
--- A write is one step, {space, operation, arguments}; a batch is a step with others. The operation names a kind:
+-- A write is one step, {space, operation, arguments}; a batch and a sequence are steps with others, which can also have a
+-- `parent` (write/children.lua). The operation names a kind:
 --
 --   arguments                     the set of their names. write/fingerprints.lua covers new ones by itself
 --   parse(space, arguments)       validates them before the transaction. Returns `parsed`, a list if it has several rows. At
---                                 an invalid value, it returns what it has so far, and the result of rejections.of_value()
+--                                 an invalid value, it returns what it has so far, and the result of rejections.of_value().
+--                                 Two more arguments can follow: the place of an item, and the field that refers to a parent
 --   targets(space, parsed, list)  with sharding or rules: adds its rows to the list, as write/targets.lua describes them
---   apply(space, parsed)          returns the reply, in the open transaction. The caller rolls back after a rejection.
+--   apply(space, parsed, progress)  returns the reply, in the open transaction. The caller rolls back after a rejection.
 --                                 It must ask the `guard` of each target, if there is one: write/guards.lua
+--
+-- `progress` belongs to one attempt. It has the id of each row so far by its place, from 1, and what write/dependents.lua has spent.
+local children = require('records.write.children')
 local constraints = require('records.write.constraints')
+local guards = require('records.write.guards')
 local new_rows = require('records.write.new_rows')
+local rejections = require('records.write.rejections')
 local spaces = require('records.catalog.spaces')
 local stored_rows = require('records.write.stored_rows')
+local upserts = require('records.write.upserts')
 local validation = require('records.values.validation')
 local write_pause = require('records.storage.write_pause')
 
 local steps = {}
 
-local STEP = validation.set({'space', 'operation', 'arguments'})
+local STEP = validation.set({'space', 'operation', 'arguments', 'parent'})
+-- The rows of a sequence. The gateway has the same limit.
+local MAX_ROWS = 1000
+-- In `progress`, instead of an id.
+local REJECTED = {}
 
 local batch = {arguments = validation.set({'writes'})}
+local sequence = {arguments = batch.arguments}
 
 local KINDS = {
     add = new_rows.add,
@@ -25,10 +38,12 @@ local KINDS = {
     remove = stored_rows.remove,
     update_many = stored_rows.update_many,
     remove_many = stored_rows.remove_many,
+    upsert = upserts,
     batch = batch,
+    sequence = sequence,
 }
 
--- Returns {kind, space, parsed, problem}.
+-- Returns {kind, space, parent, parsed, problem}.
 function steps.parse(given)
     if given.space ~= nil then
         write_pause.wait(given.space)
@@ -36,15 +51,16 @@ function steps.parse(given)
     local kind, space = KINDS[given.operation], spaces.find(given.space)
     if kind == nil then
         validation.refuse('the operation %s', given.operation)
-    elseif kind ~= batch and space == nil then
+    elseif kind ~= batch and kind ~= sequence and space == nil then
         validation.refuse('the space %s', given.space)
     end
     validation.check_keys(given.arguments, kind.arguments, 'a write')
     if space ~= nil and space.write_obstacle ~= nil then
         validation.lack(space.write_obstacle)
     end
-    local parsed, problem = kind.parse(space, given.arguments)
-    return {kind = kind, space = space, parsed = parsed, problem = problem}
+    local parent = given.parent and children.parse_parent(space, given.parent)
+    local parsed, problem = kind.parse(space, given.arguments, nil, parent and parent.field)
+    return {kind = kind, space = space, parent = parent, parsed = parsed, problem = problem}
 end
 
 function steps.targets(step, list)
@@ -54,8 +70,29 @@ function steps.targets(step, list)
     return list
 end
 
-function steps.apply(step)
-    return step.kind.apply(step.space, step.parsed)
+function steps.apply(step, progress)
+    return step.kind.apply(step.space, step.parsed, progress)
+end
+
+-- Applies a step of a batch or a sequence. Returns nil for children of a rejected row that have no mistake of their own.
+local function apply_next(step, progress, sees_earlier)
+    if step.kind == batch then
+        return steps.apply(step, progress)
+    end
+    local targets, parent, reply = steps.targets(step, {}), step.parent, nil
+    if parent ~= nil and progress[parent.place + 1] == REJECTED then
+        reply = children.check_orphans(targets, parent.field)
+    else
+        reply = parent and children.attach(targets, parent.field, progress[parent.place + 1])
+            or (sees_earlier or parent) and guards.solve_again(targets) or steps.apply(step, progress)
+    end
+    for i = 1, #targets do
+        table.insert(progress, REJECTED)
+        if reply ~= nil and reply.status == 'ok' then
+            progress[#progress] = reply.rows[i][step.space.key[1].number]
+        end
+    end
+    return reply
 end
 
 -- True if a valid step changes vinyl spaces.
@@ -63,6 +100,12 @@ function steps.is_vinyl(given)
     local writes = given.arguments.writes
     local existing = box.space[(writes and writes[1] or given).space]
     return existing ~= nil and existing.engine == 'vinyl'
+end
+
+local function check_engine(write, first)
+    if steps.is_vinyl(write) ~= steps.is_vinyl(first) then
+        validation.lack(('one transaction cannot write to %s and %s: their engines differ'):format(first.space, write.space))
+    end
 end
 
 -- The gateway computes a batch from rows that can change before a retry. An invalid batch is therefore rejected inside
@@ -77,9 +120,8 @@ function batch.parse(_, given)
         list[i] = steps.parse(write)
         if list[i].problem ~= nil then
             return {steps = list, rejection = {status = 'rejected', code = 'INVALID_WRITE', id = write.arguments.id}}
-        elseif steps.is_vinyl(write) ~= steps.is_vinyl(first) then
-            validation.lack(('one transaction cannot write to %s and %s: their engines differ'):format(first.space, write.space))
         end
+        check_engine(write, first)
     end
     return {steps = list}
 end
@@ -91,10 +133,10 @@ function batch.targets(_, parsed, list)
 end
 
 -- Replies with the rows of each step, or with the first rejection.
-function batch.apply(_, parsed)
+function batch.apply(_, parsed, progress)
     local rows = {}
     for i, step in ipairs(parsed.rejection == nil and parsed.steps or {}) do
-        local reply = steps.apply(step)
+        local reply = apply_next(step, progress)
         if reply.status ~= 'ok' then
             reply.place = i - 1
             return reply
@@ -102,6 +144,43 @@ function batch.apply(_, parsed)
         rows[i] = reply.rows
     end
     return parsed.rejection or {status = 'ok', rows = rows}
+end
+
+-- A sequence has what a client has given, in steps that are lists. Its places count their rows.
+function sequence.parse(_, given)
+    local parsed, targets = {steps = {}}, {}
+    for i, write in ipairs(given.writes) do
+        validation.check_keys(write, STEP, 'a write')
+        local step = steps.parse(write)
+        if step.problem ~= nil then
+            return parsed, type(step.problem) == 'table' and rejections.join(nil, step.problem, #targets) or step.problem
+        elseif #steps.targets(step, targets) > MAX_ROWS then
+            validation.refuse('a write of more than %d rows', MAX_ROWS)
+        end
+        check_engine(write, given.writes[1])
+        parsed.steps[i] = step
+    end
+    return parsed
+end
+
+sequence.targets = batch.targets
+
+-- Replies with the rows that are no children, or with all rejections.
+function sequence.apply(_, parsed, progress)
+    local rows, added, rejection = {}, {}, nil
+    for _, step in ipairs(parsed.steps) do
+        local first = #progress
+        local reply = apply_next(step, progress, first > 0)
+        if reply == nil or reply.status ~= 'ok' then
+            rejection = rejections.join(rejection, reply, first)
+        elseif step.parent == nil then
+            for _, place in ipairs(reply.added or {}) do
+                table.insert(added, #rows + place)
+            end
+            table.move(reply.rows, 1, #reply.rows, #rows + 1, rows)
+        end
+    end
+    return rejection or {status = 'ok', rows = rows, added = added}
 end
 
 return steps

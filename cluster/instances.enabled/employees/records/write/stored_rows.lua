@@ -4,11 +4,12 @@
 -- that a concurrent transaction removes (test/long/spaces/references.test.ts). Vinyl yields, and aborts on a conflict.
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
-local ids = require('records.write.ids')
+local dependents = require('records.write.dependents')
 local increments = require('records.write.increments')
 local indexes = require('records.catalog.indexes')
 local rejections = require('records.write.rejections')
 local spaces = require('records.catalog.spaces')
+local stamps = require('records.values.stamps')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
 local wire = require('records.values.wire')
@@ -47,40 +48,37 @@ local function parse_removal(space, given, place)
     return write, problem
 end
 
-local function decides_bucket(space, field)
-    for _, part in ipairs(space.sharding_key) do
-        if part.number == field.number then
-            return true
-        end
-    end
-    return field.number == space.bucket_number
-end
-
-local function parse_update(space, given, place)
-    local write, problem = parse_target(space, given, place)
-    if write == nil then
-        return nil, problem
-    end
-    validation.check_keys(given.changes, space.by_name, 'a write')
+-- Returns the values to store by field number, or nil and a problem.
+local function parse_changes(space, given, place)
+    validation.check_keys(given, space.by_name, 'a write')
     local changes = {}
-    for name, value in pairs(given.changes) do
+    for name, value in pairs(given) do
         local field = space.by_name[name]
         local invalid, stored = values.check(field, value)
-        if invalid ~= nil or field.is_key or (space.sharding_key ~= nil and decides_bucket(space, field)) then
+        if invalid ~= nil or field.is_key or buckets.depends_on(space, field) then
             return nil, rejections.of_value(field, invalid or 'belongs to the key', value, place)
         end
         changes[field.number] = stored == nil and box.NULL or stored
     end
+    return changes
+end
+
+local function parse_update(space, given, place)
+    local write, problem = parse_target(space, given, place)
+    if write ~= nil then
+        write.changes, problem = parse_changes(space, given.changes, place)
+    end
+    if problem ~= nil then
+        return nil, problem
+    end
     validation.check_keys(given.increment, space.by_name, 'a write')
     for name, amount in pairs(given.increment or {}) do
         local field = space.by_name[name]
-        local is_fixed = field.is_key or (space.sharding_key ~= nil and decides_bucket(space, field))
-        if field.type.sum == nil or field.references ~= nil or is_fixed then
+        if field.type.sum == nil or field.references ~= nil or field.is_key or buckets.depends_on(space, field) then
             return nil, rejections.of_value(field, 'cannot be incremented', amount, place)
         end
     end
-    write.increment = given.increment
-    write.changes, write.known = changes, constraints.look_ahead(space, changes)
+    write.increment, write.known = given.increment, constraints.look_ahead(space, write.changes)
     return write
 end
 
@@ -111,11 +109,13 @@ local function check_json(space, row, changes)
     return nil
 end
 
--- An id without the sharding key can match a row of a bucket that arrives or has left. A hidden row is like a missing one.
+-- An id without the sharding key can match a row of a bucket that arrives or has left. A hidden row is like a missing one,
+-- and so is the child of another parent (write/children.lua).
 local function find(space, write)
     local row = indexes.get(space.name, write.key)
     local is_here = row and (space.sharding_key == nil or write.held[buckets.of_row(space, row)])
-    return is_here and (write.guard == nil or write.guard:shows(space.name, row)) and row or nil
+    local is_shown = is_here and (write.guard == nil or write.guard:shows(space.name, row))
+    return is_shown and (write.owner == nil or has_values(row, write.owner)) and row or nil
 end
 
 -- The rules come before all other checks.
@@ -141,6 +141,7 @@ local function update_row(space, write)
         return nil, rejections.of_row(space, '_NOT_FOUND', {id = write.id})
     end
     local changes, out_of_range = increments.apply(space, row, write)
+    changes = stamps.advance(space, row, changes)
     local rejection = check_rules(space, row, write, changes) or check_json(space, row, changes) or check_expected(space, row, write) or out_of_range
     if rejection ~= nil then
         return nil, rejection
@@ -153,22 +154,23 @@ local function update_row(space, write)
     return box.space[space.name]:replace(changed)
 end
 
-local function check_unreferenced(space, write)
-    local is_referenced = write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl)
+local function check_unreferenced(space, write, has_used_dependent)
+    local is_referenced = has_used_dependent or write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl)
     return is_referenced and rejections.of_row(space, '_IN_USE', {id = write.id}) or nil
 end
 
-local function delete_row(space, write)
+local function find_removable(space, write)
     local row = find(space, write)
     local rejection = check_rules(space, row, write) or check_expected(space, row, write)
+    return rejection == nil and row or nil, rejection
+end
+
+local function delete_row(space, write)
+    local row, rejection = find_removable(space, write)
     if rejection ~= nil then
         return nil, rejection
     end
-    -- Vinyl finds the row only by the bytes that it has stored.
-    box.space[space.name]:delete(space.key_definition:extract_key(row))
-    if space.has_serial_ids then
-        ids.retire(space, row[1])
-    end
+    dependents.delete(space, row)
     -- A trigger can keep the row.
     return not (space.is_existing and indexes.get(space.name, write.key)) and row or nil
 end
@@ -181,28 +183,38 @@ local function remove_row(space, write)
     return delete_row(space, write)
 end
 
-local function of_one_row(change)
-    return function(space, write)
-        local row, rejection = rejections.catch(change, space, write)
-        return rejection or {status = 'ok', rows = wire.rows(space, {row})}
-    end
+local function apply_to_one(change, space, write)
+    local row, rejection = rejections.catch(change, space, write)
+    return rejection or {status = 'ok', rows = wire.rows(space, {row})}
 end
 
--- Continues after a rejection, to report all of them. The caller then rolls back.
-local function change_all(change, space, writes)
+-- Like dependents.release(), unless one of the rows cannot be removed.
+local function release(space, writes, progress)
     local rows, first = {}, nil
     for i, write in ipairs(writes) do
-        local row, rejection = rejections.catch(change, space, write)
+        local row, rejection = find_removable(space, write)
         rows[i], first = row, rejections.join(first, rejection, i - 1)
     end
-    return first or {status = 'ok', rows = wire.rows(space, rows)}
+    if first ~= nil then
+        return nil, first
+    end
+    local removed, rejection = rejections.catch(function() return dependents.release(space, rows, progress) end, space, writes[1])
+    return removed, rejections.join(nil, rejection, 0)
 end
 
 -- References are checked last, so the rows can refer to each other.
-local function remove_many(space, writes)
-    local reply, rejection = change_all(delete_row, space, writes), nil
-    for i, write in ipairs(reply.status == 'ok' and writes or {}) do
-        rejection = rejections.join(rejection, check_unreferenced(space, write), i - 1)
+local function remove_many(space, writes, progress)
+    local removed, rejection = {}, nil
+    if space.has_dependents then
+        removed, rejection = release(space, writes, progress)
+    end
+    local reply = rejection or rejections.change_all(delete_row, space, writes)
+    if reply.status ~= 'ok' then
+        return reply
+    end
+    local is_used = dependents.find_used(removed)
+    for i, write in ipairs(writes) do
+        rejection = rejections.join(rejection, check_unreferenced(space, write, is_used[i - 1]), i - 1)
     end
     return rejection or reply
 end
@@ -213,7 +225,7 @@ local update = {
     targets = function(space, write, list)
         table.insert(list, {space = space, write = write, key = write.key, values = write.changes})
     end,
-    apply = of_one_row(update_row),
+    apply = function(space, write) return apply_to_one(update_row, space, write) end,
 }
 
 local remove = {
@@ -222,7 +234,9 @@ local remove = {
     targets = function(space, write, list)
         table.insert(list, {space = space, write = write, key = write.key, values = {}, is_removed = true})
     end,
-    apply = of_one_row(remove_row),
+    apply = function(space, write, progress)
+        return space.has_dependents and remove_many(space, {write}, progress) or apply_to_one(remove_row, space, write)
+    end,
 }
 
 -- The kind of step whose `items` are the arguments of another kind.
@@ -254,6 +268,10 @@ end
 return {
     update = update,
     remove = remove,
-    update_many = many(update, function(space, writes) return change_all(update_row, space, writes) end),
+    update_many = many(update, function(space, writes) return rejections.change_all(update_row, space, writes) end),
     remove_many = many(remove, remove_many),
+    -- For write/upserts.lua.
+    find = find,
+    parse_changes = parse_changes,
+    update_row = update_row,
 }

@@ -70,7 +70,8 @@ end
 -- Completes a target for the transaction. `hold(bucket)` is true if the bucket stays here until the write has ended.
 function targets.prepare(target, finding, hold)
     local space, write = target.space, target.write
-    if target.is_new and not space.has_serial_ids and buckets.of_values(space, target.values) == nil then
+    local follows_parent = write.reference ~= nil and buckets.depends_on(space, write.reference)
+    if target.is_new and not space.has_serial_ids and not follows_parent and buckets.of_values(space, target.values) == nil then
         draw_uuid(space, target.values, hold)
     end
     if finding.missing ~= nil then

@@ -194,7 +194,7 @@ local function serve(request, options)
     end
     local write = {
         id = key, fingerprint = fingerprint, expires_at = expires_at, is_vinyl = steps.is_vinyl(request),
-        apply = function() return step.authorize and step.authorize() or steps.apply(step) end,
+        apply = function() return step.authorize and step.authorize() or steps.apply(step, {}) end,
         targets = buckets.is_on() and steps.targets(step, {}),
     }
     return write.targets and placement.run(request, write, run, stored_reply) or run(write)

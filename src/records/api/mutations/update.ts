@@ -1,28 +1,36 @@
-import { inSomeRows, privatePermissionsOf } from '../model/permissions.js';
-import { changeableFieldsOf, incrementableFieldsOf, type Space, type SpaceField } from '../model/space.js';
-import { parseUpdate } from '../query/inputs.js';
+import { inSomeRows, privatePermissionsOf } from '../../model/permissions.js';
+import {
+  changeableFieldsOf,
+  comparableFieldsOf,
+  incrementableFieldsOf,
+  type Space,
+  type SpaceField,
+} from '../../model/space.js';
+import { parseUpdate } from '../../query/inputs.js';
 import { newValuePermissionsOf } from './add.js';
-import { membersOf, type Addition, type Feature } from './feature.js';
-import { defineMutation, limitsOf, manyOf, type Mutation } from './mutation.js';
-import { lines, text, typed } from './sdl.js';
+import { membersOf, type Addition, type Feature } from '../feature.js';
+import { defineMutation, limitsOf, manyOf, withFixedNames, type Mutation } from './mutation.js';
+import { lines, text, typed } from '../sdl.js';
 
 /** A space whose fields are all in its key has nothing to update. */
 export const canUpdate = (space: Space): boolean =>
   space.hasMutations && changeableFieldsOf(space).length > 0;
 
 /** `updateEmployee`, and the input `expected`. */
-export const update: Feature = (space) =>
-  canUpdate(space) ? [defineMutation(space, updateOf(space)), defineExpected(space)] : [];
+export const update: Feature = (space, api) =>
+  canUpdate(space)
+    ? [defineMutation(space, updateOf(space), withFixedNames(api)), defineExpected(space)]
+    : [];
 
 /** `updateEmployees`, and the input `increment` of both. */
-export const updateMany: Feature = (space, { names }) => {
+export const updateMany: Feature = (space, api) => {
   if (!canUpdate(space)) return [];
   const many = { ...updateOf(space), ...manyOf(space, 'update', parseUpdate) };
-  if (incrementableFieldsOf(space).length === 0) return defineMutation(space, many, names);
-  const type = names.allocate(`Increment${space.names.type}Input`);
+  if (incrementableFieldsOf(space).length === 0) return defineMutation(space, many, api);
+  const type = api.names.allocate(`Increment${space.names.type}Input`);
   const field = `"Adds to the stored values. Fails with ${space.names.code}_OUT_OF_RANGE if a field cannot have its sum." ${space.incrementName}: ${type}`;
   return [
-    defineMutation(space, { ...many, fields: `${many.fields} ${field}` }, names),
+    defineMutation(space, { ...many, fields: `${many.fields} ${field}` }, api),
     defineIncrement(space, type),
     { typeDefs: `extend input Update${space.names.type}Input { ${field} }`, members: {} },
   ];
@@ -47,12 +55,12 @@ function defineIncrement(space: Space, type: string): Addition {
 }
 
 /** The error `_EXISTS` reveals all fields of a unique key. */
-const changePermissionsOf = (space: Space, field: SpaceField): readonly string[] => [
+export const changePermissionsOf = (space: Space, field: SpaceField): readonly string[] => [
   ...newValuePermissionsOf(field),
   ...privatePermissionsOf(space.unique.filter((key) => key.includes(field)).flat()),
 ];
 
-function updateOf(space: Space): Mutation {
+export function updateOf(space: Space): Mutation {
   const { one, type, code } = space.names;
   return {
     kind: 'update',
@@ -69,7 +77,7 @@ function updateOf(space: Space): Mutation {
 }
 
 function defineExpected(space: Space): Addition {
-  const [input, fields] = [`Expected${space.names.type}Input`, changeableFieldsOf(space)];
+  const [input, fields] = [`Expected${space.names.type}Input`, comparableFieldsOf(space)];
   return {
     typeDefs: `
 "The values that the row must still have; otherwise nothing is changed. Omitted fields are not compared."
