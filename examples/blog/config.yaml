@@ -30,6 +30,15 @@ roles_cfg:
           - { name: status, type: string, values: [DRAFT, PUBLISHED], default: DRAFT, index: true }
           - { name: title, type: string }
           - { name: body, type: string, multiline: true, trim: false, max: 20000 }
+          - { name: created_at, type: datetime, default: now }
+          - { name: updated_at, type: datetime, default: now, on_update: now }
+      tags:
+        read: { article: *visible }
+        write: { article: { author_id: { claim: sub } } }
+        key: [article_id, name]
+        fields:
+          - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
+          - { name: name, type: string, index: true, max: 40 }
       comments:
         read: { or: [{ author_id: { claim: sub } }, { article: *visible }] }
         add: { author_id: { claim: sub } }
@@ -37,17 +46,18 @@ roles_cfg:
         remove: { or: [{ author_id: { claim: sub } }, { article: { author_id: { claim: sub } } }] }
         fields:
           - { name: id, type: unsigned }
-          - { name: article_id, type: unsigned, references: articles }
+          - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
           - { name: author_id, type: unsigned, references: users, default: { claim: sub } }
           - { name: body, type: string, multiline: true, max: 2000 }
+          - { name: created_at, type: datetime, default: now }
       favorites:
         read: { or: [{ user_id: { claim: sub } }, { article: *visible }] }
-        add: { user_id: { claim: sub } }
-        remove: { or: [{ user_id: { claim: sub } }, { article: { author_id: { claim: sub } } }] }
+        write: { user_id: { claim: sub } }
         key: [article_id, user_id]
         fields:
-          - { name: article_id, type: unsigned, references: articles }
+          - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
           - { name: user_id, type: unsigned, references: users, default: { claim: sub } }
+          - { name: claps, type: unsigned, max: 50, default: 0 }
       follows:
         write: { follower_id: { claim: sub } }
         key: [follower_id, author_id]

@@ -15,9 +15,7 @@ export const signUp = mutation(
   async ({ username, email, password }, db) => {
     if (password.length < 8)
       throw new OperationError('SHORT_PASSWORD', 'Choose a password of 8 characters or more');
-    const id = db.users.newId();
-    db.users.add({ id, username });
-    db.accounts.add({ userId: id, email, passwordHash: await hashPassword(password) });
+    db.users.add({ username, accounts: [{ email, passwordHash: await hashPassword(password) }] });
   },
   ({ users: [user] }) => (user ? sessionOf(user) : null),
 );

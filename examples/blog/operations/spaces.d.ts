@@ -13,6 +13,8 @@ export interface Article {
   readonly status: ('DRAFT' | 'PUBLISHED');
   readonly title: string;
   readonly body: string;
+  readonly createdAt: string;
+  readonly updatedAt: string;
 }
 
 export interface Comment {
@@ -20,18 +22,26 @@ export interface Comment {
   readonly articleId: number;
   readonly authorId: number;
   readonly body: string;
+  readonly createdAt: string;
 }
 
 export interface Favorite {
   readonly id: string;
   readonly articleId: number;
   readonly userId: number;
+  readonly claps: number;
 }
 
 export interface Follow {
   readonly id: string;
   readonly followerId: number;
   readonly authorId: number;
+}
+
+export interface Tag {
+  readonly id: string;
+  readonly articleId: number;
+  readonly name: string;
 }
 
 export interface User {
@@ -70,6 +80,12 @@ interface _Spaces {
       status?: ('DRAFT' | 'PUBLISHED') | undefined;
       title: string;
       body: string;
+      createdAt?: string | undefined;
+    };
+    children: {
+      comments: ['comments', 'articleId'];
+      favorites: ['favorites', 'articleId'];
+      tags: ['tags', 'articleId'];
     };
     filter: {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
@@ -77,9 +93,12 @@ interface _Spaces {
       status?: { eq?: ('DRAFT' | 'PUBLISHED'); in?: readonly ('DRAFT' | 'PUBLISHED')[]; ne?: ('DRAFT' | 'PUBLISHED') };
       title?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
       body?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      createdAt?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
+      updatedAt?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
       author?: _Spaces['users']['filter'];
       comments?: _Spaces['comments']['filter'];
       favorites?: _Spaces['favorites']['filter'];
+      tags?: _Spaces['tags']['filter'];
       and?: readonly _Spaces['articles']['filter'][];
       or?: readonly _Spaces['articles']['filter'][];
       not?: _Spaces['articles']['filter'];
@@ -94,12 +113,14 @@ interface _Spaces {
       articleId: number;
       authorId?: number | undefined;
       body: string;
+      createdAt?: string | undefined;
     };
     filter: {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       articleId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       authorId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       body?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      createdAt?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
       article?: _Spaces['articles']['filter'];
       author?: _Spaces['users']['filter'];
       and?: readonly _Spaces['comments']['filter'][];
@@ -115,10 +136,12 @@ interface _Spaces {
     newRow: {
       articleId: number;
       userId?: number | undefined;
+      claps?: number | undefined;
     };
     filter: {
       articleId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       userId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      claps?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       id?: { eq?: string; in?: readonly string[]; ne?: string };
       article?: _Spaces['articles']['filter'];
       user?: _Spaces['users']['filter'];
@@ -149,12 +172,39 @@ interface _Spaces {
     order: 'id' | 'followerId' | 'authorId';
     permission: 'follows:read' | 'follows:write';
   };
+  tags: {
+    row: Tag;
+    key: 'articleId' | 'name';
+    newRow: {
+      articleId: number;
+      name: string;
+    };
+    filter: {
+      articleId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      name?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      id?: { eq?: string; in?: readonly string[]; ne?: string };
+      article?: _Spaces['articles']['filter'];
+      and?: readonly _Spaces['tags']['filter'][];
+      or?: readonly _Spaces['tags']['filter'][];
+      not?: _Spaces['tags']['filter'];
+    };
+    order: 'id' | 'articleId' | 'name';
+    permission: 'tags:read' | 'tags:write';
+  };
   users: {
     row: User;
     newRow: {
       id?: number | undefined;
       username: string;
       bio?: string | null | undefined;
+    };
+    children: {
+      accounts: ['accounts', 'userId'];
+      articles: ['articles', 'authorId'];
+      comments: ['comments', 'authorId'];
+      favorites: ['favorites', 'userId'];
+      following: ['follows', 'followerId'];
+      followers: ['follows', 'authorId'];
     };
     filter: {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };

@@ -12,7 +12,7 @@ import { Launched, Place } from '../../support/processes/launched.js';
 const example = join(packageRoot, 'examples/blog');
 const program = [process.execPath, join(packageRoot, 'dist/src/cli/employee-gateway.js')];
 const readme = await readFile(join(example, 'README.md'), 'utf8');
-const [setup = '', signUp = '', feed = ''] = Array.from(
+const [setup = '', signUp = '', feed = '', publishing = '', clap = ''] = Array.from(
   readme.matchAll(/^```\w+\n(.*?)^```/gms),
   ([, text]) => text,
 );
@@ -138,13 +138,25 @@ test('an article that is withdrawn takes its comments and favorites out of sight
   expect(await ann.post(counts)).toEqual(all);
 });
 
+test('an article is added with its tags, and each clap counts', async () => {
+  const { data } = await ann.post<{ addArticle: { article: { id: string } } }>(publishing, {
+    title: 'Second',
+    body: 'Text',
+  });
+  const article = data?.addArticle.article.id;
+  expect(await visitor.post('{ tags { nodes { name } } }')).toEqual({
+    data: { tags: { nodes: [{ name: 'travel' }] } },
+  });
+  const favorite = `${article}:${bob.id}`;
+  await Promise.all(Array.from({ length: 20 }, () => bob.post(clap, { article, favorite })));
+  expect(await bob.post(`{ favorite(id: "${favorite}") { claps } }`)).toEqual({
+    data: { favorite: { claps: 20 } },
+  });
+});
+
 test('an author removes an article with what others have added to it', async () => {
-  const removals = [
-    'removeComments(input: { comments: [{ id: 1 }, { id: 3 }] })',
-    `removeFavorite(input: { id: "1:${bob.id}" })`,
-    'removeArticle(input: { id: 1 })',
-  ];
-  for (const removal of removals) expect(await codesOf(ann, removal)).toEqual([]);
+  expect(await codesOf(ann, 'removeArticle(input: { id: 1 })')).toEqual([]);
+  expect(await bob.post('{ comments { totalCount } }')).toEqual({ data: { comments: { totalCount: 0 } } });
 });
 
 test('check finds nothing in the rules and the files', async () => {
