@@ -72,6 +72,7 @@ export function whereShown(space: Space, field: SpaceField, resolve: RowResolver
 /** With `read`, the execution needs no resolver call for each row. */
 function readerOf(field: SpaceField): (row: Row) => unknown {
   if (!isSentAsStored(field)) return (row) => outputOf(row, field);
+  if (field.defaultsToNow) return (row) => Row.read(row, field) ?? outputOf(row, field);
   const read = Row.readerOf(field);
   return Object.assign(read, { read });
 }

@@ -75,6 +75,7 @@ export function isSentAsStored(field: SpaceField): boolean {
 /** The value of a field for its scalar. @throws InvalidStoredValueError */
 export function outputOf(row: Row, field: SpaceField): unknown {
   const value = Row.readOrDefault(row, field);
+  if (value === null && field.defaultsToNow) throw new InvalidStoredValueError(field, 'has no time yet');
   if (isSentAsStored(field) || (value === null && (field.isNullable || field.type === 'any'))) return value;
   const { scalar, accepts } = fieldTypeOf(field);
   if (field.values !== null && !accepts(value))

@@ -40,7 +40,7 @@ cases:
     list: 'alarms(filter: { at: { gt: "-000001-01-01T00:00:00Z", lte: "+012026-01-01T00:00:00Z", ne: "+012026-01-01T00:00:00Z" } })'
     ids: [1, 2, 3, 4]
   a new row gets the time of the leader, and a retry the same:
-    - request: &add 'mutation { addJotting(input: { idempotencyKey: "jotting" }) { jotting { id word day createdAt updatedAt } } }'
+    - request: &add 'mutation { addJotting(input: { id: 5, idempotencyKey: "jotting" }) { jotting { id word day createdAt updatedAt } } }'
       data:
         &added { addJotting: { jotting: { id: $id, word: now, day: $day, createdAt: $at, updatedAt: $at } } }
     - { request: *add, data: *added }

@@ -24,7 +24,7 @@ const script = `
   local results = {}
   for i, case in ipairs(json.decode(io.open(os.getenv('CASES')):read('*a'))) do
       local name, value = case[1], case[2]
-      local kind = types[name]
+      local kind = name == 'text_time' and types.datetime.as_text or types[name]
       local parsed = kind.parse(value)
       if name == 'string' then
           results[i] = {texts.normal(value), kind.key(value), texts.forms(value)}
@@ -38,7 +38,7 @@ const script = `
   os.exit()
 `;
 
-type Case = readonly [type: TypeName, value: string | number];
+type Case = readonly [type: TypeName | 'text_time', value: string | number];
 
 async function onNode(cases: readonly Case[]): Promise<readonly (readonly unknown[])[]> {
   const directory = await mkdtemp(join(tmpdir(), 'values-'));
@@ -109,6 +109,31 @@ describe('a value is equal after its way to a node and back', () => {
       );
     }
   });
+});
+
+test('a node that stores times and days as texts has the calendar of the gateway', async () => {
+  const number = (max: number, width = 2) => fc.nat(max).map((each) => String(each).padStart(width, '0'));
+  const days = fc.tuple(number(9999, 4), number(13), number(31)).map((parts) => parts.join('-'));
+  const zones = fc
+    .tuple(fc.constantFrom('+', '-'), number(14), number(59))
+    .map(([sign, ...parts]) => sign + parts.join(':'));
+  const texts = fc
+    .tuple(days, number(23), number(59), number(59), digits(9), fc.oneof(zones, fc.constant('Z')))
+    .map(
+      ([day, hour, minute, second, fraction, zone]) =>
+        `${day}T${hour}:${minute}:${second}.${fraction}${zone}`,
+    );
+  const leapDays = ['1900-02-29', '2000-02-29', '2024-02-29', '2100-02-29', '0000-02-29'];
+  const cases = [
+    ...[...leapDays, ...sample(days, 300)].map((day) => ['date', day] as const),
+    ...sample(texts, 600).map((text) => ['text_time', text] as const),
+  ];
+  const expected = cases.map(([name, value]) => {
+    if (!hasType(value, name === 'date' ? name : 'datetime')) return [false];
+    const text = name === 'date' ? value : dateTime.parseValue(value).toISOString().replace('.000Z', 'Z');
+    return /^\d{4}-/.test(text) ? [true, text] : [false];
+  });
+  expect(await onNode(cases)).toEqual(expected);
 });
 
 describe('texts have the same stored form on nodes and gateways', () => {

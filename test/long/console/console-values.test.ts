@@ -15,6 +15,7 @@ const spaces = declare({
       { name: 'note', type: 'string', multiline: true, is_nullable: true },
       { name: 'price', type: 'decimal', is_nullable: true },
       { name: 'made_at', type: 'datetime', is_nullable: true },
+      { name: 'due', type: 'date', is_nullable: true },
     ],
   },
 });
@@ -37,10 +38,11 @@ test('numbers of any keyboard, texts with lines, and times with microseconds', a
   expect(await input('note').inputValue()).toBe('one\ntwo');
   expect(await input('madeAt').inputValue()).toBe('2026-01-31T12:00:00.123');
   await input('note').fill('Main Street 5\n12345 Berlin');
+  await input('due').fill('2028-02-29');
   await save();
   await page.locator('dialog').waitFor({ state: 'detached' });
   const { rows } = records.space('parts');
-  expect(rows.get(1)).toEqual([1, 'Lamp', 'Main Street 5\n12345 Berlin', '1.125', madeAt]);
+  expect(rows.get(1)).toEqual([1, 'Lamp', 'Main Street 5\n12345 Berlin', '1.125', madeAt, '2028-02-29']);
 
   await page.getByRole('button', { name: 'Edit Lamp' }).click();
   await input('price').fill('5.000');

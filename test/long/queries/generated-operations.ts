@@ -36,6 +36,7 @@ export const values: Readonly<Record<string, readonly (string | number | boolean
   Base64: ['AA==', 'AQ==', 'Ag==', 'Aw==', 'BA=='],
   BigInt: [0, 1, 2, 3, '9007199254740993'],
   Boolean: [false, true],
+  Date: [1, 2, 3, 4, 5].map((day) => `2030-01-0${day}`),
   DateTime: [1, 2, 3, 4, 5].map((day) => `2030-01-0${day}T00:00:00.000Z`),
   Decimal: ['0', '0.5', '1.50', '2', '3'],
   Float: [0, 0.5, 1, 1.5, 2],
@@ -46,6 +47,9 @@ export const values: Readonly<Record<string, readonly (string | number | boolean
 };
 
 const valuesByType = new Map(Object.entries(values));
+
+/** The fake cluster has no children: rules/two-worlds.test.ts generates them for a real one. */
+const hasChildren = ({ type }: GraphQLInputField): boolean => /Of\w+Input$/.test(getNamedType(type).name);
 
 /** A cursor of an earlier response, by its index. */
 class AnsweredCursor {
@@ -173,7 +177,7 @@ export class OperationGenerator {
   /** Values for the arguments of a field, or the members of an input object: all that are required, and few others. */
   #given(members: readonly GraphQLInputField[], depth = 0): fc.Arbitrary<Given> {
     const required = members.filter(isRequiredInputField);
-    const others = members.filter((member) => !isRequiredInputField(member));
+    const others = members.filter((member) => !isRequiredInputField(member) && !hasChildren(member));
     return fc
       .subarray(others, { maxLength: Math.min(depth > maxInputDepth ? 0 : 3, others.length) })
       .chain((chosen) =>

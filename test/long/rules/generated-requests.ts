@@ -53,11 +53,21 @@ export class RequestGenerator {
 
   /** New ids are free, and removed rows have no referrers or are hidden: that a hidden row conflicts is no secret. */
   mutation(): string {
+    const { pick, id } = this.#random;
+    return pick([
+      ...Array.from({ length: 8 }, () => () => `mutation { ${this.#generatedMutation()} }`),
+      () => `mutation @transaction { a: ${this.#generatedMutation()} b: ${this.#generatedMutation()} }`,
+      () => `mutation { rename(id: ${id()}) { title member { secret } } }`,
+    ])();
+  }
+
+  #generatedMutation(): string {
     const { pick, id, score } = this.#random;
+    const child = () => `{ id: ${this.#newId++}, title: "n2", isPublic: true }`;
     const note = () =>
       `id: ${id()} ${pick([`title: "n${score()}"`, `memberId: ${id()}`, 'isPublic: false', 'owner: "bob"'])}`;
     const expected = pick(['', `expected: { title: "n${score()}" }`]);
-    return `mutation { ${pick([
+    return pick([
       `addNote(input: { id: ${this.#newId++}, title: "n1", isPublic: true, memberId: ${id()} }) { note ${this.#selection('Note', 1)} }`,
       `addMember(input: { id: ${this.#newId++}, login: "ann", teamId: ${id()}, score: 1 }) { member { secret } }`,
       `updateNote(input: { ${note()} ${expected} }) { note ${this.#selection('Note', 1)} }`,
@@ -65,8 +75,11 @@ export class RequestGenerator {
       `updateMember(input: { id: ${id()}, ${pick([`score: ${score()}`, `teamId: ${id()}`, 'secret: 1', 'increment: { score: 1 }'])} }) { member { secret } }`,
       `removeNote(input: { id: ${id()} ${expected} }) { note { title } }`,
       `removeMember(input: { id: ${2 * id()} }) { member { id } }`,
-      `rename(id: ${id()}) { title member { secret } }`,
-    ])} }`;
+      `upsertNote(input: { id: ${2 * id() - 1}, title: "n1", isPublic: true, memberId: ${id()} }) { wasAdded note { owner } }`,
+      `addNote(input: { title: "", isPublic: true, memberId: ${id()} }) { note { title } }`,
+      `updateMember(input: { id: ${id()}, notes: { ${pick([`add: [${child()}]`, `update: [{ ${note()} }]`, `remove: [{ id: ${id()} }]`])} } }) { member { notes { totalCount } } }`,
+      `addMember(input: { id: ${this.#newId++}, login: "ann", teamId: ${id()}, score: 1, notes: [${child()}] }) { member { id } }`,
+    ]);
   }
 
   #selection(type: Type, depth: number): string {

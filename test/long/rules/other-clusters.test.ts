@@ -76,7 +76,8 @@ test('with shards, a subscription has the rows of its tenant, also after a bucke
 const archive = spawnSync('git', ['archive', '7051bdf', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
 
 test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no hidden row', async () => {
-  const open = { notes: { fields: [id, tenant], rows: [[1, 'bolt']] }, tags: { fields: [id], rows: [[1]] } };
+  const tags = { fields: [id, { name: 'uses', type: 'unsigned' }], rows: [[1, 0]] };
+  const open = { notes: { fields: [id, tenant], rows: [[1, 'bolt']] }, tags };
   const cluster = await TestCluster.prepare({ names: ['a1'], adjust: withSettings({ spaces: open }) });
   onTestFinished(() => cluster.stop());
   execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
@@ -96,6 +97,10 @@ test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no h
     '{ notes { nodes { id } } }',
     '{ notes { totalCount } }',
     'mutation { removeNote(input: { id: 1 }) { bookmark } }',
+    // It lacks these writes.
+    'mutation { upsertTag(input: { id: 1, uses: 1 }) { bookmark } }',
+    'mutation { updateTag(input: { id: 1, increment: { uses: 1 } }) { bookmark } }',
+    'mutation @transaction { removeTag(input: { id: 1 }) { bookmark } }',
   ];
   const codes = await Promise.all(requests.map((request) => acme.codesOf(request)));
   expect(codes).toEqual(requests.map(() => ['NODE_OUTDATED']));

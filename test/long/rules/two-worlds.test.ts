@@ -106,6 +106,7 @@ test('every request gets the same response in both, also beside a caller that se
     'NOTE_CHANGED',
     'NOTE_FORBIDDEN',
     'NOTE_NOT_FOUND',
+    'TRANSACTION_ABORTED',
   ]);
   expect(seen.rows).toBeGreaterThan(1_000);
   expect(seen.differences).toBeGreaterThan(300);

@@ -22,7 +22,9 @@ const values = {
   uuid: '"6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234"',
   decimal: '"1.5"',
   scalar: '1',
-  ...(engine === 'tarantool3' && { datetime: '"2026-01-31T12:00:00Z"', varbinary: '"aGk="' }),
+  date: '"2026-01-31"',
+  datetime: '"2026-01-31T12:00:00Z"',
+  ...(engine === 'tarantool3' && { varbinary: '"aGk="' }),
 };
 const types = Object.keys(values);
 const fields = [

@@ -44,14 +44,21 @@ const datetime: Fixture = {
     '2026-01-01T00:00:00.001Z',
     '9999-12-31T23:59:59.999999999Z',
     '+012026-01-01T00:00:00.000Z',
-  ],
+    // Tarantool 2.6 has only years of four digits.
+  ].filter((time) => engine === 'tarantool3' || /^\d/.test(time)),
   operators: range,
   invalid: [],
 };
 
 const fixtures: readonly Fixture[] = [
-  // Tarantool 2.6 does not have it.
-  ...(engine === 'tarantool3' ? [datetime] : []),
+  datetime,
+  {
+    name: 'day',
+    type: 'date',
+    values: ['0001-01-01', '2024-02-29', '2026-01-31', '9999-12-31'],
+    operators: range,
+    invalid: [],
+  },
   {
     name: 'text',
     type: 'string',
@@ -315,7 +322,7 @@ describe.each(fixtures)('$name: a field of type $type', ({ name, values, operato
 
 test('the fixtures have every field type with all of its operators, so the nodes lack none', () => {
   for (const type of typeNames) {
-    const tested = [datetime, ...fixtures].find((fixture) => fixture.type === type)?.operators ?? [];
+    const tested = fixtures.find((fixture) => fixture.type === type)?.operators ?? [];
     expect(tested.toSorted(), type).toEqual(
       operatorsOf(fieldWith({ type }))
         .map(({ graphqlName }) => graphqlName)
