@@ -1,6 +1,7 @@
 roles: [roles.records, roles.failover]
 roles_cfg:
   roles.records:
+    isolation: serializable
     # The claim `sub` of a token is the id of its user.
     spaces:
       users:

@@ -3,6 +3,7 @@ import { checkAccessMode } from '../config/access-mode.js';
 import { OperatorError } from '../errors.js';
 import { warnOfOtherProject } from '../local/locks.js';
 import { checkPlugins } from '../graphql/plugins.js';
+import type { OwnOperation } from '../operations/declaration.js';
 import { loadProject } from '../operations/load.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
 import { openTerminal } from '../terminal.js';
@@ -26,7 +27,7 @@ export async function check(options: readonly string[], environmentFile?: string
     const warn = (text: string) => warnings.push(text);
     const { operations, plugins } = await loadProject(configuration.cluster, { warn });
     checkPlugins(plugins, configuration.settings);
-    warnings.push(...warnOfMixedWrites(operations));
+    warnings.push(...warnOfMixedWrites(operations), ...adviseIsolation(operations));
     return gatherSettingsFacts({ ...configuration, warnings });
   });
   if (facts === null) return 2;
@@ -39,6 +40,16 @@ export async function check(options: readonly string[], environmentFile?: string
   const terminal = openTerminal(process.stdout, process.env);
   terminal.say(options.includes('--json') ? toJson(findings) : renderFindings(findings, terminal.paint));
   return summarize(findings).ok ? 0 : 1;
+}
+
+function adviseIsolation(operations: readonly OwnOperation[]): readonly string[] {
+  const names = operations.flatMap(({ root, isolation, name }) =>
+    root === 'Mutation' && !isolation ? name : [],
+  );
+  if (names.length === 0) return [];
+  return [
+    `The reads of ${names.join(', ')} can be outdated when the writes are applied: add "isolation: serializable" to roles_cfg["roles.records"] when all nodes have version 0.5, or "isolation: none" to keep that (docs/own-operations.md)`,
+  ];
 }
 
 /** The findings of each replica set, then those of the whole cluster. */

@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Isolation } from '../operations/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { withServableRules } from '../records/declaration/declared-rules.js';
 import type { Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
-import { checkRecordsSettings, hasRecordsRole, recordsSettingsOf } from './former-role.js';
+import { checkRecordsSettings, hasRecordsRole, isolationOf, recordsSettingsOf } from './former-role.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';
@@ -28,6 +29,8 @@ export interface ClusterContent {
   readonly timing: ClusterTiming;
   /** The declared spaces. */
   readonly spaces: readonly Space[];
+  /** Of the own mutations that declare none. */
+  readonly isolation?: Isolation | undefined;
   /** True if the nodes lack the role: the gateway only reads, with plain requests. */
   readonly isPlain: boolean;
   /** About the declaration. */
@@ -91,7 +94,7 @@ const checkTypes = (instance: Instance): readonly string[] => [
 function defineRecords(
   instances: readonly Instance[],
   report: (problem: string) => void,
-): Pick<ClusterContent, 'spaces' | 'warnings' | 'isPlain'> {
+): Pick<ClusterContent, 'spaces' | 'warnings' | 'isPlain' | 'isolation'> {
   const declared = instances.map(({ options }) => recordsSettingsOf(options)['spaces']);
   const { spaces, warnings, problems } = parseDeclaration(declared[0]);
   const elects = instances.every(({ options }) => valueAt(options, 'replication', 'failover') === 'election');
@@ -117,7 +120,8 @@ function defineRecords(
   const closed = served.flatMap(({ name, ruleMistakes }) =>
     ruleMistakes.map((mistake) => `${mistake}; ${name} is closed`),
   );
-  return { spaces: served, warnings: [...closed, ...warnings, ...ofTemplates], isPlain };
+  const isolation = instances.map(({ options }) => isolationOf(options)).find((each) => each !== undefined);
+  return { spaces: served, warnings: [...closed, ...warnings, ...ofTemplates], isPlain, isolation };
 }
 
 /** The gateway and older nodes take these texts as they are. Tarantool has no way to escape the braces. */

@@ -1,3 +1,4 @@
+import { isolations, type Isolation } from '../operations/declaration.js';
 import { checkRetention } from './retention-settings.js';
 import { type ConfigMap, asMap, valueAt } from './scopes.js';
 
@@ -50,13 +51,21 @@ export function recordsSettingsOf(options: ConfigMap): ConfigMap {
 }
 
 /** As in cluster/…/roles/records.lua and employees.lua. */
-const settings = ['changes', 'idempotency_max_records', 'idempotency_ttl', 'spaces'];
+const settings = ['changes', 'idempotency_max_records', 'idempotency_ttl', 'isolation', 'spaces'];
 const formerSettings = [
   'idempotency_max_records',
   'idempotency_ttl',
   'keep_outcomes_at_most',
   'keep_outcomes_for',
 ];
+
+export const isolationOf = (options: ConfigMap): Isolation | undefined =>
+  isolations.find((each) => each === recordsSettingsOf(options)['isolation']);
+
+const checkIsolation = (options: ConfigMap): readonly string[] =>
+  recordsSettingsOf(options)['isolation'] === isolationOf(options)
+    ? []
+    : [`isolation: must be ${isolations.join(' or ')}`];
 
 /** Finds misspelt or invalid settings of the role, and settings under a misspelt name of it. */
 export function checkRecordsSettings(options: ConfigMap): readonly string[] {
@@ -73,6 +82,6 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
   return Object.keys(asMap(roles[name]))
     .filter((key) => !known.includes(key))
     .map((key) => `${key}: is unknown; ${fix}`)
-    .concat(checkRetention(recordsSettingsOf(options)))
+    .concat(checkRetention(recordsSettingsOf(options)), checkIsolation(options))
     .map((problem) => `roles_cfg["${name}"].${problem}`);
 }

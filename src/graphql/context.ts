@@ -4,7 +4,7 @@ import type { Clock } from '../clock.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
-import type { OwnOperationContext } from '../operations/resolver.js';
+import type { OwnOperationContext } from '../operations/call.js';
 import { createRulePermissions } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';

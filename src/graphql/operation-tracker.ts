@@ -52,6 +52,11 @@ export class OperationTracker implements ObservedOperation {
     for (const observer of this.#observers) observer.started?.(this);
   }
 
+  /** An own mutation runs again. */
+  reportRepetition(name: string): void {
+    for (const observer of this.#observers) observer.repeated?.(name);
+  }
+
   /** One result is ready. Unless more may follow, that is the end. */
   reportResult(errors: readonly GraphQLFormattedError[] | undefined): void {
     if (this.definition?.operation !== OperationTypeNode.SUBSCRIPTION) {

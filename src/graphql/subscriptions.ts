@@ -5,9 +5,11 @@ import {
   type DocumentNode,
   type ExecutionResult,
   type GraphQLFormattedError,
+  type GraphQLSchema,
   type FormattedExecutionResult,
 } from 'graphql';
 import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
+import { extensionsIn } from '../records/api/feature.js';
 import { DeclarationReplacedError } from '../records/query/position.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
@@ -16,6 +18,7 @@ import type { ContextOptions } from './context.js';
 import type { FailedOperation } from './errors/error-handler.js';
 import { executePrepared } from './execute-prepared.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
+import { cacheKeyOf } from './plugins.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
 /** Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. */
@@ -133,7 +136,23 @@ function keyOf(prepared: PreparedOperation, event: unknown): string {
     event instanceof RowChange
       ? Object.entries(variableValues ?? {}).filter(([name]) => variablesBelowRoot(prepared).has(name))
       : variableValues;
-  return JSON.stringify([operationName, variables, contextValue.store.key]);
+  const caller = isPersonal(prepared) ? cacheKeyOf(contextValue) : contextValue.store.key;
+  return JSON.stringify([operationName, variables, caller]);
+}
+
+const personalNames = new WeakMap<GraphQLSchema, ReadonlySet<string | undefined>>();
+
+/** True if the document has the name of a computed field, on any type. */
+function isPersonal({ schema, document }: PreparedOperation): boolean {
+  const names =
+    personalNames.get(schema) ??
+    new Set(
+      [...extensionsIn(schema)].flatMap(([name, member]) => (member.isPersonal ? name.split('.')[1] : [])),
+    );
+  personalNames.set(schema, names);
+  let isFound = false;
+  if (names.size > 0) visit(document, { Field: ({ name }) => void (isFound ||= names.has(name.value)) });
+  return isFound;
 }
 
 const knownVariables = new WeakMap<object, ReadonlySet<string>>();

@@ -47,6 +47,12 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     labelNames: ['outcome'],
     registers: [registry],
   });
+  const repetitions = new Counter({
+    name: `${prefix}mutation_repetitions_total`,
+    help: 'Runs of serializable mutations that were repeated, because what they had read had changed',
+    labelNames: ['operation'],
+    registers: [registry],
+  });
   const addErrorCodes = (codes: readonly string[]) => {
     for (const code of codes) errors.inc({ code }, 0);
   };
@@ -67,6 +73,7 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
       if (definition?.operation === OperationTypeNode.SUBSCRIPTION) subscriptions.inc({ transport });
     },
     eventSent: (_operation, codes) => countErrors(codes),
+    repeated: (operation) => repetitions.inc({ operation }),
     requestRejected: (code) => errors.inc({ code }),
     completed({ transport, definition, isAdmitted }, { codes, durationMs }) {
       const kind = definition?.operation ?? 'unknown';
@@ -100,6 +107,7 @@ const outcomeByCode: readonly (readonly [code: string, outcome: MutationOutcome]
   ['CLUSTER_UNAVAILABLE', 'not_applied'],
   ['OVERLOADED', 'not_applied'],
   ['DEADLINE_EXCEEDED', 'not_applied'],
+  ['CONFLICT', 'not_applied'],
 ];
 
 function mutationOutcomeOf(codes: readonly string[]): MutationOutcome {

@@ -35,6 +35,8 @@ export interface OperationObserver {
   readonly started?: (operation: ObservedOperation) => void;
   /** A subscription sends an event, with the codes of its errors. */
   readonly eventSent?: (operation: ObservedOperation, codes: readonly string[]) => void;
+  /** The own mutation of this name runs again, because what it has read has changed. */
+  readonly repeated?: (name: string) => void;
   /** The response is ready, the client has cancelled, or the subscription has ended. */
   readonly completed?: (operation: ObservedOperation, result: OperationResult) => void;
   /** A request or a WebSocket was rejected with this code before it became an operation. */

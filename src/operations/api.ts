@@ -24,7 +24,7 @@ type Values<Of extends Types> = { readonly [Key in keyof Of]: Of[Key] extends Ty
 
 const type = <T>(kind: string, parts: object): Type<T> => ({ kind, ...parts });
 
-/** The types of arguments and results. Only `t.nullable` allows null. */
+/** The types of arguments and results. Only `t.nullable` and `t.optional` allow null. */
 export const t = {
   /** An id that the nodes generate. Use `t.string` for others. */
   id: type<number>('scalar', { name: 'ID' }),
@@ -41,6 +41,8 @@ export const t = {
   base64: type<string>('scalar', { name: 'Base64' }),
   /** An argument that the client omits is null. */
   nullable: <T>(of: Type<T>): Type<T | null> => type('nullable', { of }),
+  /** Like `t.nullable`, but an argument that the client omits is undefined, which an update leaves unchanged. */
+  optional: <T>(of: Type<T>): Type<T | null | undefined> => type('nullable', { of, isOptional: true }),
   /** Up to `max` items; the default is 200. The cost of a result counts that many. */
   list: <T>(of: Type<T>, options?: { readonly max: number }): Type<readonly T[]> =>
     type('list', { of, ...options }),
@@ -77,7 +79,10 @@ interface Reads<Name extends SpaceName> {
   count(filter?: Part<Name, 'filter'>): Promise<number>;
 }
 
-type Changes<Name extends SpaceName> = Optional<Omit<Row<Name>, 'id' | Extract<Part<Name, 'key'>, string>>>;
+/** Null for a field that is not nullable is an error of the client, so `t.optional` can be passed on. */
+type Changes<Name extends SpaceName> = {
+  readonly [Key in Exclude<keyof Row<Name>, 'id' | Part<Name, 'key'>>]?: Row<Name>[Key] | null | undefined;
+};
 
 /** By the names of their lists: the rows that refer to a row. Their spaces must be in `writes` too. */
 type Children<Name extends SpaceName> = Spaces[Name] extends Record<'children', infer T> ? T : {};
@@ -162,7 +167,7 @@ interface Declaration<Args extends Types, Result> {
 
 /** Export it from a file in operations/: the name of the export is its name in GraphQL. */
 export interface Operation {
-  readonly root: 'Query' | 'Mutation';
+  readonly root: 'Query' | 'Mutation' | 'Field';
 }
 
 function operation(root: Operation['root'], parts: object): Operation {
@@ -178,6 +183,20 @@ export function query<Result, const Returned extends Result, Args extends Types 
   return operation('Query', { declaration, run });
 }
 
+/** Adds a field to the type of a space. `run` gets up to 200 rows at once, and returns a value for each, in their order. */
+export function field<Name extends SpaceName, Result, const Returned extends Result, Args extends Types = {}>(
+  space: Name,
+  declaration: Declaration<Args, Result>,
+  run: (
+    rows: readonly Row<Name>[],
+    args: Values<Args>,
+    db: Database,
+    caller: Caller,
+  ) => readonly Returned[] | Promise<readonly Returned[]>,
+): Operation {
+  return operation('Field', { space, declaration, run });
+}
+
 /**
  * `run` reads and writes. `result` gets the written rows of each space, as the leader has stored them. A retry with the same
  * idempotency key changes nothing, whatever `run` does then, and `result` gets the rows of the first attempt.
@@ -188,11 +207,20 @@ export function mutation<
   Written extends SpaceName,
   Args extends Types = {},
 >(
-  declaration: Declaration<Args, Result> & { readonly writes: readonly Written[] },
+  declaration: Declaration<Args, Result> & {
+    readonly writes: readonly Written[];
+    /** With `serializable`, `run` is repeated if what it has read has changed. The default is in config.yaml. */
+    readonly isolation?: 'serializable' | 'none';
+  },
   run: (args: Values<Args>, db: Database<Written>, caller: Caller) => void | Promise<void>,
   result: (
     written: { readonly [Name in Written]: Row<Name>[] },
-    call: { readonly args: Values<Args>; readonly bookmark: string },
+    call: {
+      readonly args: Values<Args>;
+      readonly bookmark: string;
+      readonly db: Database;
+      readonly caller: Caller;
+    },
   ) => Returned | Promise<Returned> | undefined,
 ): Operation {
   return operation('Mutation', { declaration, run, result });

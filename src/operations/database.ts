@@ -33,6 +33,8 @@ interface FindOptions {
   readonly after?: Input;
 }
 
+type Source = Pick<RecordContext, 'spaces' | 'store'>;
+
 /** The reads and writes of one call of a function. */
 export class UnitOfWork {
   /** The `Database` of api.ts. */
@@ -45,7 +47,7 @@ export class UnitOfWork {
   #spent = 0;
   #readsInFlight = 0;
 
-  constructor(operation: OwnOperation, args: Input, context: RecordContext) {
+  constructor(operation: OwnOperation, args: Input, context: Source) {
     const drawId = context.store.createIdDrawer({ spaces: operation.writes, steps: this.#writes });
     const queue = { spaces: context.spaces, add: this.#queue.bind(this) };
     const methodsOf = (space: Space) =>
@@ -92,7 +94,9 @@ export class UnitOfWork {
     const write = this.#paths.parse(row, parse);
     const { name, writes: spaces } = this.#operation;
     if (!spaces.some((space) => space.name === write.space.name))
-      throw new TypeError(`${name} must be a mutation that has ${write.space.name} in writes`);
+      throw new TypeError(
+        `${name} must be a mutation that has ${write.space.name} in writes, and write in its first function`,
+      );
     if (this.#writes.length === maxSteps)
       throw new BadInputError(name, `would change more than ${maxSteps} rows`);
     this.#writes.push(parent ? asChild(write, parent, this.#writes) : write);
@@ -102,7 +106,7 @@ export class UnitOfWork {
 
 function readsOf(
   space: Space,
-  context: RecordContext,
+  context: Source,
   { read, paths }: { read: <T>(cost: number, start: () => Promise<T>) => Promise<T>; paths: InputPaths },
 ) {
   const { spaces, store } = context;
@@ -127,7 +131,7 @@ function readsOf(
   };
 }
 
-async function find(space: Space, options: FindOptions, context: RecordContext): Promise<Input[]> {
+async function find(space: Space, options: FindOptions, context: Source): Promise<Input[]> {
   assertKeys(options, ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after'], 'option of find');
   const { filter = {}, orderBy = 'id', descending = false, thenBy = [], first, after } = options;
   const { spaces } = context;

@@ -7,7 +7,7 @@ import { findSpace, type Space } from '../records/model/space.js';
 export type Shape =
   | { readonly kind: 'scalar'; readonly name: string }
   | { readonly kind: 'enum'; readonly name: string; readonly names: readonly string[] }
-  | { readonly kind: 'nullable'; readonly of: Shape }
+  | { readonly kind: 'nullable'; readonly of: Shape; readonly isOptional?: boolean | undefined }
   | { readonly kind: 'list'; readonly of: Shape; readonly max: number }
   | { readonly kind: 'row'; readonly space: Space }
   | { readonly kind: 'object' | 'input'; readonly name: string; readonly fields: Shapes };
@@ -16,11 +16,16 @@ export type Shapes = Readonly<Record<string, Shape>>;
 
 type ProjectFunction = (...args: unknown[]) => unknown;
 
-/** A checked query or mutation of the project. */
+export const isolations = ['serializable', 'none'] as const;
+export type Isolation = (typeof isolations)[number];
+
+/** A checked query, mutation or computed field of the project. */
 export interface OwnOperation {
-  readonly root: 'Query' | 'Mutation';
+  readonly root: 'Query' | 'Mutation' | 'Field';
+  /** The space whose type has a field. */
+  readonly space?: Space | undefined;
   readonly name: string;
-  /** Created by the call of `query` or `mutation`, which it identifies. */
+  /** Created by the call that declares it, which it identifies. */
   readonly origin: Error;
   /** Such as `operations/salaries.ts:3`. */
   readonly place: string;
@@ -30,10 +35,16 @@ export interface OwnOperation {
   readonly permissions: readonly string[];
   readonly rows?: 'all' | undefined;
   readonly cost: number;
+  /** Of a mutation: its own, or that of the project. Absent if neither is declared. */
+  readonly isolation?: Isolation | undefined;
   readonly writes: readonly Space[];
   readonly run: ProjectFunction;
   readonly result?: ProjectFunction | undefined;
 }
+
+/** Such as `Mutation.pay` or `Article.isLiked`. */
+export const coordinateOf = ({ root, space, name }: OwnOperation): string =>
+  `${space?.names.type ?? root}.${name}`;
 
 /** The size of the largest page. */
 export const maxRows = 200;
@@ -43,7 +54,7 @@ const defaultCost = 200;
 const nameRule = 'must be a GraphQL name: letters, digits and _';
 const graphqlName = z.string(nameRule).regex(/^(?!__|(true|false|null)$)[A-Za-z_]\w*$/, nameRule);
 const aFunction = z.custom<ProjectFunction>((value) => typeof value === 'function', 'must be a function');
-const oneOf = (names: readonly string[]) =>
+const oneOf = <const Name extends string>(names: readonly Name[]) =>
   z.enum(names, { error: ({ input }) => `must be one of ${names.join(', ')}, not ${String(input)}` });
 const spaceIn = (spaces: readonly Space[]) =>
   oneOf(spaces.map(({ name }) => name)).transform((name) => findSpace(name, spaces));
@@ -61,7 +72,7 @@ function shapeOf(kind: 'object' | 'input', spaces: readonly Space[]): z.ZodType<
     [
       z.object({ kind: z.literal('scalar'), name: graphqlName }),
       z.object({ kind: z.literal('enum'), name: graphqlName, names }),
-      z.object({ kind: z.literal('nullable'), of }),
+      z.object({ kind: z.literal('nullable'), of, isOptional: z.boolean().optional() }),
       z.object({ kind: z.literal('list'), of, max: z.int().positive().default(maxRows) }),
       z.object({ kind: z.literal(kind), name: graphqlName, fields }),
       ...(kind === 'object' ? [z.object({ kind: z.literal('row'), space: spaceIn(spaces) })] : []),
@@ -87,6 +98,7 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
     permission: z.preprocess((given) => [given].flat(), permissions).optional(),
     rows: z.literal('all', "must be 'all', or omitted").optional(),
     cost: z.int().nonnegative().default(defaultCost),
+    isolation: (isMutation ? oneOf(isolations) : z.never('is for mutations only')).optional(),
     writes: isMutation
       ? z.array(
           spaceIn(spaces).refine(({ isReadOnly }) => !isReadOnly, 'must not be a space with read_only: true'),
@@ -96,6 +108,7 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
   });
   return z.object({
     name: graphqlName,
+    space: root === 'Field' ? spaceIn(spaces) : z.undefined().optional(),
     declaration: declaration.refine(
       ({ rows, permission }) => rows === undefined || permission !== undefined,
       {
@@ -108,10 +121,10 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
   });
 }
 
-/** Checks what `query` or `mutation` has returned: no compiler has checked its types. Returns the problems if there are any. */
+/** Checks what `query`, `mutation` or `field` has returned: no compiler has checked its types. Returns the problems if there are any. */
 export function parseOperation(
   given: Pick<OwnOperation, 'root' | 'name' | 'origin' | 'place'>,
-  spaces: readonly Space[],
+  { spaces, isolation }: { readonly spaces: readonly Space[]; readonly isolation?: Isolation | undefined },
 ): OwnOperation | string[] {
   const { root, name, origin, place } = given;
   const { data, error } = schemaOf(root, spaces).safeParse(given);
@@ -126,6 +139,7 @@ export function parseOperation(
   return {
     ...functions,
     ...others,
+    isolation: others.isolation ?? isolation,
     root,
     origin,
     place,

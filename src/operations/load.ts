@@ -4,7 +4,7 @@ import { within } from '../clock.js';
 import { asError, OperatorError } from '../errors.js';
 import type { Space } from '../records/model/space.js';
 import type { Operation } from './api.js';
-import { parseOperation, type OwnOperation } from './declaration.js';
+import { parseOperation, type Isolation, type OwnOperation } from './declaration.js';
 import type { ImportedFiles } from './imported-files.js';
 import { ProjectImporter } from './importer.js';
 import { findPluginFiles, parsePlugins, problemWithPlugin } from './plugins.js';
@@ -16,6 +16,8 @@ import { findNameConflicts } from './type-defs.js';
 export interface Project {
   readonly path: string;
   readonly spaces: readonly Space[];
+  /** Of the mutations that declare none. */
+  readonly isolation?: Isolation | undefined;
 }
 
 export const operationsFolderOf = ({ path }: Pick<Project, 'path'>): string =>
@@ -112,7 +114,7 @@ async function loadOperations(
   const results = distinct(served).flatMap<OwnOperation | string>((each) =>
     each.name === 'default'
       ? `${each.place}: an operation needs a name: export const name = …`
-      : parseOperation(each, project.spaces),
+      : parseOperation(each, project),
   );
   const operations = results.filter((each) => typeof each !== 'string');
   problems.push(

@@ -1,8 +1,11 @@
 import type { GraphQLSchema } from 'graphql';
-import { callCost, extend, fixed, membersOf, type FieldCost } from '../records/api/feature.js';
+import { callCost, extend, fixed, membersOf, type FieldCost, type Member } from '../records/api/feature.js';
+import { semanticNonNull } from '../records/api/rows.js';
 import { fieldScalars } from '../records/values/field-types.js';
-import type { OwnOperation, Shape } from './declaration.js';
+import { fieldResolverOf } from './computed-fields.js';
+import { coordinateOf, maxRows, type OwnOperation, type Shape } from './declaration.js';
 import { resolverOf } from './resolver.js';
+import { Turns } from './turns.js';
 import { shapesOf, typeDefsOf } from './type-defs.js';
 import { parseArguments } from './values.js';
 
@@ -19,24 +22,29 @@ export function addOperations(schema: GraphQLSchema, operations: readonly OwnOpe
       ? Object.entries(shape.fields).map(([name, of]) => ({ type: shape.name, name, of }))
       : [],
   );
+  const turns = new Turns();
   const members = {
-    ...membersOf(operations, (operation) => {
-      const { root, name, args, returns, cost, permissions } = operation;
-      return [
-        `${root}.${name}`,
-        {
-          requires: permissions,
-          cost: costOf(returns, root === 'Mutation' ? cost + callCost : cost),
-          resolve: resolverOf(operation),
-          checkArguments: (given) => parseArguments(args, given),
-        },
-      ];
-    }),
+    ...membersOf(operations, (operation) => [coordinateOf(operation), memberOf(operation, turns)]),
     ...membersOf(fields, ({ type, name, of }) => [`${type}.${name}`, { cost: costOf(of, 0) }]),
   };
-  return extend(schema, [{ typeDefs: typeDefsOf(operations, exists), types, members }], {
+  const needsDirective = operations.some(({ space }) => space) && !schema.getDirective('semanticNonNull');
+  const shared = needsDirective ? { semanticNonNull } : {};
+  return extend(schema, [{ typeDefs: typeDefsOf(operations, exists), shared, types, members }], {
     assumeValidSDL: false,
   });
+}
+
+function memberOf(operation: OwnOperation, turns: Turns): Member {
+  const { root, space, args, returns, cost, permissions } = operation;
+  // The rows of a page share the cost of a field.
+  const work = { Query: cost, Mutation: cost + callCost, Field: Math.ceil((2 * cost) / maxRows) }[root];
+  return {
+    requires: permissions,
+    cost: costOf(returns, work),
+    resolve: space ? fieldResolverOf(operation, space) : resolverOf(operation, turns),
+    checkArguments: (given) => parseArguments(args, given),
+    isPersonal: space !== undefined,
+  };
 }
 
 const costOf = (shape: Shape, work: number): FieldCost => ({ work, items: fixed(maxItemsOf(shape)) });

@@ -1,7 +1,7 @@
 import { clusterPermissionsOf } from '../auth/field-permissions.js';
 import { fixedNamesOf, Names, namesOfScalar } from '../records/model/names.js';
-import { mutationNamesOf, type Space } from '../records/model/space.js';
-import type { OwnOperation, Shape, Shapes } from './declaration.js';
+import { mutationNamesOf, relationNameOf, type Space } from '../records/model/space.js';
+import { coordinateOf, type OwnOperation, type Shape, type Shapes } from './declaration.js';
 
 /** All types in the arguments and the result, at every depth. */
 export const shapesOf = ({ args, returns }: OwnOperation): Shape[] =>
@@ -30,12 +30,13 @@ function printDefinition(shape: Shape): string {
 const keyArgument =
   '"A retry with the same key changes nothing, and gets the first result." idempotencyKey: String';
 
-function printOperation({ root, name, description, args, returns }: OwnOperation): string {
+function printOperation({ root, space, name, description, args, returns }: OwnOperation): string {
   const all = [...printFields(args), ...(root === 'Mutation' ? [keyArgument] : [])];
-  // A failed mutation must not remove the results of the others from the response.
-  const type = printType(root === 'Mutation' ? { kind: 'nullable', of: returns } : returns);
-  const field = `${name}${all.length === 0 ? '' : `(${all.join()})`}: ${type}`;
-  return `extend type ${root} { ${description === undefined ? '' : JSON.stringify(description)} ${field} }`;
+  // A failed mutation must not remove the results of the others from the response, nor a field its page.
+  const type = printType(root === 'Query' ? returns : { kind: 'nullable', of: returns });
+  const mark = root === 'Field' && returns.kind !== 'nullable' ? '@semanticNonNull' : '';
+  const field = `${name}${all.length === 0 ? '' : `(${all.join()})`}: ${type} ${mark}`;
+  return `extend type ${space?.names.type ?? root} { ${description === undefined ? '' : JSON.stringify(description)} ${field} }`;
 }
 
 /** The operations and their types in the schema language, without the enums that exist already. */
@@ -55,18 +56,19 @@ export function findNameConflicts(operations: readonly OwnOperation[], spaces: r
   const names = new Names([
     ...fixedNamesOf(spaces),
     ...spaces.flatMap(mutationNamesOf).map((name) => `Mutation.${name}`),
+    ...spaces.flatMap((space) => memberNamesOf(space).map((name) => `${space.names.type}.${name}`)),
     ...Object.keys(clusterPermissionsOf(spaces)),
     ...operations.flatMap(shapesOf).flatMap((shape) => (shape.kind === 'scalar' ? shape.name : [])),
   ]);
   for (const space of spaces) claimEnums(space, names);
   const problems: string[] = [];
   for (const operation of operations) {
-    const { root, name, place } = operation;
+    const { place } = operation;
     const claim = (wanted: string, meaning?: string): void => {
       const owner = names.claim(wanted, { place, meaning });
       if (owner !== null) problems.push(`${place}: ${wanted} is already defined by ${owner}`);
     };
-    claim(`${root}.${name}`);
+    claim(coordinateOf(operation));
     for (const shape of shapesOf(operation)) {
       if (shape.kind === 'enum') claim(shape.name, shape.names.join());
       if ('fields' in shape) claim(shape.name, JSON.stringify(shape));
@@ -74,6 +76,12 @@ export function findNameConflicts(operations: readonly OwnOperation[], spaces: r
   }
   return problems;
 }
+
+const memberNamesOf = ({ fields, referrers }: Space): readonly string[] => [
+  'id',
+  ...[...fields, ...referrers].map(({ graphqlName }) => graphqlName),
+  ...fields.filter(({ references }) => references !== null).map(relationNameOf),
+];
 
 /** An operation can use the enum of a field, by declaring the same name and values. */
 function claimEnums(space: Space, names: Names): void {

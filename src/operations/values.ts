@@ -66,9 +66,18 @@ function sentValueOf(plain: Input, field: SpaceField): unknown {
 const mapFields = (fields: Shapes, convert: (shape: Shape, name: string) => unknown): Input =>
   Object.fromEntries(parseEach(Object.entries(fields), ([name, shape]) => [name, convert(shape, name)]));
 
-/** The arguments in the order of their declaration, with null for omitted ones. @throws BadInputError */
-export const parseArguments = (fields: Shapes, given: Input, prefix = ''): Input =>
-  mapFields(fields, (shape, name) => parseArgument(shape, given[name], prefix + name));
+/** The arguments in the order of their declaration, with null for omitted ones that are not optional. @throws BadInputError */
+export function parseArguments(fields: Shapes, given: Input, prefix = ''): Input {
+  const present = Object.entries(fields).filter(
+    ([name, shape]) => given[name] !== undefined || !isOptional(shape),
+  );
+  return mapFields(Object.fromEntries(present), (shape, name) =>
+    parseArgument(shape, given[name], prefix + name),
+  );
+}
+
+const isOptional = (shape: Shape): boolean =>
+  shape.kind === 'nullable' && (shape.isOptional === true || isOptional(shape.of));
 
 function parseArgument(shape: Shape, value: unknown, path: string): unknown {
   if (value == null) return null;

@@ -14,6 +14,7 @@ export const errorCodes = {
   NOT_AVAILABLE: { retryable: false },
   INVALID_STORED_VALUE: { retryable: false },
   DEADLINE_EXCEEDED: { retryable: false },
+  CONFLICT: { retryable: true },
   TRANSFER_REFUSED: { retryable: true },
   CLUSTER_UNAVAILABLE: { retryable: true },
   NODE_OUTDATED: { retryable: true },

@@ -58,6 +58,8 @@ declare module 'graphql' {
     cost?: FieldCost;
     /** The checks of the resolver, without its effects. Any value can be null. @throws BadInputError */
     checkArguments?: (args: Input) => void;
+    /** True if its value can depend on the subject and the claims of the caller. */
+    isPersonal?: boolean;
     /** Of a generated mutation. */
     plan?: (args: Input) => PlannedMutation;
     /** The name before it gave way to another. */

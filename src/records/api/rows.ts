@@ -11,7 +11,7 @@ import { membersOf, type Feature, type Member } from './feature.js';
 import { readOptions, rootModeOf, startReading, type ReadArgs } from './read-options.js';
 import { lines, text, typed, weaknessesOf } from './sdl.js';
 
-const semanticNonNull = /* GraphQL */ `
+export const semanticNonNull = /* GraphQL */ `
   "The field is null only if the response has an error for it. Unlike with \`!\`, its parent then stays."
   directive @semanticNonNull(levels: [Int!]! = [0]) on FIELD_DEFINITION
 `;

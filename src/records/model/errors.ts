@@ -80,6 +80,29 @@ export class TooManyDependentsError extends StoreError {
   }
 }
 
+/** The rows that an own mutation reads have changed during each of its runs. Nothing was applied. */
+export class ConflictError extends StoreError {
+  constructor(name: string) {
+    super('CONFLICT', `Other writes kept changing what ${name} reads; nothing was applied`, {});
+  }
+}
+
+/** The transaction of a serializable mutation cannot check one of its reads. Nothing was applied. */
+export class ReadNotRepeatableError extends StoreError {
+  constructor({ reason, space, max }: { reason: 'shard' | 'engine' | 'scan'; space: string; max: number }) {
+    const [cause, fix] = {
+      shard: ['needs another shard than its other reads and writes', 'read by the sharding key of its rows'],
+      engine: ['needs another engine than its other reads and writes', 'use only memtx or only vinyl'],
+      scan: [
+        `is too long: its reads can examine ${max} rows together`,
+        'narrow the filter, index its fields',
+      ],
+    }[reason];
+    const message = `This mutation is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
+    super('NOT_AVAILABLE', message, {});
+  }
+}
+
 /** No more ids can be generated. Nothing was applied. */
 export class IdsExhaustedError extends StoreError {
   constructor() {

@@ -6,13 +6,13 @@ import type { ReplicaSet, WriteOptions } from '../../replicaset/replica-set.js';
 import { replyTooLarge } from '../../tarantool/connection.js';
 import { BytesExceededError, FilterTooExpensiveError, ScanTooLongError } from '../model/errors.js';
 import type { Id } from '../model/ids.js';
-import { parseRows, type Row } from '../model/row.js';
+import { parseRows, Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import { needsBudget, type RowFilter } from '../query/filter.js';
+import { everyRow, needsBudget, type RowFilter } from '../query/filter.js';
 import type { Key } from '../query/order.js';
 import { parsePosition, type Position } from '../query/position.js';
 import type { Assurance, ReadMode } from '../query/read-mode.js';
-import type { Read } from '../query/read.js';
+import { asPage, type Read, type ReadKind, type Results, type SeenRead } from '../query/read.js';
 import { list, parseFields } from './replies.js';
 
 /*
@@ -70,12 +70,15 @@ export type PageRequest = Scan<readonly unknown[]>;
 export interface Freshness {
   readonly consistency: Assurance;
   readonly bookmark?: { readonly request_id: string; readonly applied_at: number };
+  readonly digests?: true;
 }
 
 /** The ranges that a reply is about. Absent unless the request had `buckets`. */
 const buckets = z.string().optional();
 const bytes = z.number().default(0);
-const rowsFields = z.compile(z.object({ buckets, bytes, rows: list }));
+/** One for each row, if the read has asked for them. */
+const digests = z.array(z.string()).optional();
+const rowsFields = z.compile(z.object({ buckets, bytes, digests, rows: list }));
 const listFields = z.object({
   buckets,
   examined: z.number().default(0),
@@ -94,6 +97,7 @@ const listFields = z.object({
 const countFields = listFields.extend({ count: z.number().optional() });
 const pageFields = listFields.extend({
   bytes,
+  digests,
   rows: list.optional(),
   /** True if only a node can compare the keys of this page. */
   is_collated: z.boolean().nullish(),
@@ -188,13 +192,36 @@ export const textOf = (request: Pick<ListRequest, 'after'>): string =>
 const withoutBigInt = (_key: string, value: unknown): unknown =>
   typeof value === 'bigint' ? String(value) : value;
 
+const digestsByRow = new WeakMap<Row, string>();
+
+function rowsIn(space: Space, reply: Pick<z.output<typeof pageFields>, 'rows' | 'digests'>): readonly Row[] {
+  const rows = parseRows(space, reply.rows);
+  reply.digests?.forEach((digest, at) => rows[at] && digestsByRow.set(rows[at], digest));
+  return rows;
+}
+
+/** What stands for the result of a read in `repeatableMode`. */
+export function digestOf(result: Results[ReadKind]): SeenRead['result'] {
+  if (typeof result === 'number') return result;
+  const rows = result === null ? [] : result instanceof Row ? [result] : result.rows;
+  return rows.map((row) => digestsByRow.get(row)).join('');
+}
+
+/** A read in the `reads` of a write: write/repeated_reads.lua. */
+export function repetitionOf({ read, result }: SeenRead) {
+  if (read.kind === 'count') return { kind: read.kind, request: countRequestOf(read), result };
+  if (read.kind === 'row' && (read.rule ?? everyRow) === everyRow)
+    return { kind: read.kind, request: { ...targetOf(read.space), ids: [read.id] }, result };
+  return { kind: 'page', request: pageRequestOf(read.kind === 'row' ? asPage(read) : read), result };
+}
+
 export async function getRows(
   replicaSet: ReplicaSet,
   wanted: Wanted<RowsRequest>,
   call: ReadCall,
 ): Promise<RowsReply> {
   const { fields } = await send(replicaSet, ['records.get', wanted.request, rowsFields], call);
-  return Object.assign(fields, { rows: parseRows(wanted.space, fields.rows) });
+  return Object.assign(fields, { rows: rowsIn(wanted.space, fields) });
 }
 
 /** A node replies to the first requests only, if its time is up. A page that has spent its budget is an error. */
@@ -209,7 +236,7 @@ export async function getPages(
     const space = wanted[at]?.space;
     if (space === undefined) throw new TypeError('A reply with more pages than its request');
     if (page.too_expensive != null) return new FilterTooExpensiveError(page.too_expensive);
-    const rows = page.merged === undefined ? parseRows(space, page.rows) : [];
+    const rows = page.merged === undefined ? rowsIn(space, page) : [];
     const { positions: ends } = fields;
     return Object.assign(page, {
       rows,
@@ -234,11 +261,13 @@ export async function getCount(
 async function send<Fields>(
   replicaSet: ReplicaSet,
   [fn, request, fields]: readonly [keyof Replies, object, z.ZodType<Fields>],
-  { mode: { target, assurance: consistency, bookmark }, deadlineAt, signal = null }: ReadCall,
+  { mode: { target, assurance: consistency, bookmark, hasDigests }, deadlineAt, signal = null }: ReadCall,
 ): Promise<{ readonly fields: Fields; readonly answeredBy: string }> {
   const freshness: Freshness =
     bookmark === null
-      ? { consistency }
+      ? hasDigests
+        ? { consistency, digests: true }
+        : { consistency }
       : { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
   let answeredBy = '';
   const onAnsweredBy = (node: string) => (answeredBy = node);

@@ -7,6 +7,7 @@ import {
   BytesExceededError,
   IdempotencyKeyReusedError,
   IdsExhaustedError,
+  ReadNotRepeatableError,
   RecordError,
   recordErrorCodesOf,
   recordErrorMessages,
@@ -18,6 +19,7 @@ import { formatId } from '../model/ids.js';
 import { avoiding, camelCase, pascalCase } from '../model/names.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
 import { rulePathOf, type Space } from '../model/space.js';
+import { ReadsChangedError } from '../query/read.js';
 import {
   isComputed,
   maxSteps,
@@ -43,6 +45,9 @@ const rejectionFields = problemFields.extend({
   /** Older nodes send none. */
   others: z.array(problemFields).default([]),
   max: z.coerce.number().default(0),
+  /** Of a read that cannot be repeated. */
+  reason: z.enum(['shard', 'engine', 'scan']).catch('scan'),
+  space: z.string().default(''),
   bucket: z.number().default(0),
   row_buckets: z.array(z.number().nullable()).default([]),
 });
@@ -66,6 +71,9 @@ const limitErrors: Readonly<Record<string, (max: number) => Error>> = {
 export function errorOf(reply: Reply, write: RejectedWrite): Error {
   const rejection = parseRejection(reply);
   const { origin } = write;
+  const changed = rejection.code === 'READS_CHANGED' ? write.reads?.[rejection.place ?? 0] : undefined;
+  if (changed !== undefined) return new ReadsChangedError(changed.read);
+  if (rejection.code === 'READ_NOT_REPEATABLE') return new ReadNotRepeatableError(rejection);
   const owners =
     origin.kind === 'sequence'
       ? origin.lists.flatMap(({ size, owner }) => Array.from({ length: size }, () => owner))

@@ -7,6 +7,7 @@ import { encodeBookmark } from '../query/bookmark.js';
 import type { RowFilter } from '../query/filter.js';
 import { isComputed, newRowOf, type Step, type StepKind, type Write, type Written } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
+import { repetitionOf } from './reads.js';
 import { list, parseFields } from './replies.js';
 
 /*
@@ -51,7 +52,14 @@ export type WriteRequest = ReturnType<typeof requestOf> & {
 /** `deadline` is wall-clock time, and a fallback: the node prefers the one on its own clock, which the replica set adds. */
 export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attempt, deadline: number) {
   const sender = { repeatable_by: repeatableBy, request_id: idempotencyKey, deadline };
-  return Object.assign(encodeWrite(write), sender, write.access && { access: encodeAccess(write.access) });
+  const [{ access }, reads] = [write, write.reads?.map(repetitionOf)];
+  // Older nodes refuse `reads`, even an empty list.
+  return Object.assign(
+    encodeWrite(write),
+    sender,
+    access && { access: encodeAccess(access) },
+    reads?.[0] && { reads },
+  );
 }
 
 /** Equal rules of steps are sent once. `rows` has the number of each step's rule, from 1; for an upsert, a list of two. */

@@ -18,9 +18,12 @@ export interface ReadMode {
   readonly assurance: Assurance;
   /** A write that the result must include. Null for the leader, which has all acknowledged writes. */
   readonly bookmark: Bookmark | null;
+  /** True if the rows get the digests by which a write can repeat the read. */
+  readonly hasDigests?: true;
 }
 
 export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };
+export const repeatableMode: ReadMode = { ...leaderMode, hasDigests: true };
 const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
 
 /** The replica set checks the name of the node later. @throws BadInputError */
@@ -46,7 +49,8 @@ export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
 }
 
 /** A key for batching: only reads in the same mode can share a call. */
-export function keyOfReadMode({ target, assurance, bookmark }: ReadMode): string {
+export function keyOfReadMode({ target, assurance, bookmark, hasDigests }: ReadMode): string {
+  if (hasDigests) return 'digests';
   // The fast path for most reads.
   if (target.kind === 'leader' && bookmark === null) return assurance;
   const node = target.kind === 'node' ? target.name : null;

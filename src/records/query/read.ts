@@ -1,7 +1,7 @@
-import type { Id } from '../model/ids.js';
+import { keyOfId, type Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import { everyRow, withId, type RowFilter } from './filter.js';
+import { everyRow, matchesNothing, noRow, withId, type RowFilter } from './filter.js';
 import { keyOrderOf, type Key, type Order } from './order.js';
 import type { Position, Positions } from './position.js';
 import type { ReadMode } from './read-mode.js';
@@ -56,6 +56,36 @@ export interface Results {
 export interface Readable {
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results[Kind]>;
 }
+
+/** A read of the leader with its result: a count, or the joined digests of its rows. */
+export interface SeenRead {
+  readonly read: Read;
+  readonly result: number | string;
+}
+
+/** A node has found another result for a read of a write. Nothing was applied, and the key is still unused. */
+export class ReadsChangedError extends Error {
+  readonly read: Read;
+
+  constructor(read: Read) {
+    super(`Rows of ${read.space.name} have changed`);
+    this.read = read;
+  }
+}
+
+/** Collects the reads on which a write depends. */
+export interface ReadLog {
+  readonly reads: SeenRead[];
+  /** The read waits for the result. */
+  readonly before: (read: Read) => Promise<unknown> | undefined;
+}
+
+/** The same for reads of the same rows, whatever their order and their caller. */
+export const keyOfRead = (read: Read): string =>
+  `${read.space.name} ${read.kind === 'row' ? keyOfId(read.space, read.id) : JSON.stringify(read.filter)}`;
+
+/** True if no node needs to be asked. */
+export const isEmpty = ({ filter, rule }: Selection): boolean => rule === noRow || matchesNothing(filter);
 
 export const rowById = (space: Space, id: Id, mode: ReadMode): Read<'row'> => ({
   kind: 'row',

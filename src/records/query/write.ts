@@ -3,6 +3,7 @@ import type { Row } from '../model/row.js';
 import { rulePathOf, type Fields, type Space, type SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { RowFilter } from './filter.js';
+import type { SeenRead } from './read.js';
 
 /** The limit of steps in a write. They are one transaction, and a larger one would delay other requests. */
 export const maxSteps = 100;
@@ -72,6 +73,8 @@ export interface Write {
   /** Those that any attempt can change. */
   readonly spaces: readonly Space[];
   readonly steps: readonly Step[];
+  /** Nothing is applied, and no outcome is stored, unless these still have their results. */
+  readonly reads?: readonly SeenRead[] | undefined;
   /** The default uses the paths of the steps. */
   readonly inputAt?: InputAt;
   /** The `Store` sets it if a written or referenced space has rules. */

@@ -1,10 +1,13 @@
 import type { WriteOptions } from '../../replicaset/replica-set.js';
 import { BytesExceededError } from '../model/errors.js';
+import type { ReadLog } from '../query/read.js';
 
 /** The operation that a read belongs to. All reads of one operation share this object. */
 export interface Operation extends WriteOptions {
   /** Of the large pages and rows that it has read. */
   bytes?: number;
+  /** Gets all of its reads, which then go to the leader. */
+  readonly log?: ReadLog;
 }
 
 // 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.

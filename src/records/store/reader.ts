@@ -3,9 +3,9 @@ import type { BucketRouter } from '../../shards/bucket-router.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { countRequestOf, pageRequestOf, type Lists, type PageReply } from '../protocol/reads.js';
-import { everyRow, matchesNothing, noRow } from '../query/filter.js';
+import { everyRow } from '../query/filter.js';
 import { ownLog, parsePosition, type Position, type Positions } from '../query/position.js';
-import { asPage, type Read, type ReadKind, type Results, type Selection } from '../query/read.js';
+import { asPage, isEmpty, type Read, type ReadKind, type Results } from '../query/read.js';
 import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part } from './lists.js';
 import type { Operation } from './operation.js';
 import { compile } from './row-tests.js';
@@ -102,8 +102,6 @@ export class Reader {
     return { ...part, resume };
   }
 }
-
-const isEmpty = ({ filter, rule }: Selection): boolean => rule === noRow || matchesNothing(filter);
 
 /** Null unless all logs are recorded. */
 function positionsOf(space: Space, related: readonly string[], { positions }: PageReply): Positions | null {

@@ -2,10 +2,18 @@ import type { ClosableGenerator } from '../../closable-generator.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
 import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
+import { digestOf } from '../protocol/reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import { onlyPosition, type Position, type Positions } from '../query/position.js';
-import { leaderMode, type ReadMode } from '../query/read-mode.js';
-import type { Read, Readable, ReadKind, Results } from '../query/read.js';
+import { leaderMode, repeatableMode, type ReadMode } from '../query/read-mode.js';
+import {
+  isEmpty,
+  type Read,
+  type Readable,
+  type ReadKind,
+  type ReadLog,
+  type Results,
+} from '../query/read.js';
 import type { Write, Written } from '../query/write.js';
 import { Access, type Caller } from './access.js';
 import { followDependent } from './changes/dependent-feed.js';
@@ -115,6 +123,11 @@ export class Store {
     });
   }
 
+  /** The store of the same operation, whose reads are logged: also those by which rules hide fields. */
+  withLog(log: ReadLog): Store {
+    return this.during({ ...this.#operation, log });
+  }
+
   /** The store of the same caller without its rules. Its errors still name no row that these can hide. */
   withAllRows(): Store {
     const [{ spaces }, own, { permissions }] = [this.#shared, this.#access, this.#caller];
@@ -135,7 +148,24 @@ export class Store {
 
   /** Throws like `Access`, and rejects like `Reader.read`. */
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results[Kind]> {
-    return this.#shared.reader.read(this.#access?.restrictRead(read) ?? read, this.#operation);
+    return this.#read(this.#access?.restrictRead(read) ?? read, this.#operation);
+  }
+
+  #read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
+    const [{ reader }, { log }] = [this.#shared, operation];
+    return log === undefined ? reader.read(read, operation) : this.#readLogged(read, operation, log);
+  }
+
+  #readLogged<Kind extends ReadKind>(
+    read: Read<Kind>,
+    operation: Operation,
+    log: ReadLog,
+  ): Promise<Results[Kind]>;
+  async #readLogged(read: Read, operation: Operation, log: ReadLog): Promise<Results[ReadKind]> {
+    await log.before(read);
+    const result = await this.#shared.reader.read({ ...read, mode: repeatableMode }, operation);
+    if (!isEmpty(read)) log.reads.push({ read, result: digestOf(result) });
+    return result;
   }
 
   /** False if its rule hides a field in this row. Its `permission` is checked by GraphQL. */
@@ -173,7 +203,8 @@ export class Store {
 
   /** For the random ids of one write, whose `steps` can still grow. */
   createIdDrawer(write: Pick<Write, 'spaces' | 'steps'>): IdDrawer {
-    return this.#shared.shardedWrites?.createIdDrawer(write) ?? ((_space, draw) => draw());
+    const reads = this.#operation.log?.reads;
+    return this.#shared.shardedWrites?.createIdDrawer({ ...write, reads }) ?? ((_space, draw) => draw());
   }
 
   /** The changes of matching rows after a position, or from now on, beyond the end of the operation. Throws like `ChangeFeed.subscribe`. */
@@ -225,7 +256,6 @@ export class Store {
   }
 
   #scope(operationOf: () => Operation, mode: ReadMode): TestScope {
-    const { spaces, reader } = this.#shared;
-    return { spaces, mode, source: { read: (read) => reader.read(read, operationOf()) } };
+    return { spaces: this.#shared.spaces, mode, source: { read: (read) => this.#read(read, operationOf()) } };
   }
 }

@@ -65,7 +65,7 @@ local function publish(declared)
     return published, found
 end
 
-local SETTINGS = {changes = true, idempotency_max_records = true, idempotency_ttl = true, spaces = true}
+local SETTINGS = {changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, spaces = true}
 local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes}

@@ -2,7 +2,7 @@ import { homeBucket } from '../../../shards/bucket-router.js';
 import { bucketOfText } from '../../../shards/hash.js';
 import type { Id } from '../../model/ids.js';
 import { isShardedById, type Fields, type Space, type SpaceField } from '../../model/space.js';
-import type { RowFilter } from '../../query/filter.js';
+import type { Read, Selection } from '../../query/read.js';
 import { idOfStep, newRowOf, type Step } from '../../query/write.js';
 import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
 
@@ -43,15 +43,21 @@ const isShardedBy = ([{ shardingKey }, field]: End): boolean =>
 export const sharesBuckets = (a: End, b: End): boolean =>
   isShardedBy(a) && isShardedBy(b) && isShardedById(a[0].shardingKey) === isShardedById(b[0].shardingKey);
 
-/** Null unless the filter has `eq` on each field of the sharding key. */
-export function bucketOfFilter(
-  { shardingKey }: Space,
-  filter: RowFilter,
+/** Null unless the filter or the rule has `eq` on each field of the sharding key. */
+export function bucketOfSelection(
+  { space: { shardingKey }, filter, rule }: Selection,
   bucketCount: number,
 ): number | null {
-  const values = shardingKey?.map(({ name }) => filter[name]?.['eq']) ?? [];
+  const values = shardingKey?.map(({ name }) => (rule?.[name] ?? filter[name])?.['eq']) ?? [];
   if (shardingKey === null || !values.every(isStoredValue)) return null;
   return bucketOf(shardingKey, values, bucketCount);
+}
+
+/** Null if the read needs every shard. */
+export function bucketOfRead(read: Read, bucketCount: number): number | null {
+  if (read.space.shardingKey === null) return homeBucket;
+  if (read.kind === 'row') return bucketOfId(read.space, read.id, bucketCount);
+  return bucketOfSelection(read, bucketCount);
 }
 
 /** What Lua's `tostring` makes of a field of a tuple. */

@@ -13,7 +13,7 @@ import { firstRows, type Read, type Results, type Selection } from '../../query/
 import { assertCanContinue, type Part } from '../lists.js';
 import type { Operation } from '../operation.js';
 import { ShardReader, type ListRead } from '../shard-reader.js';
-import { bucketOfFilter, bucketOfId } from './bucket-of.js';
+import { bucketOfId, bucketOfSelection } from './bucket-of.js';
 import { crossesShards, RelationResolver } from './related-filter.js';
 import { modeOnShard } from './shard-mode.js';
 import { readShardedPage } from './sharded-page.js';
@@ -70,11 +70,7 @@ export class ShardedReads {
   askerOf<Kind extends keyof Lists>(read: ListRead<Kind>, operation: Operation) {
     type Parts = readonly (Part<Kind> & Answer<Lists[Kind]['reply']>)[];
     const router = this.#router;
-    const bucket = bucketOfFilter(
-      read.space,
-      read.rule ? { ...read.filter, ...read.rule } : read.filter,
-      router.bucketCount,
-    );
+    const bucket = bucketOfSelection(read, router.bucketCount);
     const only =
       bucket === null
         ? null

@@ -3,19 +3,20 @@ import type { WriteOptions } from '../../../replicaset/replica-set.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
 import { bucketOfText } from '../../../shards/hash.js';
 import { isRejected, type Reply } from '../../../tarantool/reply.js';
-import { SeveralShardsError } from '../../model/errors.js';
+import { ReadNotRepeatableError, SeveralShardsError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import type { Space } from '../../model/space.js';
+import { repetitionOf } from '../../protocol/reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
 import type { WriteRequest } from '../../protocol/writes.js';
-import type { Readable } from '../../query/read.js';
+import type { Readable, SeenRead } from '../../query/read.js';
 import { isComputed, type Write } from '../../query/write.js';
 import type { Operation } from '../operation.js';
-import { bucketOfRow, bucketOfStep } from './bucket-of.js';
+import { bucketOfRead, bucketOfRow, bucketOfStep } from './bucket-of.js';
 import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
 
-/** Repeats `draw` until the id is on the shard of the steps so far, or of the earlier ids. */
+/** Repeats `draw` until the id is on the shard of the steps and reads so far, or of the earlier ids. */
 export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
 
 interface Source {
@@ -44,19 +45,36 @@ export class ShardedWrites {
           store: openUnrestricted({ ...options }),
         })
       : null;
-    const sendTo = (bucket: number) => this.#call({ ...request, bucket, findings }, write, options);
+    const reads = write.reads?.map((seen) => this.#placeRead(seen));
+    const placed = { ...request, findings, ...(reads?.[0] && { reads }) };
+    const sendTo = (bucket: number) => this.#call({ ...placed, bucket }, write, options);
     const first = await sendTo(this.#firstBucket(request, write));
     const reply = isRejected(first, 'FORWARDED') ? await sendTo(parseRejection(first).bucket) : first;
     if (!isRejected(reply, 'SEVERAL_SHARDS')) return reply;
-    const groups = this.#group(parseRejection(reply).row_buckets);
-    throw new SeveralShardsError(groups, { isList: write.origin.kind === 'list' });
+    const buckets = parseRejection(reply).row_buckets;
+    const groups = this.#group(buckets.slice(0, reads && write.steps.length));
+    const [, [foreign] = []] = this.#group(buckets);
+    const read = groups.length > 1 ? undefined : write.reads?.[(foreign ?? 0) - write.steps.length];
+    if (read === undefined) throw new SeveralShardsError(groups, { isList: write.origin.kind === 'list' });
+    throw new ReadNotRepeatableError({ reason: 'shard', space: read.read.space.name, max: 0 });
   }
 
-  createIdDrawer({ spaces, steps }: Pick<Write, 'spaces' | 'steps'>): IdDrawer {
+  #placeRead(seen: SeenRead) {
+    const [repetition, bucket] = [repetitionOf(seen), bucketOfRead(seen.read, this.#buckets.bucketCount)];
+    if (bucket === null) return repetition;
+    const buckets = seen.read.space.shardingKey === null ? {} : { buckets: String(bucket) };
+    return Object.assign(repetition, { bucket }, { request: { ...repetition.request, ...buckets } });
+  }
+
+  createIdDrawer({ spaces, steps, reads = [] }: Pick<Write, 'spaces' | 'steps' | 'reads'>): IdDrawer {
     const { bucketCount, map } = this.#buckets;
     let wanted = spaces.some(({ shardingKey }) => shardingKey === null) ? homeBucket : null;
     return (space, draw) => {
-      wanted = steps.map((step) => bucketOfStep(step, bucketCount)).find((each) => each !== null) ?? wanted;
+      const known = [
+        ...steps.map((step) => bucketOfStep(step, bucketCount)),
+        ...reads.map(({ read }) => bucketOfRead(read, bucketCount)),
+      ];
+      wanted = known.find((each) => each !== null) ?? wanted;
       while (true) {
         const id = draw();
         const bucket = space.shardingKey === null ? null : bucketOfRow(space, id, bucketCount);

@@ -4,6 +4,7 @@
 --                'linearizable'  the same, and a majority confirms the leader after the call has arrived
 --                'any'           the rows of this node, however stale; the default
 --   bookmark     {request_id, applied_at} of a write that the reply must include; the node waits briefly for it
+--   digests      true: each list of rows comes with its read/digests.lua
 --
 -- A node that cannot meet the options, or does not know one, replies `not_applied`: the gateway then tries another
 -- node. The leader rejects a bookmark that it does not know.
@@ -32,7 +33,7 @@ local LEVELS = {
 }
 
 -- Older gateways send `deadline`, which is ignored.
-local OPTIONS = validation.set({'consistency', 'bookmark', 'deadline'})
+local OPTIONS = validation.set({'consistency', 'bookmark', 'deadline', 'digests'})
 local BOOKMARK = validation.set({'request_id', 'applied_at'})
 
 -- Refuses unknown options.

@@ -6,6 +6,7 @@ local clock = require('clock')
 local collectors = require('records.read.collectors')
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
+local digests = require('records.read.digests')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local filter = require('records.read.filter')
@@ -15,6 +16,7 @@ local iterators = require('records.read.iterators')
 local merging = require('records.read.merging')
 local plans = require('records.read.plans')
 local recorder = require('records.changes.recorder')
+local rules = require('records.read.rules')
 local searches = require('records.read.search')
 local sorting = require('records.read.sorting')
 local spaces = require('records.catalog.spaces')
@@ -260,6 +262,9 @@ local function stored_function(parse, read)
                     return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded]}
                 end
                 reply.status = reply.status or 'ok'
+                if options ~= nil and options.digests then
+                    digests.add_to(reply)
+                end
                 return reply
             end, options)
         end
@@ -268,7 +273,33 @@ local function stored_function(parse, read)
     end
 end
 
+local function read_page(scan, limits)
+    local reply, examined, exceeded = read_pages({scan}, limits, true)
+    return reply.pages and reply.pages[1] or reply, examined, exceeded
+end
+
+local REPEATABLE = {row = {parse_ids, get}, page = {parse_page, read_page}, count = {parse_count, count}}
+
+-- Repeats a read in the open transaction, without a yield in memtx. Returns the count or the joined digests, the number of examined
+-- rows, and why it cannot be repeated, if so: 'shard', 'engine' or 'scan'. Raises the reply if another node can serve it.
+local function again(kind, request, max_rows, is_vinyl)
+    local parse, read = unpack(REPEATABLE[kind])
+    local parsed, refusal = validation.parse(parse, request)
+    if refusal ~= nil then
+        return nil, 0, refusal.status == 'rejected' and 'shard' or error(refusal, 0)
+    elseif parsed.space.is_vinyl ~= is_vinyl or (parsed.filter ~= nil and rules.reads_engine(parsed.filter, not is_vinyl)) then
+        return nil, 0, 'engine'
+    end
+    local reply, examined, exceeded = coverage.read(read, parsed, {rows = max_rows, seconds = LONG.seconds, bytes = LONG.bytes}, true)
+    garbage.collect_after(examined)
+    if exceeded ~= nil or (reply.count or reply.rows) == nil then
+        return nil, examined, 'scan'
+    end
+    return reply.count or table.concat(digests.of(reply.rows)), examined, nil
+end
+
 return {
+    again = again,
     get = stored_function(parse_ids, get),
     pages = stored_function(parse_pages, read_pages),
     count = stored_function(parse_count, count),

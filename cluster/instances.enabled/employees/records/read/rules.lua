@@ -30,6 +30,15 @@ function rules.each_relation(compiled, visit)
     end
 end
 
+-- True if a compiled filter has a relation to vinyl, or else to memtx.
+function rules.reads_engine(compiled, is_vinyl)
+    local found = false
+    rules.each_relation(compiled, function(relation)
+        found = found or relation.space.is_vinyl == is_vinyl or rules.reads_engine(relation.filters[1], is_vinyl)
+    end)
+    return found
+end
+
 -- Solves the relations to lists for all rows at once, where few rows match: "a department that has this employee".
 function rules.prepare(compiled, meter)
     rules.each_relation(compiled, function(relation)

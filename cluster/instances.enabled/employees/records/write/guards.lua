@@ -141,19 +141,11 @@ local function look_ahead(all)
     end
 end
 
-local function reads_engine(compiled, is_vinyl)
-    local found = false
-    rules.each_relation(compiled, function(relation)
-        found = found or relation.space.is_vinyl == is_vinyl or reads_engine(relation.filters[1], is_vinyl)
-    end)
-    return found
-end
-
 local function compile(all, space, given)
     local rule = filter.compile_rule(space, given)
     if rule.has_relations then
         table.insert(all.related, rule)
-        all.is_mixed = all.is_mixed or reads_engine(rule, not all.targets[1].space.is_vinyl)
+        all.is_mixed = all.is_mixed or rules.reads_engine(rule, not all.targets[1].space.is_vinyl)
     end
     return rule
 end

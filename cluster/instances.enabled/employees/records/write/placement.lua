@@ -48,7 +48,7 @@ local function finding_of(request, place)
     return request.findings ~= nil and request.findings[place] or NO_FINDING
 end
 
--- Returns the outcome of a write with rows on other shards, or nil. `located` has a bucket or null for each row.
+-- Returns the outcome of a write with rows on other shards, or nil. `located` has a bucket or null for each row, then for each read.
 local function rejection_of(write, located, held)
     local first, is_any_here = nil, false
     for _, bucket in ipairs(located) do
@@ -75,11 +75,15 @@ local function place(request, write, held)
         return false
     end
     for i, target in ipairs(write.targets) do
-        local bucket = targets.locate(target, finding_of(request, i))
+        located[i] = targets.locate(target, finding_of(request, i)) or box.NULL
+    end
+    for _, read in ipairs(request.reads or {}) do
+        table.insert(located, read.bucket or box.NULL)
+    end
+    for _, bucket in ipairs(located) do
         if bucket ~= nil and not hold(bucket) and buckets.readable().has[bucket] then
             return false
         end
-        located[i] = bucket or box.NULL
     end
     local rejection = rejection_of(write, located, held)
     if rejection ~= nil then

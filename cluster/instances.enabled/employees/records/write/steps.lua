@@ -43,7 +43,7 @@ local KINDS = {
     sequence = sequence,
 }
 
--- Returns {kind, space, parent, parsed, problem}.
+-- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch.
 function steps.parse(given)
     if given.space ~= nil then
         write_pause.wait(given.space)
@@ -60,7 +60,8 @@ function steps.parse(given)
     end
     local parent = given.parent and children.parse_parent(space, given.parent)
     local parsed, problem = kind.parse(space, given.arguments, nil, parent and parent.field)
-    return {kind = kind, space = space, parent = parent, parsed = parsed, problem = problem}
+    local first_space = kind ~= batch and space or parsed.first_space
+    return {kind = kind, space = space, first_space = first_space, parent = parent, parsed = parsed, problem = problem}
 end
 
 function steps.targets(step, list)
@@ -95,17 +96,13 @@ local function apply_next(step, progress, sees_earlier)
     return reply
 end
 
--- True if a valid step changes vinyl spaces.
-function steps.is_vinyl(given)
-    local writes = given.arguments.writes
-    local existing = box.space[(writes and writes[1] or given).space]
-    return existing ~= nil and existing.engine == 'vinyl'
-end
-
-local function check_engine(write, first)
-    if steps.is_vinyl(write) ~= steps.is_vinyl(first) then
-        validation.lack(('one transaction cannot write to %s and %s: their engines differ'):format(first.space, write.space))
+-- Notes the space of a step in the `parsed` of its batch or sequence.
+local function add_space(parsed, space)
+    local first = parsed.first_space or space
+    if space ~= nil and space.is_vinyl ~= first.is_vinyl then
+        validation.lack(('one transaction cannot write to %s and %s: their engines differ'):format(first.name, space.name))
     end
+    parsed.first_space = first
 end
 
 -- The gateway computes a batch from rows that can change before a retry. An invalid batch is therefore rejected inside
@@ -114,16 +111,17 @@ function batch.parse(_, given)
     if #given.writes > constraints.MAX_ROWS then
         return {steps = {}, rejection = {status = 'rejected', code = 'TOO_MANY_WRITES'}}
     end
-    local list, first = {}, given.writes[1]
+    local parsed = {steps = {}}
     for i, write in ipairs(given.writes) do
         validation.check_keys(write, STEP, 'a write')
-        list[i] = steps.parse(write)
-        if list[i].problem ~= nil then
-            return {steps = list, rejection = {status = 'rejected', code = 'INVALID_WRITE', id = write.arguments.id}}
+        parsed.steps[i] = steps.parse(write)
+        add_space(parsed, parsed.steps[i].first_space)
+        if parsed.steps[i].problem ~= nil then
+            parsed.rejection = {status = 'rejected', code = 'INVALID_WRITE', id = write.arguments.id}
+            break
         end
-        check_engine(write, first)
     end
-    return {steps = list}
+    return parsed
 end
 
 function batch.targets(_, parsed, list)
@@ -157,7 +155,7 @@ function sequence.parse(_, given)
         elseif #steps.targets(step, targets) > MAX_ROWS then
             validation.refuse('a write of more than %d rows', MAX_ROWS)
         end
-        check_engine(write, given.writes[1])
+        add_space(parsed, step.space)
         parsed.steps[i] = step
     end
     return parsed

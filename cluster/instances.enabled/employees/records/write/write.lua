@@ -12,6 +12,7 @@ local ownership = require('records.catalog.ownership')
 local placement = require('records.write.placement')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
+local repeated_reads = require('records.write.repeated_reads')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.write.steps')
 local transient_errors = require('replicaset.transient_errors')
@@ -19,9 +20,9 @@ local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id`, `deadline`, `access` and those of sharding must be part of the fingerprint.
+-- Every key except `request_id`, `deadline`, `access`, `reads` and those of sharding must be part of the fingerprint.
 local REQUEST = validation.set({
-    'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access',
+    'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -37,6 +38,9 @@ local function parse(request, options)
         validation.lack(readiness.problem())
     elseif request.bucket ~= nil and not buckets.is_on() then
         validation.explain('The config.yaml of this node has no sharding')
+    end
+    if request.reads ~= nil then
+        repeated_reads.check_keys(request.reads)
     end
     local step = steps.parse(request)
     if step.problem ~= nil then
@@ -59,6 +63,8 @@ local function reply_to_error(err, stage)
     local code, kind
     if type(err) == 'cdata' then
         code, kind = err.code, err.type
+    elseif type(err) == 'table' and err.status ~= nil then
+        return err, false
     end
     local reason = transient_errors[code] or 'NODE_FAILURE'
     -- A duplicate key that get() did not find belongs to an unconfirmed transaction, which MVCC hides on Tarantool 3.
@@ -192,9 +198,14 @@ local function serve(request, options)
     if not leadership.may_write() or ownership.requests() == nil then
         return not_applied('READ_ONLY', 'This node may not write now')
     end
+    local reads = request.reads
+    local is_vinyl = step.first_space ~= nil and step.first_space.is_vinyl
+        or step.first_space == nil and reads ~= nil and repeated_reads.are_in_vinyl(reads)
     local write = {
-        id = key, fingerprint = fingerprint, expires_at = expires_at, is_vinyl = steps.is_vinyl(request),
-        apply = function() return step.authorize and step.authorize() or steps.apply(step, {}) end,
+        id = key, fingerprint = fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
+        apply = function()
+            return reads ~= nil and repeated_reads.verify(reads, is_vinyl) or step.authorize and step.authorize() or steps.apply(step, {})
+        end,
         targets = buckets.is_on() and steps.targets(step, {}),
     }
     return write.targets and placement.run(request, write, run, stored_reply) or run(write)

@@ -1,0 +1,59 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { within, type Clock } from '../clock.js';
+import { ConflictError } from '../records/model/errors.js';
+import { keyOfRead, ReadsChangedError, type ReadLog, type SeenRead } from '../records/query/read.js';
+import type { Turn, Turns } from './turns.js';
+
+/** Calls of one gateway take turns, so a call loses only to other gateways and programs, and each time by chance. */
+const maxRepetitions = 100;
+const maxPauseMs = 20;
+/** Before the deadline: enough to run once more, so that the error is about the conflict. */
+const reserveMs = 50;
+
+interface Call {
+  readonly name: string;
+  readonly turns: Turns;
+  readonly clock: Clock;
+  readonly deadlineAt: number;
+  readonly onRepetition: () => void;
+}
+
+/** Runs `attempt` until the leader finds its reads unchanged. Rejects like it, and with ConflictError. */
+export async function runSerializable<T>(attempt: (log: ReadLog) => Promise<T>, call: Call): Promise<T> {
+  const { name, turns, clock, deadlineAt } = call;
+  const timeLeft = () => deadlineAt - reserveMs - clock.now();
+  const own: { turn?: Turn; wait?: Promise<unknown> } = {};
+  const takeTurn = (keys: readonly string[]): void => {
+    own.turn?.end();
+    const { begun } = (own.turn = turns.take(keys));
+    own.wait = within(
+      () => begun,
+      timeLeft(),
+      () => new ConflictError(name),
+    );
+  };
+  // A new call does not race with those that wait.
+  const before: ReadLog['before'] = (read) => {
+    if (own.turn === undefined && !turns.isEmpty && turns.has(keyOfRead(read))) takeTurn([keyOfRead(read)]);
+    return own.wait;
+  };
+  try {
+    for (let count = 0; ; count++) {
+      const reads: SeenRead[] = [];
+      try {
+        return await attempt({ reads, before });
+      } catch (error) {
+        if (!(error instanceof ReadsChangedError)) throw error;
+        if (count === maxRepetitions || timeLeft() <= 0) throw new ConflictError(name);
+        call.onRepetition();
+        const [key, held] = [keyOfRead(error.read), own.turn?.keys ?? []];
+        // In its turn, it has lost to another gateway, whose write may not be confirmed yet.
+        if (held.includes(key)) await delay(Math.random() * Math.min(count, maxPauseMs));
+        else takeTurn([...held, key]);
+        await own.wait;
+      }
+    }
+  } finally {
+    own.turn?.end();
+  }
+}
