@@ -211,11 +211,15 @@ export class Store {
   follow(space: Space, filter: RowFilter, after: Position | Positions | null): ClosableGenerator<RowChange> {
     const { feed, shardedFeed, clock } = this.#shared;
     const scope = this.#scope(() => ({ deadlineAt: clock.now() + waitLimitMs }), leaderMode);
-    const { prepare, rules, ...visible } = this.#viewOf(space, filter, scope);
+    const { prepare, applyRules, rules, ...visible } = this.#viewOf(space, filter, scope);
     const eventOf = (entry: Parameters<typeof changeOf>[0], all?: Positions) => changeOf(entry, visible, all);
     const dependencies = this.#access?.dependenciesOf(space) ?? [];
-    if (dependencies.length > 0 && prepare !== undefined)
-      return followDependent(feed, { space, filter, rules, dependencies, after, prepare, eventOf }, scope);
+    if (dependencies.length > 0 && prepare !== undefined && applyRules !== undefined)
+      return followDependent(
+        feed,
+        { space, filter, rules, dependencies, after, prepare, applyRules, eventOf },
+        scope,
+      );
     return shardedFeed !== null && space.shardingKey !== null
       ? shardedFeed.subscribe(space, after, eventOf, prepare)
       : feed.subscribe(space, after && onlyPosition(after), eventOf, prepare);
@@ -232,16 +236,17 @@ export class Store {
     const rules = [this.ruleOf(space), ...ruled.map(ruleOf)] as const;
     if (rules.every((rule) => rule === everyRow)) return { space, fields, matches, prepare, rules };
     const hidden = new WeakMap<Row, readonly SpaceField[]>();
+    const applyRules = async (row: Row, filters: readonly RowFilter[]): Promise<void> => {
+      const [exists, ...shown] = await Promise.all(
+        filters.map(async (rule) => testRow(space, rule, row, scope)),
+      );
+      const fieldsToHide = ruled.filter((_, at) => !shown[at]);
+      if (exists) hidden.set(row, fieldsToHide);
+      else hidden.delete(row);
+    };
     const prepareRules: PrepareRow = async (row, testText) => {
       await prepare?.(row, testText);
-      const [exists, ...shown] = await Promise.all(
-        rules.map(async (rule) => testRow(space, rule, row, scope)),
-      );
-      if (exists)
-        hidden.set(
-          row,
-          ruled.filter((_, at) => !shown[at]),
-        );
+      await applyRules(row, rules);
     };
     const hiddenIn = (row: Row) => hidden.get(row) ?? null;
     return {
@@ -249,6 +254,7 @@ export class Store {
       fields,
       matches,
       prepare: prepareRules,
+      applyRules,
       rules,
       hiddenIn,
       hidesRows: rules[0] !== everyRow,

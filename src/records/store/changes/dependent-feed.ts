@@ -1,4 +1,5 @@
 import { createGenerator, type ClosableGenerator } from '../../../closable-generator.js';
+import type { Row } from '../../model/row.js';
 import { findSpace, type Space } from '../../model/space.js';
 import type { Entry } from '../../protocol/changes.js';
 import { allOf, anyOf, everyRow, notOf, type RowFilter } from '../../query/filter.js';
@@ -13,13 +14,14 @@ import { firstRows } from '../../query/read.js';
 import { maxListLength } from '../../values/operators.js';
 import { testRow, type TestScope } from '../row-tests.js';
 import type { ChangeFeed } from './feed.js';
-import { canAffect, linkedRows, rewind, type RelatedChange } from './rewind.js';
+import { canAffect, linkedRows, parentsIn, rewind, type RelatedChange } from './rewind.js';
 import type { PrepareRow } from './row-matcher.js';
 
 /*
  * The changes of a space whose rules have relations. A change is tested against the related rows as they are now. That is right
  * while no related change alters what the subscriber sees, so each round proves this before it yields, or ends with CURSOR_EXPIRED.
- * The cursor has a position in each log, so that the proof also covers the time without a connection.
+ * The cursor has a position in each log, so that the proof also covers the time without a connection. A parent that comes or goes
+ * with its children needs no proof: their changes are tested as if it were still there.
  */
 
 export interface Subscription<T> {
@@ -31,6 +33,8 @@ export interface Subscription<T> {
   readonly dependencies: readonly string[];
   readonly after: Position | Positions | null;
   readonly prepare: PrepareRow;
+  /** Like `prepare`, for a row that has passed it, with other filters in place of `rules`. */
+  readonly applyRules: (row: Row, rules: readonly RowFilter[]) => Promise<void>;
   readonly eventOf: (entry: Entry, positions: Positions) => T | null;
 }
 
@@ -60,6 +64,9 @@ class Follower<T> {
   readonly #related: readonly LogReader[];
   /** Of what the subscriber has got. */
   readonly #positions: Map<string, Position>;
+  readonly #parents: ReadonlySet<string>;
+  /** The parents that were removed while changes are unsent: the keys of all, and the changes that can matter. */
+  readonly #gone = { keys: new Set<string>(), changes: Array.of<RelatedChange>() };
   #wake = (): void => {};
   #isClosed = false;
 
@@ -67,6 +74,7 @@ class Follower<T> {
     const { space, dependencies, after, prepare } = subscription;
     [this.#subscription, this.#scope] = [subscription, scope];
     this.#positions = new Map(after === null || 'number' in after ? [] : after);
+    this.#parents = parentsIn(space, subscription.rules, scope.spaces);
     // The cursor is from other rules.
     if (after !== null && [ownLog, ...dependencies].some((name) => !this.#positions.has(name)))
       throw new CursorExpiredError();
@@ -86,8 +94,11 @@ class Follower<T> {
         await this.#own.readToEnd(maxEntries);
         const { length } = this.#own.entries;
         await this.#checkRelated();
-        for (const entry of this.#own.entries.splice(0, length)) {
+        const entries = this.#own.entries.splice(0, length);
+        this.#advanceRelated(entries.length);
+        for (const [at, entry] of entries.entries()) {
           this.#positions.set(ownLog, entry);
+          this.#advanceRelated(entries.length - at - 1);
           const event = this.#isClosed ? null : this.#subscription.eventOf(entry, this.#positions);
           if (event !== null) yield event;
         }
@@ -110,31 +121,68 @@ class Follower<T> {
     this.#positions.set(name, await log.open(this.#positions.get(name)));
   }
 
+  /** A subscriber that resumes must find the removal of a parent again, until it has all earlier changes of the children. */
+  #advanceRelated(unsent: number): void {
+    if (this.#gone.keys.size > 0 && unsent + this.#own.entries.length > 0) return;
+    this.#gone.keys.clear();
+    this.#gone.changes = [];
+    for (const log of this.#related) this.#positions.set(log.space.name, log.position);
+  }
+
   /** Resolves when all related changes so far are known to alter nothing. */
   async #checkRelated(): Promise<void> {
-    const { space, rules } = this.#subscription;
     // A check reads the current rows, so a change during it can hide an earlier one. Then both are checked again.
     for (let checked: RelatedChange[] = []; ;) {
-      const changes: RelatedChange[] = [];
-      for (const log of this.#related) {
-        for (let isAtEnd = false; !isAtEnd;) {
-          isAtEnd = await log.readToEnd(maxEntries);
-          const read = log.entries
-            .splice(0)
-            .map(({ previous, row }) => ({ space: log.space, previous, row }));
-          changes.push(
-            ...read.filter((change) =>
-              rules.some((rule) => canAffect(space, rule, change, this.#scope.spaces)),
-            ),
-          );
-          if (changes.length > maxUnsent) throw new CursorExpiredError();
-        }
-      }
-      if (changes.length === 0) break;
-      await this.#assertNoEffect([...checked, ...changes]);
+      const [before, changes] = [this.#gone.changes.length, await this.#readRelated()];
+      if (changes.length === 0 && this.#gone.changes.length === before) return;
+      const others = [...checked, ...changes];
+      if (others.length > 0) await this.#assertNoEffect([...others, ...this.#gone.changes]);
+      else await this.#restoreParents();
       checked = changes;
     }
-    for (const log of this.#related) this.#positions.set(log.space.name, log.position);
+  }
+
+  /** The new changes that can alter something, except for those of parents. */
+  async #readRelated(): Promise<RelatedChange[]> {
+    const { space, rules } = this.#subscription;
+    const changes: RelatedChange[] = [];
+    for (const log of this.#related) {
+      for (let isAtEnd = false; !isAtEnd;) {
+        isAtEnd = await log.readToEnd(maxEntries);
+        for (const { previous, row } of log.entries.splice(0)) {
+          const change = { space: log.space, previous, row };
+          const isParent = this.#noteParent(change);
+          if (!rules.some((rule) => canAffect(space, rule, change, this.#scope.spaces))) continue;
+          if (!isParent) changes.push(change);
+          else if (row === null) this.#gone.changes.push(change);
+        }
+        if (changes.length + this.#gone.keys.size > maxUnsent) throw new CursorExpiredError();
+      }
+    }
+    return changes;
+  }
+
+  /** True if a parent is added or removed, unless it has the id of a removed one, whose children are not its own. */
+  #noteParent({ space, previous, row }: RelatedChange): boolean {
+    const only = previous === null ? row : row === null ? previous : null;
+    if (only === null || !this.#parents.has(space.name)) return false;
+    const key = `${space.name} ${only.id}`;
+    const isFirst = !this.#gone.keys.has(key);
+    if (row === null) this.#gone.keys.add(key);
+    return isFirst;
+  }
+
+  async #restoreParents(): Promise<void> {
+    const [{ space, rules, applyRules }, { changes }] = [this.#subscription, this.#gone];
+    if (changes.length > maxListLength || !(await this.#own.readToEnd(maxUnsent)))
+      throw new CursorExpiredError();
+    if (changes.length === 0) return;
+    const earlier = await Promise.all(rules.map((rule) => rewind(space, rule, { ...this.#scope, changes })));
+    await Promise.all(this.#unsentRows().map((row) => applyRules(row, earlier)));
+  }
+
+  #unsentRows(): readonly Row[] {
+    return this.#own.entries.flatMap(({ previous, row }) => [previous ?? [], row ?? []].flat());
   }
 
   async #assertNoEffect(changes: readonly RelatedChange[]): Promise<void> {
@@ -154,8 +202,9 @@ class Follower<T> {
     );
     // A row that was concerned can have changed or gone since.
     if (rows.length > 0 || !(await this.#own.readToEnd(maxUnsent))) throw new CursorExpiredError();
-    const unsent = this.#own.entries.flatMap(({ previous, row }) => [previous ?? [], row ?? []].flat());
-    const results = await Promise.all(unsent.map(async (row) => testRow(space, rule, row, scope)));
+    const results = await Promise.all(
+      this.#unsentRows().map(async (row) => testRow(space, rule, row, scope)),
+    );
     if (results.includes(true)) throw new CursorExpiredError();
   }
 }

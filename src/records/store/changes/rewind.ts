@@ -43,6 +43,28 @@ export function canAffect(
   });
 }
 
+/**
+ * The names of the spaces that the filters reach only by references that the nodes enforce. No row refers to one of their rows
+ * before it is added or after it is removed, so neither changes what the filters show.
+ */
+export function parentsIn(
+  space: Space,
+  filters: readonly RowFilter[],
+  spaces: readonly Space[],
+): ReadonlySet<string> {
+  const isParent = new Map<string, boolean>();
+  const visit = (near: Space, filter: RowFilter): void => {
+    for (const related of relationsIn(filter)) {
+      const far = findSpace(related.space, spaces);
+      const isEnforced = !related.is_list && !near.isExisting && !far.isExisting;
+      isParent.set(far.name, isEnforced && isParent.get(far.name) !== false);
+      visit(far, related.filter);
+    }
+  };
+  for (const filter of filters) visit(space, filter);
+  return new Set([...isParent].flatMap(([name, is]) => (is ? name : [])));
+}
+
 function fieldsIn(space: Space, filter: RowFilter, spaces: readonly Space[]): readonly SpaceField[] {
   const { $and = [], $or = [], $not = [], $related = [] } = filter;
   return [
