@@ -2,9 +2,10 @@ import type { GraphQLClient } from '../testkit/graphql-client.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { Batches } from './clients/batches.js';
 import type { ClientContext } from './clients/client-context.js';
-import { createCounter, runCounter } from './clients/counters.js';
+import { createCounter, runCounter, runIncrements } from './clients/counters.js';
 import { Departments } from './clients/departments.js';
 import { Registers } from './clients/registers.js';
+import { runShop } from './clients/shop.js';
 import { SubscriptionRecorder } from './clients/subscription-recorder.js';
 import { Writers } from './clients/writers.js';
 
@@ -28,11 +29,11 @@ const resubscribeMs = 3_000;
 const writesTimeoutMs = 15_000;
 const lastEventTimeoutMs = 3_000;
 
-/** Starts every client; those of departments only if the cluster has these. Rejects if the first rows cannot be created. */
+/** Starts every client; those that need more than employees only on a private cluster. Rejects if the first rows cannot be created. */
 export async function startClients(
   context: ClientContext,
   client: GraphQLClient,
-  { hasDepartments }: { readonly hasDepartments: boolean },
+  { isPrivate }: { readonly isPrivate: boolean },
 ): Promise<ClientPool> {
   const { api } = context;
   const counter = { id: await createCounter('counter', context), name: 'counter' };
@@ -40,7 +41,7 @@ export async function startClients(
   const registers = new Registers(context);
   const batches = new Batches(context);
   const departments = new Departments(context);
-  const departmentClients = hasDepartments ? ['A', 'B'] : [];
+  const privateClients = isPrivate ? ['A', 'B'] : [];
   const subscriptionsEnd = new AbortController();
   const subscribers = ['subscriber A', 'subscriber B', 'subscriber C, which reconnects'].map(
     (name) => new SubscriptionRecorder(name, client),
@@ -59,7 +60,9 @@ export async function startClients(
     ...['counter client A', 'counter client B'].map((name) => runCounter(name, counter, context)),
     batches.runWriter('batch writer'),
     batches.runReader(),
-    ...departmentClients.map((name) => departments.runClient(`department client ${name}`)),
+    ...privateClients.map((name) => departments.runClient(`department client ${name}`)),
+    ...privateClients.map((name) => runIncrements(`increment client ${name}`, counter, context)),
+    ...(isPrivate ? [runShop(context)] : []),
   ];
   return {
     writers,

@@ -4,6 +4,7 @@ import { type BatchRead, checkBatches } from './checks/check-batches.js';
 import { checkCounters } from './checks/check-counters.js';
 import { type FeedHistory, checkFeed } from './checks/check-feed.js';
 import { checkReferences } from './checks/check-references.js';
+import { type StoredShop, checkCascades, checkTransfers, checkUpserts } from './checks/check-shop.js';
 import { checkSubscribers } from './checks/check-subscribers.js';
 import { describeViolation } from './checks/explain-violation.js';
 import { type RegisterOperation, checkRegister } from './checks/linearizability.js';
@@ -53,7 +54,7 @@ export function evaluate(run: Run): readonly Check[] {
 /** Checks that need the rows of each node. */
 function checkFinalState(
   run: Run,
-  { rows, references, topology, healthyAfterMs, problems }: Extract<FinalState, { kind: 'read' }>,
+  { rows, references, shops, topology, healthyAfterMs, problems }: Extract<FinalState, { kind: 'read' }>,
 ): readonly Check[] {
   const { writers, subscribers } = run.clients;
   const adds = checkAdds(
@@ -92,6 +93,7 @@ function checkFinalState(
       basis: `${departmentSteps.length} operations on departments and their employees`,
       problems: checkReferences(departmentSteps, references),
     },
+    ...(shops.size === 0 ? [] : checkShops(run, shops)),
     {
       name: 'subscribers',
       basis: `${subscribers.flatMap(({ subscriptions }) => subscriptions.flat()).length} events at ${subscribers.length} subscribers`,
@@ -108,6 +110,23 @@ function checkFinalState(
       problems,
     },
   ];
+}
+
+function checkShops(run: Run, shops: ReadonlyMap<string, StoredShop>): readonly Check[] {
+  const operations = operationsOf(run, 'shop');
+  const count = (kind: string) => operations.filter(({ step }) => step.kind === kind).length;
+  const orders = `${count('add order')} orders with their items, ${count('remove order')} removals`;
+  return [
+    { name: 'transfers', basis: `${count('transfer')} transactions`, check: checkTransfers },
+    { name: 'upserts', basis: `${count('upsert')} upserts, two at once of each value`, check: checkUpserts },
+    { name: 'cascades', basis: orders, check: checkCascades },
+  ].map(({ name, basis, check }) => ({
+    name,
+    basis,
+    problems: [...shops].flatMap(([node, stored]) =>
+      Array.from(check(operations, stored), (problem) => `${node}: ${problem}`),
+    ),
+  }));
 }
 
 function checkLiveLists({ history }: Run, feed: FeedHistory): Check {

@@ -6,9 +6,11 @@ import type { EmployeesApi, StoredEmployee, StoredReferences } from '../testkit/
 import type { GraphQLClient } from '../testkit/graphql-client.js';
 import type { History } from '../testkit/history.js';
 import { waitFor } from '../testkit/wait-for.js';
+import type { StoredShop } from './checks/check-shop.js';
 import { type SeenTopology, checkView } from './checks/check-view.js';
 import type { Action } from './clients/client-context.js';
 import { counterPosition } from './clients/counters.js';
+import { readShop } from './clients/shop.js';
 import type { TargetCluster } from './running-cluster.js';
 
 export type RowsByNode = ReadonlyMap<string, readonly StoredEmployee[]>;
@@ -18,8 +20,9 @@ export type FinalState =
   | {
       readonly kind: 'read';
       readonly rows: RowsByNode;
-      /** By node; empty for a cluster without departments. */
+      /** By node; both are empty unless the cluster is private. */
       readonly references: ReadonlyMap<string, StoredReferences>;
+      readonly shops: ReadonlyMap<string, StoredShop>;
       readonly topology: SeenTopology;
       /** Time from the last recovery until all nodes replicated; null if they did not in time. */
       readonly healthyAfterMs: number | null;
@@ -32,7 +35,7 @@ interface FinalStateDeps {
   readonly api: EmployeesApi;
   readonly client: GraphQLClient;
   readonly history: History<Action>;
-  readonly hasDepartments: boolean;
+  readonly isPrivate: boolean;
   readonly recoveredAt: number;
   readonly requestTimeoutMs: number;
 }
@@ -52,13 +55,16 @@ export async function readFinalState(deps: FinalStateDeps): Promise<FinalState> 
   try {
     const { healthyAfterMs } = await waitUntilHealthy(deps);
     await waitForDeadlines(deps);
-    const { cluster, api, hasDepartments } = deps;
+    const { cluster, api, isPrivate } = deps;
     const rows = await readEqual(cluster, (node) => api.allOn(node));
-    const references: ReadonlyMap<string, StoredReferences> = hasDepartments
+    const references: ReadonlyMap<string, StoredReferences> = isPrivate
       ? await readEqual(cluster, (node) => api.referencesOn(node))
       : new Map();
+    const shops: ReadonlyMap<string, StoredShop> = isPrivate
+      ? await readEqual(cluster, (node) => readShop(api, node))
+      : new Map();
     const { topology, problems } = await waitUntilHealthy(deps);
-    return { kind: 'read', rows, references, topology, healthyAfterMs, problems };
+    return { kind: 'read', rows, references, shops, topology, healthyAfterMs, problems };
   } catch (error) {
     return { kind: 'unreadable', problem: String(error) };
   }

@@ -7,6 +7,7 @@ import type { Terminal } from '../../src/terminal.js';
 import { PrivateCluster, type PrivateClusterOptions, accepts } from '../testkit/private-cluster.js';
 import { sectionOf, type Adjust } from '../testkit/private-config.js';
 import { waitFor } from '../testkit/wait-for.js';
+import { shopSpaces } from './clients/shop.js';
 import { RunningCluster, type TargetCluster } from './running-cluster.js';
 
 /** A cluster, and the configuration of the gateway in front of it. */
@@ -15,11 +16,11 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
   readonly configuration: Configuration;
 }
 
-/** Declares a second space, `departments`, to which employees refer. */
+/** Declares `departments`, to which employees refer, and the spaces of the shop. */
 export async function startPrivateCluster(
   options: Omit<PrivateClusterOptions, 'adjust'>,
 ): Promise<Target<PrivateCluster>> {
-  const cluster = await PrivateCluster.start({ ...options, adjust: declareDepartments });
+  const cluster = await PrivateCluster.start({ ...options, adjust: declareSpaces });
   // Default settings, whatever the environment of this command says.
   const configuration = await readConfiguration({
     PORT: '0',
@@ -28,8 +29,9 @@ export async function startPrivateCluster(
   return { cluster, configuration };
 }
 
-function declareDepartments(config: Parameters<Adjust>[0]): void {
+function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
+  Object.assign(spaces, shopSpaces);
   spaces['departments'] = {
     fields: [
       { name: 'id', type: 'unsigned' },

@@ -104,9 +104,9 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
   const clientsEnd = new AbortController();
   const random = new SeededRandom(plan.mode === 'chaos' ? plan.seed : 0);
   const clientContext = { api, history, random: () => random.next(), signal: clientsEnd.signal };
-  // Declared by startPrivateCluster.
-  const hasDepartments = target.cluster.directory !== null;
-  const clients = await startClients(clientContext, client, { hasDepartments });
+  // Only startPrivateCluster declares the other spaces.
+  const isPrivate = target.cluster.directory !== null;
+  const clients = await startClients(clientContext, client, { isPrivate });
   const stopClients = async (): Promise<void> => {
     clientsEnd.abort();
     await clients.finished;
@@ -115,7 +115,7 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
     await stopClients();
     await clients.unsubscribe(shard.replicaSet.view.leader);
   });
-  return { shard, client, api, history, hasDepartments, clients, stopClients };
+  return { shard, client, api, history, isPrivate, clients, stopClients };
 }
 
 async function injectFaults({ plan, target: { cluster }, signal, progress }: RunOptions, load: Load) {

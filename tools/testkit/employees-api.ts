@@ -36,6 +36,7 @@ const rejections: ReadonlySet<string> = new Set([
   'EMPLOYEE_NOT_FOUND',
   'DEPARTMENT_IN_USE',
   'DEPARTMENT_NOT_FOUND',
+  'ACCOUNT_OUT_OF_RANGE',
 ]);
 /** Codes that clients must expect while nodes fail. Any other code is a defect. */
 const expected: ReadonlySet<string> = new Set([...notApplied, ...rejections, 'OUTCOME_UNKNOWN']);
@@ -56,7 +57,7 @@ interface Responses {
 
 /**
  * Employees and departments as a client of the gateway sees them. `prefix` is put before each name and position of employees,
- * and separates the rows of one run from others. Every method settles; only `allOn` and `referencesOn` reject.
+ * and separates the rows of one run from others. Every method settles; only `allOn`, `rowsOn` and `referencesOn` reject.
  */
 export class EmployeesApi {
   readonly #client: GraphQLClient;
@@ -90,13 +91,13 @@ export class EmployeesApi {
 
   /** `ok` has the id. */
   add(row: EmployeeRow, idempotencyKey: string): Promise<Outcome> {
-    return this.#mutate('addEmployee', 'employee { id }', { ...this.#toStored(row), idempotencyKey });
+    return this.mutate('addEmployee', 'employee { id }', { ...this.#toStored(row), idempotencyKey });
   }
 
   /** All or none. */
   addAll(rows: readonly EmployeeRow[]): Promise<Outcome> {
     const employees = rows.map((row) => this.#toStored(row));
-    return this.#mutate('addEmployees', 'employees { id }', { employees });
+    return this.mutate('addEmployees', 'employees { id }', { employees });
   }
 
   /** Sets a salary, if it equals `expected` where that is given. `ok` has the new one. */
@@ -110,25 +111,25 @@ export class EmployeesApi {
   ): Promise<Outcome> {
     const condition = current === undefined ? {} : { expected: { salary: current } };
     const input = { id, salary, idempotencyKey, ...condition };
-    return this.#mutate('updateEmployee', 'employee { salary }', input);
+    return this.mutate('updateEmployee', 'employee { salary }', input);
   }
 
   remove(id: number, idempotencyKey: string): Promise<Outcome> {
-    return this.#mutate('removeEmployee', 'employee { id }', { id, idempotencyKey });
+    return this.mutate('removeEmployee', 'employee { id }', { id, idempotencyKey });
   }
 
   /** The key is also the title, which is unique: a second application would be rejected. `ok` has the id. */
   addDepartment(idempotencyKey: string): Promise<Outcome> {
-    return this.#mutate('addDepartment', 'department { id }', { title: idempotencyKey, idempotencyKey });
+    return this.mutate('addDepartment', 'department { id }', { title: idempotencyKey, idempotencyKey });
   }
 
   removeDepartment(id: number, idempotencyKey: string): Promise<Outcome> {
-    return this.#mutate('removeDepartment', 'department { id }', { id, idempotencyKey });
+    return this.mutate('removeDepartment', 'department { id }', { id, idempotencyKey });
   }
 
   /** Null for no department. */
   setDepartment(id: number, departmentId: number | null, idempotencyKey: string): Promise<Outcome> {
-    return this.#mutate('updateEmployee', 'employee { departmentId }', { id, departmentId, idempotencyKey });
+    return this.mutate('updateEmployee', 'employee { departmentId }', { id, departmentId, idempotencyKey });
   }
 
   /** `ok` has the salary, or null if no employee has this id. */
@@ -149,23 +150,34 @@ export class EmployeesApi {
 
   /** All employees with the prefix on one node, or those that `filter` selects. Rejects if a page cannot be read. */
   async allOn(node: string, filter?: RowFilter): Promise<readonly StoredEmployee[]> {
-    const query =
-      'query ($after: String, $filter: EmployeeFilter, $read: ReadOptions) { result: employees(first: 200, after: $after, filter: $filter, read: $read) { nodes { id name position salary } pageInfo { endCursor } } }';
     const selected = filter ?? (this.prefix === '' ? {} : { name: { startsWith: this.prefix } });
-    const rows: StoredEmployee[] = [];
+    const rows = await this.rowsOn(node, {
+      type: 'Employee',
+      fields: 'id name position salary',
+      filter: selected,
+    });
+    return rows.map(({ id, name, position, salary }) => ({
+      id: Number(id),
+      name: this.#withoutPrefix(name),
+      position: this.#withoutPrefix(position),
+      salary: Number(salary),
+    }));
+  }
+
+  /** The rows of any type on one node. Rejects if a page cannot be read. */
+  async rowsOn(
+    node: string,
+    { type, fields, filter = {} }: { type: string; fields: string; filter?: RowFilter },
+  ): Promise<readonly Readonly<Record<string, unknown>>[]> {
+    const list = `${type.toLowerCase()}s`;
+    const query = `query ($after: String, $filter: ${type}Filter, $read: ReadOptions) { result: ${list}(first: 200, after: $after, filter: $filter, read: $read) { nodes { ${fields} } pageInfo { endCursor } } }`;
+    const rows = [];
     for (let after: unknown = null; ;) {
-      const result = await this.#send(query, { after, filter: selected, read: { node } });
-      if (result.kind !== 'data')
-        throw new Error(`Cannot read the employees of ${node}: ${reasonOf(result)}`);
+      const result = await this.#send(query, { after, filter, read: { node } });
+      if (result.kind !== 'data') throw new Error(`Cannot read the ${list} of ${node}: ${reasonOf(result)}`);
       const page = fieldsOf(result.data['result']);
       const nodes = listOf(page['nodes']).map(fieldsOf);
-      for (const { id, name, position, salary } of nodes)
-        rows.push({
-          id: Number(id),
-          name: this.#withoutPrefix(name),
-          position: this.#withoutPrefix(position),
-          salary: Number(salary),
-        });
+      rows.push(...nodes);
       if (nodes.length < pageSize) return rows;
       after = fieldsOf(page['pageInfo'])['endCursor'];
     }
@@ -197,14 +209,25 @@ export class EmployeesApi {
     return text.startsWith(this.prefix) ? text.slice(this.prefix.length) : text;
   }
 
-  /** `returned` selects one field; `ok` has its value, or null for several rows. */
-  async #mutate(mutation: string, returned: string, input: object): Promise<Outcome> {
-    const type = `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input`;
-    const query = `mutation ($input: ${type}!) { result: ${mutation}(input: $input) { ${returned} } }`;
-    const result = await this.#send(query, { input });
+  /** `returned` selects one field; `ok` has its value as a number, or null for several rows. */
+  mutate(mutation: string, returned: string, input: object): Promise<Outcome> {
+    const query = `mutation ($input: ${inputOf(mutation)}!) { result: ${mutation}(input: $input) { ${returned} } }`;
+    return this.#write(query, { input });
+  }
+
+  /** Applies a mutation to both inputs, or to none. */
+  transact(mutation: string, [first, second]: readonly [object, object]): Promise<Outcome> {
+    const type = inputOf(mutation);
+    const query = `mutation ($first: ${type}!, $second: ${type}!) @transaction { first: ${mutation}(input: $first) { bookmark } second: ${mutation}(input: $second) { bookmark } }`;
+    return this.#write(query, { first, second });
+  }
+
+  async #write(query: string, variables: Readonly<Record<string, unknown>>): Promise<Outcome> {
+    const result = await this.#send(query, variables);
     if (result.kind === 'data') this.#acknowledgedAt.push(performance.now());
     return outcomeOf(result, (payload) => {
       const [row] = Object.values(fieldsOf(payload));
+      if (typeof row === 'boolean') return Number(row);
       const [value] = Array.isArray(row) ? [] : Object.values(fieldsOf(row));
       return toNumber(value);
     });
@@ -215,7 +238,7 @@ export class EmployeesApi {
     const startedAt = performance.now();
     const result = await this.#client.ask({ query, variables, signal });
     this.#slowestMs = Math.max(this.#slowestMs, performance.now() - startedAt);
-    const code = result.kind === 'data' ? 'ok' : result.kind === 'refused' ? result.code : 'UNANSWERED';
+    const code = result.kind === 'data' ? 'ok' : result.kind === 'refused' ? causeOf(result) : 'UNANSWERED';
     this.#byCode.set(code, (this.#byCode.get(code) ?? 0) + 1);
     const isExpected = result.kind === 'data' || expected.has(code);
     if (!isExpected && this.#unexpected.length < 20) this.#unexpected.push(`${code}: ${reasonOf(result)}`);
@@ -226,9 +249,14 @@ export class EmployeesApi {
 function outcomeOf(result: GraphQLResult, valueOf: (value: unknown) => number | null): Outcome {
   if (result.kind === 'data') return { kind: 'ok', value: valueOf(result.data['result']) };
   if (result.kind === 'unanswered') return { kind: 'unknown', code: 'UNANSWERED' };
-  const { code } = result;
+  const code = causeOf(result);
   if (notApplied.has(code)) return { kind: 'failed', code };
   return { kind: rejections.has(code) ? 'refused' : 'unknown', code };
+}
+
+/** The code of the first error; in a transaction, of the mutation that has failed. */
+function causeOf({ code, problems }: Extract<GraphQLResult, { kind: 'refused' }>): string {
+  return problems.find((problem) => problem.code !== 'TRANSACTION_ABORTED')?.code ?? code;
 }
 
 function reasonOf(result: GraphQLResult): string {
@@ -236,6 +264,7 @@ function reasonOf(result: GraphQLResult): string {
   return result.kind === 'refused' ? result.problems.map(({ message }) => message).join('; ') : '';
 }
 
+const inputOf = (mutation: string): string => `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input`;
 const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> => ({ ...Object(value) });
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 const toNumber = (value: unknown): number | null =>

@@ -41,7 +41,7 @@ test('30 s of kills, freezes, partitions and lost replies: every check passes', 
   const filtered = run.feed?.lists.find(({ name }) => name === 'filtered subscriber');
   expect(filtered?.subscriber.changes.map(({ kind }) => kind)).toContain('REMOVED');
   expect([...run.api.responses.byCode.keys()]).toEqual(
-    expect.arrayContaining(['DEPARTMENT_IN_USE', 'DEPARTMENT_NOT_FOUND']),
+    expect.arrayContaining(['DEPARTMENT_IN_USE', 'DEPARTMENT_NOT_FOUND', 'ACCOUNT_OUT_OF_RANGE']),
   );
 });
 

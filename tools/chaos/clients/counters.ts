@@ -3,6 +3,8 @@ import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
 import { type ClientContext, retryUntilKnown } from './client-context.js';
 
 const pauseMs = 20;
+/** Longer, so that a compare-and-set of the same counter can still succeed. */
+const incrementPauseMs = 80;
 
 export const counterPosition = 'Counter';
 
@@ -32,5 +34,18 @@ export async function runCounter(
     complete(
       await retryUntilKnown(() => api.setSalary(id, { salary: expected + 1, expected, idempotencyKey })),
     );
+  });
+}
+
+/** Like `runCounter`, with `increment` instead of compare-and-set. */
+export async function runIncrements(
+  client: string,
+  { id, name }: { id: number; name: string },
+  { api, history, signal }: ClientContext,
+): Promise<void> {
+  await repeatUntilAborted(signal, incrementPauseMs, async () => {
+    const input = { id, increment: { salary: 1 }, idempotencyKey: randomUUID() };
+    const complete = history.begin(client, { workload: 'counter', counter: name });
+    complete(await retryUntilKnown(() => api.mutate('updateEmployee', 'employee { salary }', input)));
   });
 }

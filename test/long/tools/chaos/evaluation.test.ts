@@ -44,6 +44,12 @@ describe('The evaluation of a run', () => {
       {},
       { references: ['a: one refers to department 5, which is missing'] },
     ],
+    [
+      'the accounts have lost their total',
+      { shops: new Map([['a', { accounts: [], customers: [], orders: [], items: [] }]]) },
+      {},
+      { transfers: ['a: the total is 0, not 300'] },
+    ],
     ['a request fails in a drill', { errors: ['OVERLOADED'] }, {}, { responses: ['1 requests failed'] }],
     ['a request fails in chaos', { errors: ['OVERLOADED'] }, { mode: 'chaos' }, {}],
     ['a request gets an unexpected code', { errors: ['X'] }, { mode: 'chaos' }, { responses: ['X: '] }],

@@ -1,3 +1,4 @@
+import type { StoredShop } from '../../../../tools/chaos/checks/check-shop.js';
 import type { ReceivedEvent } from '../../../../tools/chaos/checks/check-subscribers.js';
 import { Batches } from '../../../../tools/chaos/clients/batches.js';
 import type { Action } from '../../../../tools/chaos/clients/client-context.js';
@@ -42,6 +43,7 @@ export interface FixtureOptions {
   /** Names on each node. */
   readonly rows?: Readonly<Record<string, readonly string[]>>;
   readonly references?: ReadonlyMap<string, StoredReferences>;
+  readonly shops?: ReadonlyMap<string, StoredShop>;
   /** Codes of responses that are not ok. */
   readonly errors?: readonly string[];
 }
@@ -115,6 +117,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
         ]),
       ),
       references: options.references ?? new Map(),
+      shops: options.shops ?? new Map(),
       topology: { leader: 'b', term: 7, unreachable: [] },
       healthyAfterMs: 800,
       problems: [],

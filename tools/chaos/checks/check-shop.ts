@@ -1,0 +1,98 @@
+import type { Outcome } from '../../testkit/history.js';
+
+/** An `ok` upsert has the value 1 for `wasAdded`, otherwise 0. */
+export type ShopStep =
+  | { readonly kind: 'transfer'; readonly from: number; readonly to: number; readonly amount: number }
+  | { readonly kind: 'upsert'; readonly email: string }
+  | { readonly kind: 'add order' | 'remove order'; readonly order: number };
+
+export interface ShopOperation {
+  readonly step: ShopStep;
+  readonly outcome: Outcome;
+}
+
+/** The final rows of one node. */
+export interface StoredShop {
+  readonly accounts: readonly { readonly id: number; readonly balance: number }[];
+  readonly customers: readonly { readonly email: string }[];
+  readonly orders: readonly { readonly id: number }[];
+  readonly items: readonly { readonly orderId: number }[];
+}
+
+/** Returns the violations. */
+export type ShopCheck = (operations: readonly ShopOperation[], stored: StoredShop) => Iterable<string>;
+
+/** Few, so that transfers often overlap. */
+export const accountIds = [1, 2, 3];
+export const initialBalance = 100;
+export const itemsPerOrder = 3;
+
+/** Transfers keep the total. An acknowledged one counts once, one of unknown outcome at most once, any other never. */
+export const checkTransfers: ShopCheck = function* (operations, { accounts }) {
+  const total = sum(accounts.map(({ balance }) => balance));
+  const initialTotal = accountIds.length * initialBalance;
+  if (total !== initialTotal) yield `the total is ${total}, not ${initialTotal}`;
+  for (const { id, balance } of accounts) {
+    const changesOf = (kind: Outcome['kind']) =>
+      operations.map(({ step, outcome }) => (outcome.kind === kind ? changeOf(id, step) : 0));
+    const known = initialBalance + sum(changesOf('ok'));
+    const low = known + sum(changesOf('unknown').filter((change) => change < 0));
+    const high = known + sum(changesOf('unknown').filter((change) => change > 0));
+    if (balance < low || balance > high) yield `account ${id} has ${balance}, not ${low} to ${high}`;
+  }
+};
+
+/** An upserted value has one row, and at most one response with `wasAdded`. */
+export const checkUpserts: ShopCheck = function* (operations, { customers }) {
+  const rows = groupBy(customers, ({ email }) => email);
+  for (const [email, own] of groupBy(operations, ({ step }) => ('email' in step ? step.email : null))) {
+    const count = rows.get(email)?.length ?? 0;
+    if (count > Number(mayBeApplied(own)) || count < Number(isApplied(own)))
+      yield `${email} has ${count} rows after ${describe(own)}`;
+    const added = own.filter(({ outcome }) => outcome.kind === 'ok' && outcome.value === 1).length;
+    if (added > 1) yield `${added} upserts of ${email} returned wasAdded`;
+  }
+};
+
+/** An order is stored with all of its items or with none, from its addition until its removal. */
+export const checkCascades: ShopCheck = function* (operations, { orders, items }) {
+  const stored = new Set(orders.map(({ id }) => id));
+  const children = groupBy(items, ({ orderId }) => orderId);
+  for (const id of new Set([...stored, ...children.keys()])) {
+    const count = children.get(id)?.length ?? 0;
+    if (!stored.has(id)) yield `${count} items refer to order ${id}, which is missing`;
+    else if (count !== itemsPerOrder) yield `order ${id} has ${count} of ${itemsPerOrder} items`;
+  }
+  for (const [id, own] of groupBy(operations, ({ step }) => ('order' in step ? step.order : null))) {
+    const adds = own.filter(({ step }) => step.kind === 'add order');
+    const removals = own.filter(({ step }) => step.kind === 'remove order');
+    const isWrong = stored.has(id)
+      ? !mayBeApplied(adds) || isApplied(removals)
+      : isApplied(adds) && !mayBeApplied(removals);
+    if (isWrong) yield `order ${id} is ${stored.has(id) ? 'stored' : 'missing'} after ${describe(own)}`;
+  }
+};
+
+const changeOf = (account: number, step: ShopStep): number =>
+  step.kind === 'transfer' ? step.amount * (Number(step.to === account) - Number(step.from === account)) : 0;
+
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+const isApplied = (operations: readonly ShopOperation[]): boolean =>
+  operations.some(({ outcome }) => outcome.kind === 'ok');
+
+const mayBeApplied = (operations: readonly ShopOperation[]): boolean =>
+  operations.some(({ outcome }) => outcome.kind === 'ok' || outcome.kind === 'unknown');
+
+const describe = (operations: readonly ShopOperation[]): string =>
+  operations.map(({ step, outcome }) => `${step.kind} (${outcome.kind})`).join(', ');
+
+/** Leaves out the values whose key is null. */
+function groupBy<T, K>(values: readonly T[], keyOf: (value: T) => K | null): ReadonlyMap<K, readonly T[]> {
+  const groups = new Map<K, T[]>();
+  for (const value of values) {
+    const key = keyOf(value);
+    if (key !== null) groups.set(key, [...(groups.get(key) ?? []), value]);
+  }
+  return groups;
+}
