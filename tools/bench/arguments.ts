@@ -11,6 +11,7 @@ export type BenchArguments =
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
   | { readonly kind: 'filters'; readonly rounds: number }
   | ({ readonly kind: 'shards' } & ComparePlan)
+  | ({ readonly kind: 'writes' } & ComparePlan)
   | { readonly kind: 'soak'; readonly minutes: number }
   | { readonly kind: 'help' };
 
@@ -23,6 +24,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
        npm run bench -- --filters [--rounds N]
        npm run bench -- --shards [--rounds N] [--seconds S]
+       npm run bench -- --writes [--rounds N] [--seconds S]
        npm run bench -- --soak [--minutes N]
 
 Compares this gateway with other servers on one cluster of three private nodes with 10,000
@@ -37,6 +39,7 @@ Then measures the change feed: its cost for writes, its latency, and many subscr
   --subscribers N up to 20,000 (default 10,000)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
   --shards        compares requests by key without sharding, on one shard and on two, instead
+  --writes        compares increments, upserts, transactions and cascades with an update, instead
   --soak          runs a long load instead; fails if the heap of the gateway grows
   --minutes N     its duration, up to 600 (default 10); under 3, the warm-up counts as growth
   --help          prints this text
@@ -51,6 +54,7 @@ const optionsByMode = {
   'fan-out': ['subscribers', 'rounds'],
   filters: ['rounds'],
   shards: ['rounds', 'seconds'],
+  writes: ['rounds', 'seconds'],
   soak: ['minutes'],
 };
 
@@ -58,7 +62,7 @@ const optionsByMode = {
 export function parseArguments(args: readonly string[]): BenchArguments {
   const problems: string[] = [];
   const mode =
-    (['fan-out', 'soak', 'changes', 'filters', 'shards'] as const).find((name) =>
+    (['fan-out', 'soak', 'changes', 'filters', 'shards', 'writes'] as const).find((name) =>
       args.includes(`--${name}`),
     ) ?? 'compare';
   const isQuick = mode === 'compare' && args.includes('--quick');
@@ -80,7 +84,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (mode === 'fan-out') return { kind: mode, subscribers, rounds };
   const measureMs = seconds * 1_000;
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
-  if (mode === 'shards') return { kind: mode, ...plan };
+  if (mode === 'shards' || mode === 'writes') return { kind: mode, ...plan };
   const changes = { ...plan, subscribers };
   return mode === 'changes'
     ? { kind: mode, ...changes }

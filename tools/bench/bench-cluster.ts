@@ -129,11 +129,11 @@ export class BenchCluster {
       await this.#cluster.evaluate(this.#leader, addAndRemove, changesPerCall / 2);
   }
 
-  /** `row` is a Lua expression of `id`. */
+  /** `row` is a Lua expression of `id`. Replaces the rows that have these ids. */
   async addRows(space: string, count: number, row: string): Promise<void> {
-    const insert = `box.atomic(function(first, last) for id = first, last do box.space.${space}:insert(${row}) end end, ...)`;
+    const replace = `box.atomic(function(first, last) for id = first, last do box.space.${space}:replace(${row}) end end, ...)`;
     for (let added = 0; added < count; added += changesPerCall)
-      await this.#cluster.evaluate(this.#leader, insert, added + 1, Math.min(count, added + changesPerCall));
+      await this.#cluster.evaluate(this.#leader, replace, added + 1, Math.min(count, added + changesPerCall));
   }
 
   /** The cursors of the newest changes, newest first. */

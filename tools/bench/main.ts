@@ -17,12 +17,12 @@ import { describeEnvironment } from './environment.js';
 import { measureFanOut } from './fan-out.js';
 import { filterSpaces, measureFilters } from './filters.js';
 import {
+  renderByWorkload,
   renderClusters,
   renderDelivery,
   renderFanOut,
   renderFilters,
   renderResults,
-  renderShards,
   renderSoak,
   renderSummary,
 } from './report.js';
@@ -30,6 +30,7 @@ import { summarize } from './results.js';
 import { measureShards } from './shards.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { workloads } from './workloads.js';
+import { measureWrites, writeSpaces } from './writes.js';
 
 /** The exit code of a command that Ctrl-C has ended. */
 const interrupted = 130;
@@ -53,8 +54,8 @@ await runCommand(async ({ signal }) => {
   const releases = new DisposeStack();
   releases.push(() => rm(directory, { recursive: true, force: true }));
   try {
-    const settings = wanted.kind === 'filters' ? { spaces: filterSpaces } : {};
-    const starting = BenchCluster.start(tarantool, directory, settings);
+    const spaces = wanted.kind === 'filters' ? filterSpaces : wanted.kind === 'writes' ? writeSpaces : {};
+    const starting = BenchCluster.start(tarantool, directory, { spaces });
     const cluster = await terminal.during(`Starting three nodes of Tarantool ${tarantool.version}`, starting);
     releases.push(() => cluster.stop());
     signal.throwIfAborted();
@@ -84,7 +85,8 @@ async function measure(
   if (plan.kind === 'changes') return measureChanges(plan, options, output);
   if (plan.kind === 'fan-out') return renderFanOut(await measureFanOut(options, plan, output));
   if (plan.kind === 'filters') return renderFilters(await measureFilters(options, plan.rounds, output));
-  if (plan.kind === 'shards') return renderShards(await measureShards(options, plan, output));
+  if (plan.kind === 'shards') return renderByWorkload(await measureShards(options, plan, output));
+  if (plan.kind === 'writes') return renderByWorkload(await measureWrites(options, plan, output));
   if (plan.kind === 'soak') {
     const results = await soak(options, plan.minutes * 60_000, output);
     const report = renderSoak(results);

@@ -71,7 +71,7 @@ export function renderClusters(title: string, costs: readonly ClusterResults[]):
   return ['', ...table].join('\n');
 }
 
-export const renderShards = (results: readonly ClusterResults[]): string =>
+export const renderByWorkload = (results: readonly ClusterResults[]): string =>
   [...new Set(results.map(({ workload }) => workload))]
     .map((name) =>
       renderClusters(

@@ -56,8 +56,8 @@ function writeOf(kind: 'Add' | 'Update', input: Partial<EmployeeFixture>): Check
   });
 }
 
-function many(make: (index: number) => CheckedRequest): Workload['requests'] {
-  return [make(0), ...Array.from({ length: pointReads - 1 }, (_, index) => make(index + 1))];
+export function many(make: (index: number) => CheckedRequest, count = pointReads): Workload['requests'] {
+  return [make(0), ...Array.from({ length: count - 1 }, (_, index) => make(index + 1))];
 }
 
 /** Of 11 to 30 employees: concurrent requests differ, so that no server can share their reads. */

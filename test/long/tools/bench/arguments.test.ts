@@ -27,6 +27,7 @@ describe('The arguments of npm run bench', () => {
       ['--fan-out', '--subscribers', '300', '--rounds', '1'],
       { kind: 'fan-out', subscribers: 300, rounds: 1 },
     ],
+    [['--writes'], { kind: 'writes', ...full }],
     [['--soak'], { kind: 'soak', minutes: 10 }],
     [['--soak', '--minutes=0.5'], { kind: 'soak', minutes: 0.5 }],
     [['--help'], { kind: 'help' }],

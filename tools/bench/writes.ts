@@ -1,0 +1,108 @@
+import { type BenchTarget, type TargetOptions, startGateway } from './bench-targets.js';
+import type { CheckedRequest } from './check-response.js';
+import { type ComparePlan, type Output, compare } from './compare.js';
+import { type ClusterResults, LeaderCpu } from './leader-cpu.js';
+import { summarize } from './results.js';
+import { type Workload, many, mutation } from './workloads.js';
+
+const accountCount = 1_000;
+/** Each row gets two values in turn, so that every update changes it. */
+const requestCount = 2 * accountCount;
+const childCount = 3;
+const baseline = 'update';
+const removal = `remove with ${childCount} children`;
+
+const key = { name: 'id', type: 'unsigned' };
+const title = { name: 'title', type: 'string' };
+const account = [key, { name: 'email', type: 'string', unique: true }, { name: 'balance', type: 'integer' }];
+const childOf = (parent: string) => ({
+  fields: [key, title, { name: 'parent_id', type: 'unsigned', references: parent, on_remove: 'cascade' }],
+});
+
+/** Orders are added, carts are removed. */
+export const writeSpaces = {
+  accounts: { fields: account },
+  timed_accounts: {
+    fields: [...account, { name: 'updated_at', type: 'datetime', is_nullable: true, on_update: 'now' }],
+  },
+  orders: { fields: [key, title] },
+  order_items: childOf('orders'),
+  carts: { fields: [key, title] },
+  cart_items: childOf('carts'),
+};
+
+/** The request with this index, for the row with this id. */
+type Write = (id: number, index: number) => CheckedRequest;
+
+const updates: Readonly<Record<string, Write>> = {
+  [baseline]: (id, balance) => requestOf('updateAccount', { id, balance }),
+  'update with on_update': (id, balance) => requestOf('updateTimedAccount', { id, balance }),
+  increment: (id) => requestOf('updateAccount', { id, increment: { balance: 1 } }),
+  upsert: (id, index) => requestOf('upsertAccount', { by: 'EMAIL', email: `${id}@a.org`, balance: -index }),
+  'transaction of 2 updates': (id, balance) =>
+    requestOf('updateAccount', { id, balance }, { id: accountCount + id, balance }),
+};
+
+const orderItems = Array.from({ length: childCount }, () => ({ title: 'Item' }));
+const writes: Readonly<Record<string, Write>> = {
+  ...updates,
+  [`add with ${childCount} children`]: () => requestOf('addOrder', { title: 'Order', orderItems }),
+  [removal]: (_, index) => requestOf('removeCart', { id: index + 1 }),
+};
+
+const spreads = [
+  { name: 'many rows', rows: accountCount, kinds: writes },
+  { name: 'one row', rows: 1, kinds: updates },
+];
+
+/** Compares the kinds of writes with an ordinary update. The cluster must have `writeSpaces`. Rejects like `compare`. */
+export async function measureWrites(
+  options: TargetOptions,
+  plan: ComparePlan,
+  output: Output,
+): Promise<readonly ClusterResults[]> {
+  const { cluster } = options;
+  for (const space of ['accounts', 'timed_accounts'])
+    await cluster.addRows(space, 2 * accountCount, `{id, id .. '@a.org', 0}`);
+  const gateway = await startGateway(options);
+  const cpu = new LeaderCpu();
+  const results: ClusterResults[] = [];
+  for (const { name, rows, kinds } of spreads) {
+    const workloadOf = (write: Write): Workload => ({
+      name,
+      requests: many((index) => write((index % rows) + 1, index), requestCount),
+    });
+    // Each kind is a target that sends its own requests: `compare` and `summarize` relate targets.
+    const targets = Object.entries(kinds).map(([kind, write]) => {
+      const own = workloadOf(write);
+      const run: BenchTarget['run'] = (_, limits) => gateway.run(own, limits);
+      const target = cpu.watch({ ...gateway, name: kind, run }, cluster.leaderPids);
+      return kind === removal ? withCarts(target, options) : target;
+    });
+    const measurements = await compare(targets, { ...plan, workloads: [{ ...mutation, name }] }, output);
+    results.push(...summarize(measurements, baseline).map((each) => cpu.complete(each)));
+  }
+  return results;
+}
+
+/** Stores the carts before each run, which ends early if it has removed all. */
+function withCarts(target: BenchTarget, { cluster }: TargetOptions): BenchTarget {
+  const run: BenchTarget['run'] = async (workload, limits) => {
+    await cluster.addRows('carts', requestCount, `{id, 'Cart'}`);
+    await cluster.addRows('cart_items', requestCount * childCount, `{id, 'Item', id % ${requestCount} + 1}`);
+    return target.run(workload, { ...limits, maxResponses: requestCount });
+  };
+  return { ...target, run };
+}
+
+/** Several inputs make a transaction. */
+function requestOf(name: string, ...inputs: readonly object[]): CheckedRequest {
+  const type = `${name.charAt(0).toUpperCase()}${name.slice(1)}`;
+  const variables = Object.fromEntries(inputs.map((input, index) => [`m${index}`, input]));
+  const aliases = Object.keys(variables);
+  const parameters = aliases.map((alias) => `$${alias}: ${type}Input!`).join(', ');
+  const fields = aliases.map((alias) => `${alias}: ${name}(input: $${alias}) { __typename }`).join(' ');
+  const query = `mutation (${parameters}) ${inputs.length > 1 ? '@transaction' : ''} { ${fields} }`;
+  const data = Object.fromEntries(aliases.map((alias) => [alias, { __typename: `${type}Payload` }]));
+  return { body: JSON.stringify({ query, variables }), expected: JSON.stringify({ data }) };
+}
