@@ -30,7 +30,7 @@ import { summarize } from './results.js';
 import { measureShards } from './shards.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { workloads } from './workloads.js';
-import { measureWrites, writeSpaces } from './writes.js';
+import { measureWrites, writeSpaces } from './writes/write-kinds.js';
 
 /** The exit code of a command that Ctrl-C has ended. */
 const interrupted = 130;

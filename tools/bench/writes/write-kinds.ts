@@ -1,9 +1,9 @@
-import { type BenchTarget, type TargetOptions, startGateway } from './bench-targets.js';
-import type { CheckedRequest } from './check-response.js';
-import { type ComparePlan, type Output, compare } from './compare.js';
-import { type ClusterResults, LeaderCpu } from './leader-cpu.js';
-import { summarize } from './results.js';
-import { type Workload, many, mutation } from './workloads.js';
+import { type BenchTarget, type TargetOptions, startGateway } from '../bench-targets.js';
+import type { CheckedRequest } from '../check-response.js';
+import { type ComparePlan, type Output, compare } from '../compare.js';
+import { type ClusterResults, LeaderCpu } from '../leader-cpu.js';
+import { summarize } from '../results.js';
+import { type Workload, many, mutation } from '../workloads.js';
 
 const accountCount = 1_000;
 /** Each row gets two values in turn, so that every update changes it. */
