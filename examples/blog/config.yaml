@@ -31,7 +31,7 @@ roles_cfg:
           - { name: status, type: string, values: [DRAFT, PUBLISHED], default: DRAFT, index: true }
           - { name: title, type: string }
           - { name: body, type: string, multiline: true, trim: false, max: 20000 }
-          - { name: created_at, type: datetime, default: now }
+          - { name: created_at, type: datetime, default: now, write: false }
           - { name: updated_at, type: datetime, default: now, on_update: now }
       tags:
         read: { article: *visible }
@@ -50,7 +50,7 @@ roles_cfg:
           - { name: article_id, type: unsigned, references: articles, on_remove: cascade }
           - { name: author_id, type: unsigned, references: users, default: { claim: sub } }
           - { name: body, type: string, multiline: true, max: 2000 }
-          - { name: created_at, type: datetime, default: now }
+          - { name: created_at, type: datetime, default: now, write: false }
       favorites:
         read: { or: [{ user_id: { claim: sub } }, { article: *visible }] }
         write: { user_id: { claim: sub } }
@@ -66,7 +66,7 @@ roles_cfg:
           - name: follower_id
             type: unsigned
             references: users
-            inverse: following
+            inverse: follows
             default: { claim: sub }
           - { name: author_id, type: unsigned, references: users, inverse: followers }
 

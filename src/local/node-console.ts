@@ -25,7 +25,7 @@ export async function runReloadStep(
   const path = consoleSocket(nodeDirectory(dataDir, name));
   const output = await evaluate(line, { path, signal: timeoutSignal(timeoutMs, signal) }).catch(messageOf);
   const [, reply] = /^- reply_([\da-f]+)$/m.exec(output) ?? [];
-  if (reply === undefined) throw new OperatorError(`The console of ${name} fails`, [output]);
+  if (reply === undefined) throw new OperatorError(`${name} does not answer on its control socket`, [output]);
   const { result, refusal }: { result?: unknown; refusal?: string } = JSON.parse(
     Buffer.from(reply, 'hex').toString(),
   );

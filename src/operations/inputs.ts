@@ -52,10 +52,14 @@ function checkRow({ name, names, fields }: Space, row: Input): Input {
   assertKeys(row, [...new Set(['id', ...namesOf(fields)])], `field of ${name}`);
   // Functions use the stored texts of an enum, not its names. They are checked with the limits.
   for (const field of fields.filter(({ values }) => values === null)) {
-    const [value, { scalar }] = [row[field.graphqlName], fieldTypeOf(field)];
+    const [value, { scalar, example }] = [row[field.graphqlName], fieldTypeOf(field)];
     if (value == null || isAcceptedBy(scalar, toPlain(value))) continue;
     const isRounded = field.type === 'decimal' && typeof value === 'number';
-    const hint = isRounded ? ': a computed number can be inexact, so pass a text such as "12.50"' : '';
+    const hint = isRounded
+      ? ': a computed number can be inexact, so pass a text such as "12.50"'
+      : field.type === 'date'
+        ? `, a text such as "${example}"`
+        : '';
     throw new BadInputError(`${names.one}.${field.graphqlName}`, `must be of type ${scalar.name}${hint}`);
   }
   return row;

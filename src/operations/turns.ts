@@ -14,7 +14,7 @@ export class Turns {
   /** Queues for all keys at once, so that no two calls wait for each other. Call `end` in any case, also before `begun` resolves. */
   take(keys: readonly string[]): Turn {
     const begun = Promise.all(keys.flatMap((key) => this.#ends.get(key) ?? []));
-    let end = () => {};
+    let end!: () => void;
     const ended = Promise.all([begun, new Promise<void>((resolve) => (end = resolve))]).then(() => {
       for (const key of keys) if (this.#ends.get(key) === ended) this.#ends.delete(key);
       return null;

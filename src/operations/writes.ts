@@ -52,6 +52,8 @@ export function writesOf(space: Space, queue: Queue, parent?: Parent) {
     },
     update(givenId: unknown, given: Input, options: WriteOptions = {}): void {
       const [values, lists] = splitChildren(space, given, queue);
+      if (space.incrementName in asObject(values))
+        throw new TypeError(`Amounts are an option: db.${space.name}.update(id, changes, { increment })`);
       const place = push({ ...values, id: givenId }, () => {
         const id = idOf(space, givenId);
         assertKeys(options, ['expected', 'increment'], 'option of a write');

@@ -203,7 +203,7 @@ interface _Spaces {
       articles: ['articles', 'authorId'];
       comments: ['comments', 'authorId'];
       favorites: ['favorites', 'userId'];
-      following: ['follows', 'followerId'];
+      follows: ['follows', 'followerId'];
       followers: ['follows', 'authorId'];
     };
     filter: {
@@ -214,7 +214,7 @@ interface _Spaces {
       articles?: _Spaces['articles']['filter'];
       comments?: _Spaces['comments']['filter'];
       favorites?: _Spaces['favorites']['filter'];
-      following?: _Spaces['follows']['filter'];
+      follows?: _Spaces['follows']['filter'];
       followers?: _Spaces['follows']['filter'];
       and?: readonly _Spaces['users']['filter'][];
       or?: readonly _Spaces['users']['filter'][];

@@ -30,9 +30,11 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'> {
   readonly isReadOnly: boolean;
   /** As declared. Every row has an `id`, which is among them only if it is a field. */
   readonly fields: readonly FieldDescription[];
-  /** The first text field that the client can search, which the UIs show as the name of a row. Null if there is none. */
+  /** The first text field without a preset that the client can search, which the UIs show as the name of a row. Null if there is none. */
   readonly label: string | null;
   readonly referrers: readonly ReferrerDescription[];
+  /** The lists whose rows a removal can take along, at any level, or whose reference it can clear. */
+  readonly dependents: Readonly<Record<'removed' | 'cleared', readonly string[]>>;
 }
 
 type AsDeclared = 'isKey' | 'isNullable' | 'isMultiline' | 'collation' | 'min' | 'max' | 'description';
@@ -153,6 +155,7 @@ function describeSpace(space: Space, view: View): SpaceDescription {
     fields,
     label: labelOf(space, view),
     referrers: describeReferrers(space, view),
+    dependents: describeDependents(space, view),
   };
 }
 
@@ -193,7 +196,10 @@ const canFilter = ({ names }: Space, key: string, { allows }: View): boolean =>
 
 const labelOf = (space: Space, view: View): string | null =>
   space.fields.find(
-    (field) => fieldTypeOf(field).input === 'text' && canFilter(space, field.graphqlName, view),
+    (field) =>
+      fieldTypeOf(field).input === 'text' &&
+      field.preset === null &&
+      canFilter(space, field.graphqlName, view),
   )?.graphqlName ?? null;
 
 function describeRelation(space: Space, field: SpaceField, view: View): RelationDescription | null {
@@ -216,3 +222,15 @@ const describeReferrers = ({ names, referrers }: Space, view: View): readonly Re
       ? [{ name, many: other.names.many, field: field.graphqlName }]
       : [];
   });
+
+function describeDependents(first: Space, { spaces }: View): SpaceDescription['dependents'] {
+  const [visited, removed, cleared] = [new Set([first]), new Set<string>(), new Set<string>()];
+  for (const { referrers } of visited) {
+    for (const { space, field } of referrers.filter((each) => each.field.onRemove !== 'restrict')) {
+      const other = findSpace(space, spaces);
+      (field.onRemove === 'cascade' ? removed : cleared).add(other.names.many);
+      if (field.onRemove === 'cascade') visited.add(other);
+    }
+  }
+  return { removed: [...removed], cleared: [...cleared] };
+}

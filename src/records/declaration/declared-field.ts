@@ -32,7 +32,7 @@ const fieldKeys = {
   multiline: 'boolean',
   name: 'any',
   on_remove: 'string',
-  on_update: 'string',
+  on_update: 'any',
   permission: 'string',
   read: 'any',
   references: 'string',
@@ -180,13 +180,15 @@ function fieldOf(
   };
 }
 
+const hasNow = (type: unknown): boolean => type === 'datetime' || type === 'date';
+
 const actionsOf = ({
   type,
   default: given,
   on_update: onUpdate,
   on_remove: onRemove,
 }: FieldKeys): Pick<SpaceField, 'defaultsToNow' | 'isUpdateTime' | 'onRemove'> => ({
-  defaultsToNow: given === 'now' && (type === 'datetime' || type === 'date'),
+  defaultsToNow: given === 'now' && hasNow(type),
   isUpdateTime: onUpdate !== undefined,
   onRemove: onRemove === 'cascade' || onRemove === 'set_null' ? onRemove : 'restrict',
 });
@@ -220,7 +222,7 @@ function parseDefault(given: unknown, field: SpaceField, path: string, report: R
   if (given == null || isEntry(given)) return null;
   report(path, field.isKey && 'can only name a claim in a key: { claim: sub }');
   const problem = field.defaultsToNow ? null : problemWith(given, field);
-  report(path, problem);
+  report(path, problem && hasNow(field.type) ? `${problem}, or now` : problem);
   report(path, (field.isNullable || field.isUnique) && 'is not for a nullable or unique field');
   return problem === null && !field.defaultsToNow && isStoredValue(given) ? toNormal(given, field) : null;
 }

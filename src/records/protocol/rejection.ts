@@ -38,6 +38,8 @@ const problemFields = z.object({
   field: z.preprocess((given) => [given ?? []].flat(), z.array(z.string())),
   id: z.unknown().optional(),
   message: z.string().nullish().catch(null),
+  /** Of a read; or the space that refers to a row of a cascade. */
+  space: z.string().default(''),
   /** Of the step. */
   place: z.number().nullish(),
 });
@@ -47,7 +49,6 @@ const rejectionFields = problemFields.extend({
   max: z.coerce.number().default(0),
   /** Of a read that cannot be repeated. */
   reason: z.enum(['shard', 'engine', 'scan']).catch('scan'),
-  space: z.string().default(''),
   bucket: z.number().default(0),
   row_buckets: z.array(z.number().nullable()).default([]),
 });
@@ -177,7 +178,12 @@ function inputErrorOf(rejection: Rejection, write: RejectedWrite): InputError {
   const key =
     step !== undefined && newRowOf(step) !== null ? step.space.key.map((each) => each.graphqlName) : [];
   const unnamed = code === 'CHANGED' ? 'expected' : (key.find(isGiven) ?? 'id');
-  const [name = unnamed, ...others] = fieldsOf(rejection).filter(isGiven);
+  // Clients omit a field with a preset.
+  const rank = (name: string) =>
+    Number(step?.space.fields.some((each) => each.graphqlName === name && each.preset !== null));
+  const [name = unnamed, ...others] = fieldsOf(rejection)
+    .filter(isGiven)
+    .toSorted((a, b) => rank(a) - rank(b));
   const isAmount = code === 'OUT_OF_RANGE' && step !== undefined && !isComputed(write.origin);
   return {
     field: inputAt(place, isAmount ? `${step.space.incrementName}.${name}` : name),
@@ -208,6 +214,7 @@ function nameLimits(step: Step | undefined, { field: [name] }: Rejection): strin
 const details: Readonly<Record<string, typeof nameRules>> = {
   _FORBIDDEN: nameRules,
   _OUT_OF_RANGE: nameLimits,
+  _IN_USE: (_step, { space }) => space && `, or to a row that would be removed with it: see ${space}`,
 };
 
 function recordErrorOf(rejection: Rejection, write: RejectedWrite, errors: readonly InputError[]): Error {

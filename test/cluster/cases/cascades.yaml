@@ -62,7 +62,7 @@ cases:
 
   a reference without on_remove stops the whole cascade:
     - request: 'mutation { removeBoard(input: { id: 2 }) { bookmark } }'
-      errors: [{ code: BOARD_IN_USE, field: input.id }]
+      errors: [{ code: BOARD_IN_USE, field: input.id, message: 'removed with it: see pins' }]
     - { request: '{ pin(id: 2) { card { id } } }', data: { pin: { card: { id: '3' } } } }
 
   the rule of the removed row comes first:

@@ -32,7 +32,7 @@ const times: Story = [
     rows:
       - [1, 2026-12-22T10:00, 2026-12-22T10:00:00+01:00]
   `,
-  [`spaces.visits.fields[1].default: ${timeRule}`, `spaces.visits.rows[0][1]: ${timeRule}`],
+  [`spaces.visits.fields[1].default: ${timeRule}, or now`, `spaces.visits.rows[0][1]: ${timeRule}`],
 ];
 
 const fieldsNamed = (prefix: string, count: number, keys: string): string =>
@@ -248,7 +248,7 @@ const declarations: readonly Story[] = [
         - {name: a_id, type: unsigned, references: rooms, on_remove: delete}
         - {name: b_id, type: unsigned, references: rooms, on_remove: set_null}
         - {name: c_id, type: unsigned, references: rooms, on_remove: restrict}
-        - {name: day, type: date, default: now, on_update: now}
+        - {name: day, type: date, default: now, on_update: true}
         - {name: seen, type: datetime, on_update: now}
         - {name: made, type: datetime, default: now, is_nullable: true}
         - {name: due, type: date, default: 2026-02-29}
@@ -262,7 +262,7 @@ const declarations: readonly Story[] = [
       'spaces.rooms.fields[5].on_update: must be now, and is for the type datetime only',
       'spaces.rooms.fields[6].on_update: needs default: now, or is_nullable: true',
       'spaces.rooms.fields[7].default: is not for a nullable or unique field',
-      'spaces.rooms.fields[8].default: must be of type date, such as "2026-01-31"',
+      'spaces.rooms.fields[8].default: must be of type date, such as "2026-01-31", or now',
     ],
   ],
   [

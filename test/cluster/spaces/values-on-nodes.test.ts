@@ -111,8 +111,9 @@ describe('a value is equal after its way to a node and back', () => {
   });
 });
 
+const number = (max: number, width = 2) => fc.nat(max).map((each) => String(each).padStart(width, '0'));
+
 test('a node that stores times and days as texts has the calendar of the gateway', async () => {
-  const number = (max: number, width = 2) => fc.nat(max).map((each) => String(each).padStart(width, '0'));
   const days = fc.tuple(number(9999, 4), number(13), number(31)).map((parts) => parts.join('-'));
   const zones = fc
     .tuple(fc.constantFrom('+', '-'), number(14), number(59))

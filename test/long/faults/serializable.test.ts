@@ -14,6 +14,7 @@ const spaces = {
     fields: [id, { name: 'credits', type: 'integer' }],
     rows: [...upTo(4).map((each) => [each, 250]), ...[5, 6, 7, 8].map((each) => [each, 0])],
   },
+  stocks: { existing: true, is_sync: false, fields: [id, { name: 'count', type: 'unsigned', max: 99 }] },
   drafts: {
     fields: [id, { name: 'author', type: 'string', index: true }, { name: 'title', type: 'string' }],
   },
@@ -48,6 +49,14 @@ export const byCount = limited((drafts, eq) => drafts.count({ author: { eq } }))
 export const byList = limited(async (drafts, eq) => (await drafts.find({ filter: { author: { eq } } })).length);
 export const byScan = limited((drafts, eq) => drafts.count({ title: { eq } }));
 export const unchecked = limited((drafts, eq) => drafts.count({ title: { eq } }), { isolation: 'none' });
+
+// In vinyl.
+export const take = mutation(of('stocks', { also: t.optional(t.id) }), async ({ also }, db) => {
+  if (also) await db.accounts.get(also);
+  const { count } = await db.stocks.get('1');
+  if (count === 0) refuse();
+  db.stocks.update('1', { count: count - 1 });
+}, ({ stocks }) => stocks[0].count);
 
 // Calls the test after its read.
 export const slow = mutation(of('accounts', { id: t.id }), async ({ id }, db) => {
@@ -141,6 +150,21 @@ test('a read that is too long fails the mutation, unless it declares no isolatio
     extensions: { code: 'NOT_AVAILABLE' },
   });
   expect(await call('unchecked(author: "cy")')).toBe(1);
+});
+
+test('reads and writes in vinyl are checked, but not together with memtx', async () => {
+  const create = `
+    local stocks = box.schema.space.create('stocks', {engine = 'vinyl', is_sync = box.info.election ~= nil or nil})
+    stocks:create_index('primary')
+    stocks:insert({1, 10})`;
+  await cluster().evaluate(await cluster().waitForLeader(), create);
+  await waitFor('the space is served', () => gateways[0].ask('{ stock(id: 1) { id } }'));
+  await expect(gateways[0].ask('mutation { take(also: 1) }')).rejects.toThrow(
+    'read of accounts needs another engine',
+  );
+  const results = await atOnce(20, 'take');
+  expect(new Set(results)).toEqual(new Set(['REFUSED', ...upTo(10).map((count) => count - 1)]));
+  expect(results.filter((each) => each === 'REFUSED')).toHaveLength(10);
 });
 
 test('no call is lost or applied twice when the leader dies', async () => {

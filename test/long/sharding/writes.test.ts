@@ -51,7 +51,7 @@ async function writeEarlier(id: number): Promise<void> {
 }
 
 const unsharded: Adjust = (config) =>
-  [groupByShard, withSettings({ spaces })].forEach((step) => step(config));
+  [groupByShard, withSettings({ spaces, isolation: 'none' })].forEach((step) => step(config));
 const sharding = withSharding({ bucket_count: bucketCount, rebalancer_mode: 'off' });
 
 beforeAll(async () => {

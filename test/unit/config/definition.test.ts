@@ -146,7 +146,9 @@ test('a configuration of version 0.1 has the space of the default configuration,
   const text = await readFile(join(packageRoot, 'cluster/instances.enabled/employees/config.yaml'), 'utf8');
   const { roles_cfg: _, ...current } = parse(text);
   const old = { ...current, roles: ['roles.employees', 'roles.failover'] };
-  expect(define(old)).toEqual(define(parse(text.replaceAll(', collation: unicode_ci', ''))));
+  expect(define(old)).toEqual(
+    define(parse(text.replaceAll(/, collation: unicode_ci|isolation: serializable/g, ''))),
+  );
   const settings = { 'roles.employees': { keep_outcomes_for: 60 } };
   expect(define({ ...old, roles_cfg: settings }).timing.idempotencyTtlMs).toBe(60_000);
 });
@@ -305,7 +307,7 @@ describe('a configuration is rejected', () => {
         { ...election, roles_cfg: { 'roles.records': { space: { rooms: { fields } } } } },
       ),
       [
-        'roles_cfg["roles.records"].space: is unknown; use changes, idempotency_max_records, idempotency_ttl, spaces',
+        'roles_cfg["roles.records"].space: is unknown; use changes, idempotency_max_records, idempotency_ttl, isolation, spaces',
       ],
     ],
     [

@@ -51,12 +51,17 @@ export class ShardedWrites {
     const first = await sendTo(this.#firstBucket(request, write));
     const reply = isRejected(first, 'FORWARDED') ? await sendTo(parseRejection(first).bucket) : first;
     if (!isRejected(reply, 'SEVERAL_SHARDS')) return reply;
-    const buckets = parseRejection(reply).row_buckets;
-    const groups = this.#group(buckets.slice(0, reads && write.steps.length));
-    const [, [foreign] = []] = this.#group(buckets);
-    const read = groups.length > 1 ? undefined : write.reads?.[(foreign ?? 0) - write.steps.length];
-    if (read === undefined) throw new SeveralShardsError(groups, { isList: write.origin.kind === 'list' });
-    throw new ReadNotRepeatableError({ reason: 'shard', space: read.read.space.name, max: 0 });
+    throw this.#severalShards(parseRejection(reply).row_buckets, write);
+  }
+
+  /** `buckets` has those of the steps, then those of the reads. */
+  #severalShards(buckets: readonly (number | null)[], { origin, steps, reads = [] }: Write): Error {
+    const groups = this.#group(reads.length > 0 ? buckets.slice(0, steps.length) : buckets);
+    const [, [foreign = 0] = []] = this.#group(buckets);
+    const seen = groups.length > 1 ? undefined : reads[foreign - steps.length];
+    return seen === undefined
+      ? new SeveralShardsError(groups, { isList: origin.kind === 'list' })
+      : new ReadNotRepeatableError({ reason: 'shard', space: seen.read.space.name, max: 0 });
   }
 
   #placeRead(seen: SeenRead) {

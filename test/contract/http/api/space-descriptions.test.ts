@@ -18,6 +18,7 @@ test('the spaces are described also where clients may not read the schema', asyn
       types: 'Employees',
       label: 'name',
       referrers: [],
+      dependents: { removed: [], cleared: [] },
       fields: [
         { name: 'id', type: 'ID', order: 'ID', isRequired: false },
         { name: 'name', type: 'String', order: 'NAME', isRequired: true, min: 1, max: 200 },

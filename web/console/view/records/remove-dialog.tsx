@@ -67,11 +67,16 @@ function useRemoval({ space, rows, onFinish }: Props) {
 export function RemoveDialog(props: Props) {
   const { space, live, onFinish, onCancel } = props;
   const { name, details, isPending, error, refusals, outcome, remove } = useRemoval(props);
+  const [removed, cleared] = [space.dependents.removed, space.dependents.cleared].map((lists) =>
+    lists.map(wordsOf).join(', '),
+  );
   const close = () => (isPending ? onFinish(`Stopped waiting. ${name} may still be removed.`) : onCancel());
 
   return (
     <Dialog title={`Remove ${name}?`} onClose={close}>
       <p>This deletes {details.join(', ')}.</p>
+      {removed !== '' && <p>It also deletes the related {removed}.</p>}
+      {cleared !== '' && <p>Related {cleared} lose their reference.</p>}
       {error !== null && (
         <p class="problem" role="alert">
           {refusals.some(({ row }) => row !== undefined) && `${outcome} `}

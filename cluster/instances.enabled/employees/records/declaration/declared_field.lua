@@ -13,7 +13,7 @@ local declared_field = {}
 
 local FIELD_KEYS = {
     collation = 'string', default = 'any', description = 'string', index = 'boolean', inverse = 'string', is_nullable = 'boolean',
-    max = 'number', min = 'number', multiline = 'boolean', name = 'any', on_remove = 'string', on_update = 'string', permission = 'string',
+    max = 'number', min = 'number', multiline = 'boolean', name = 'any', on_remove = 'string', on_update = 'any', permission = 'string',
     read = 'any', references = 'string', trim = 'boolean', type = 'any', unique = 'boolean', values = 'list', write = 'any',
 }
 local SERIAL_KEYS = {description = 'string', name = 'any', type = 'any'}
@@ -119,7 +119,7 @@ local function field_of(given, place)
         on_remove = given.on_remove ~= 'restrict' and given.on_remove or nil,
         collation = given.collation,
         defaults_to_now = given.default == 'now' and field_type.at ~= nil,
-        is_update_time = given.on_update ~= nil,
+        is_update_time = given.on_update == 'now',
     }
 end
 
@@ -133,7 +133,7 @@ local function parse_default(given, field, path, report)
     if not field.defaults_to_now then
         problem, default = values.check_declared(field, given)
     end
-    report(path, problem)
+    report(path, problem and field.type.at and problem .. ', or now' or problem)
     report(path, (field.is_nullable or field.is_unique) and 'is not for a nullable or unique field')
     return default
 end
@@ -164,7 +164,7 @@ function declared_field.parse(given, place, report)
     report(path .. '.collation', field.collation and problem_with_collation(field))
     report(path .. '.inverse', given.inverse and problem_with_inverse(field))
     report(path .. '.on_remove', given.on_remove and problem_with_on_remove(field, space))
-    report(path .. '.on_update', given.on_update and problem_with_on_update(given))
+    report(path .. '.on_update', type(given.on_update) ~= 'nil' and problem_with_on_update(given))
     report(path, (field.is_key or field.is_indexed) and declared_field.problem_with_index_on(field))
     field.default = parse_default(given.default, field, path .. '.default', report)
     field.has_default = field.default ~= nil or field.defaults_to_now

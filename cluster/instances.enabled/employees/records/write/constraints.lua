@@ -137,7 +137,8 @@ local function referring_rows(referrer, key)
     return referrer.handle:pairs(key, options.iterator):filter(function(row) return has[buckets.of_row(space, row)] end):take(2):totable()
 end
 
--- True if another row in vinyl, or else in memtx, refers to this key. Refuses the request if an index for that is missing.
+-- The name of a space in vinyl, or else in memtx, with another row that refers to this key; or false.
+-- Refuses the request if an index for that is missing.
 function constraints.is_referenced(space, key, in_vinyl)
     for _, referrer in ipairs(space.referrers) do
         if referrer.handle == nil then
@@ -145,7 +146,7 @@ function constraints.is_referenced(space, key, in_vinyl)
         end
         for _, row in ipairs((referrer.space.engine == 'vinyl') == in_vinyl and referring_rows(referrer, key) or {}) do
             if referrer.space.name ~= space.name or space.key_definition:compare_with_key(row, key) ~= 0 then
-                return true
+                return referrer.space.name
             end
         end
     end

@@ -96,7 +96,7 @@ function dependents.release(space, rows, progress)
     return removed
 end
 
--- Returns the set of the places, from 0, of the rows whose cascade has removed a row that another still refers to.
+-- Returns {place, from 0 -> name of a space} for the rows whose cascade has removed a row that this space still refers to.
 function dependents.find_used(removed)
     local is_used = {}
     for _, removal in ipairs(removed) do

@@ -154,9 +154,9 @@ local function update_row(space, write)
     return box.space[space.name]:replace(changed)
 end
 
-local function check_unreferenced(space, write, has_used_dependent)
-    local is_referenced = has_used_dependent or write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl)
-    return is_referenced and rejections.of_row(space, '_IN_USE', {id = write.id}) or nil
+local function check_unreferenced(space, write, user_of_dependent)
+    local is_referenced = user_of_dependent or write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl)
+    return is_referenced and rejections.of_row(space, '_IN_USE', {id = write.id, space = user_of_dependent or nil}) or nil
 end
 
 local function find_removable(space, write)
