@@ -161,7 +161,7 @@ export async function createGateway(
       releases.push(() => shards.stop());
       shards.start();
       releases.push(() => configWatcher.stop());
-      configWatcher.start();
+      if (configuration.configText === undefined) configWatcher.start();
       releases.push(() => server.stop());
       try {
         if (metrics !== null && metricsAddress !== null) await serveMetrics(metrics, metricsAddress);

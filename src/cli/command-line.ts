@@ -23,7 +23,7 @@ const environmentOption = {
 /** The commands of `employee-gateway`, in the order of `--help`. */
 export const commands = {
   init: {
-    summary: 'Write config.yaml and an example operation into this folder. Overwrites nothing',
+    summary: 'Write config.yaml, an example operation and its test into this folder. Overwrites nothing',
     options: {},
     run: async () => (await import('./init.js')).init(),
   },

@@ -9,7 +9,7 @@ import { writeSpaceTypes } from '../operations/space-types.js';
 import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
 
 const docs = 'node_modules/employee-gateway/docs/';
-const exampleOperation = 'operations/salaries.ts';
+const examples = ['operations/salaries.ts', 'test/salaries.test.mjs'];
 const gitignore = 'node_modules/\n.data/\nvar/\n*.env\n';
 
 /** `employee-gateway init`: makes the working directory a project. Resolves to the exit code; rejects with OperatorError. */
@@ -19,9 +19,10 @@ export async function init(): Promise<number> {
   if (problem !== undefined && existsSync(path))
     throw new OperatorError('Cannot create a project here', [`${problem}: run init in another folder`]);
   const config = withSpacesOnTop(await readFile(defaultClusterConfigIn(packageRoot), 'utf8'));
-  // The example needs the space of this config.yaml.
+  // The examples need the space of this config.yaml.
   if (await create(basename(path), config.replaceAll('docs/', docs)))
-    await create(exampleOperation, await readFile(join(packageRoot, 'examples', exampleOperation), 'utf8'));
+    for (const file of examples)
+      await create(file, await readFile(join(packageRoot, 'examples', file), 'utf8'));
   if (existsSync('operations') && !existsSync('operations/spaces.d.ts')) {
     await writeSpaceTypes(await readClusterConfig(path));
     say('Wrote operations/spaces.d.ts, the types of the spaces for editors and `tsc -p operations`');

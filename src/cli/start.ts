@@ -62,7 +62,10 @@ interface SpaceError {
  * Sends a query until it succeeds: then all parts work, from HTTP to the rows on the leader. Spaces for which the leader reports a
  * problem need not be served. Rejects with the signal's reason.
  */
-async function waitForFirstResponse(url: string, { spaces, shards, signal }: FirstResponse): Promise<void> {
+export async function waitForFirstResponse(
+  url: string,
+  { spaces, shards, signal }: FirstResponse,
+): Promise<void> {
   const lists = spaces.map(({ names }) => `${names.many}(first: 1) { nodes { id } }`);
   const newSpacesUntil = performance.now() + newSpacesMs;
   const hasProblem = (list: unknown): boolean => {

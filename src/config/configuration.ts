@@ -15,6 +15,8 @@ import { type Settings, checkNames, parseSettings } from './settings.js';
 export interface Configuration {
   readonly settings: Settings;
   readonly cluster: ClusterDefinition;
+  /** In a test gateway: the text that `cluster` is from. The file at its path is then not read again. */
+  readonly configText?: string;
   readonly login: Login;
   /** Null if every document is accepted. */
   readonly trustedManifest: TrustedManifest | null;

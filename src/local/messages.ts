@@ -121,11 +121,11 @@ export async function describeFailedNode({
 }
 
 /** With the places in the project's own files, but not those in packages or in Node. */
-export function describeLoggedError({ msg, err }: ErrorLine, logPath: string): string {
-  const lines =
-    err?.stack?.split('\n').filter((line) => !/^ +at .*(?:node_modules\/|node:)/.test(line)) ?? [];
-  return [`${msg} (see ${logPath})`, ...lines].join('\n  ');
-}
+export const stackInProject = (stack: string | undefined): readonly string[] =>
+  stack?.split('\n').filter((line) => !/^ +at .*(?:node_modules\/|node:)/.test(line)) ?? [];
+
+export const describeLoggedError = ({ msg, err }: ErrorLine, logPath: string): string =>
+  [`${msg} (see ${logPath})`, ...stackInProject(err?.stack)].join('\n  ');
 
 export function describeLeadershipChange({
   kind,

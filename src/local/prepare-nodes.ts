@@ -48,12 +48,12 @@ export async function prepareNodes(
     terminal.say(
       'setpriv (util-linux) is missing: after a SIGKILL of this process, the nodes continue to run',
     );
-  const place = await placeConfig({ configuration, gateway }, await readConfigText(cluster.path));
+  const text = configuration.configText ?? (await readConfigText(cluster.path));
+  const place = await placeConfig({ configuration, gateway }, text);
   if (breaksLuaPath(place.project ?? ''))
     terminal.say(`The nodes cannot load Lua modules from ${place.project}: its path has "?" or ";"`);
   const commands = names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env));
-  const needsVshard =
-    cluster.bucketCount !== null || validatesWithVshard(tarantool, await readConfigText(cluster.path));
+  const needsVshard = cluster.bucketCount !== null || validatesWithVshard(tarantool, text);
   if (needsVshard && commands[0] !== undefined) await checkVshard(tarantool, { ...place, ...commands[0] });
   return new LocalNodes(commands, wrapper);
 }

@@ -13,6 +13,7 @@ const order = [
   'web/graphiql',
   'web/playground',
   'web',
+  'src/testing',
   'src/cli',
   'src/adopt',
   'src/local',

@@ -46,7 +46,9 @@ async function bundle(): Promise<void> {
   const { rolldown } = await import('rolldown');
   const unfinished = join(dist, `.bundled.${process.pid}`);
   const build = await rolldown({
-    input: join(dist, 'src/cli', program),
+    input: [`cli/${program}`, 'testing/testing.js', 'testing/test-process.js'].map((file) =>
+      join(dist, 'src', file),
+    ),
     platform: 'node',
     external,
     resolve: { alias },

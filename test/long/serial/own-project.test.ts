@@ -111,15 +111,31 @@ describe.each([
     expect(existsSync(inProject('.data/instance001/node.log'))).toBe(true);
   });
 
-  test('init writes the spaces on top and an operation with types, and overwrites nothing', async () => {
+  test('init writes the spaces on top and an operation with types and a test, and overwrites nothing', async () => {
     await run('npx --no employee-gateway init');
     await run('"$CLONE/node_modules/.bin/tsc" -p operations');
+    expect(await run('node --test')).toMatch(/pass 2\n.*fail 0/);
     expect(await read('config.yaml')).toMatch(/^roles:/);
     await run(
       "sed -i 's/^    spaces:/&\\n      rooms: { fields: [{ name: id, type: unsigned }, { name: title, type: string }] }/' config.yaml",
     );
     expect(await run(`${program} init`)).not.toContain('Wrote');
     expect(await run(`${program} schema`)).toContain('type Room ');
+  });
+
+  test('the types of employee-gateway/testing need no other package', async () => {
+    const source = `
+      import { RequestError, startTestGateway } from 'employee-gateway/testing';
+      export async function use(error: RequestError): Promise<[number, string | undefined]> {
+        const gateway = await startTestGateway();
+        await gateway[Symbol.asyncDispose]();
+        // @ts-expect-error
+        gateway.as({ roles: [] });
+        return [(await gateway.as('visitor').request<{ count: number }>('')).count, error.code];
+      }`;
+    await writeFile(inProject('typed.ts'), source);
+    await run('"$CLONE/node_modules/.bin/tsc" --noEmit --strict --module nodenext --target es2023 typed.ts');
+    await run(`rm typed.ts; node -e "require('employee-gateway/testing').startTestGateway.name"`);
   });
 
   test('a start that fails has written the types', async () => {
