@@ -43,16 +43,7 @@ afterAll(async () => {
   await place.leave();
 });
 
-const codesOf = (caller: Caller, mutation: string) => caller.codesOf(`mutation { ${mutation} { bookmark } }`);
-
 const typesIn = (folder: string) => readFile(join(folder, 'operations/spaces.d.ts'), 'utf8');
-
-async function titlesOf(caller: Caller): Promise<readonly string[] | undefined> {
-  const { data } = await caller.post<{ articles: { nodes: { title: string }[] } }>(
-    '{ articles { nodes { title } } }',
-  );
-  return data?.articles.nodes.map(({ title }) => title);
-}
 
 test('the example has the cluster of a new project, and current types', async () => {
   const [blog, shipped] = await Promise.all(
@@ -84,63 +75,9 @@ test('visitors sign up and sign in', async () => {
   expect(await ann.codesOf('{ accounts { nodes { email } } }')).toEqual(['FORBIDDEN']);
 });
 
-test('a user edits only the own profile', async () => {
-  expect(await codesOf(ann, `updateUser(input: { id: ${ann.id}, bio: "Hello" })`)).toEqual([]);
-  expect(await codesOf(bob, `updateUser(input: { id: ${ann.id}, bio: "No" })`)).toEqual(['USER_FORBIDDEN']);
-  expect(await codesOf(bob, 'addUser(input: { username: "eve" })')).toEqual(['FORBIDDEN']);
-});
-
-test('only its author knows a draft, and changes an article', async () => {
-  const add = 'addArticle(input: { title: "First", body: "Text" })';
-  const publish = 'updateArticle(input: { id: 1, status: PUBLISHED })';
-  expect([await codesOf(visitor, add), await codesOf(ann, add)]).toEqual([['FORBIDDEN'], []]);
-  expect(await Promise.all([ann, bob, visitor].map(titlesOf))).toEqual([['First'], [], []]);
-  for (const mutation of [publish, 'addFavorite(input: { articleId: 1 })'])
-    expect(await codesOf(bob, mutation)).toEqual(['ARTICLE_NOT_FOUND']);
-  expect(await codesOf(ann, publish)).toEqual([]);
-  expect(await Promise.all([bob, visitor].map(titlesOf))).toEqual([['First'], ['First']]);
-  expect(await codesOf(bob, 'removeArticle(input: { id: 1 })')).toEqual(['ARTICLE_FORBIDDEN']);
-});
-
-test('a comment is changed by its author, and removed also by the author of the article', async () => {
-  for (const caller of [ann, bob, bob])
-    expect(await codesOf(caller, 'addComment(input: { articleId: 1, body: "Well said" })')).toEqual([]);
-  const refused = [
-    await codesOf(bob, `addComment(input: { articleId: 1, authorId: ${ann.id}, body: "Forged" })`),
-    await codesOf(ann, 'updateComment(input: { id: 2, body: "Brilliant" })'),
-    await codesOf(bob, 'removeComment(input: { id: 1 })'),
-  ];
-  expect(refused.flat()).toEqual(['COMMENT_FORBIDDEN', 'COMMENT_FORBIDDEN', 'COMMENT_FORBIDDEN']);
-  expect(await codesOf(ann, 'removeComment(input: { id: 2 })')).toEqual([]);
-  expect(await codesOf(bob, 'updateComment(input: { id: 3, body: "Very well said" })')).toEqual([]);
-});
-
-test('users change only their own favorites and follows, which make the feed', async () => {
-  expect(await codesOf(bob, 'addFavorite(input: { articleId: 1 })')).toEqual([]);
-  expect(await codesOf(bob, `addFollow(input: { authorId: ${ann.id} })`)).toEqual([]);
-  const { errors } = await ann.post(
-    `mutation { removeFollow(input: { id: "${bob.id}:${ann.id}" }) { bookmark } }`,
-  );
-  expect(errors?.[0]?.message).toMatch(/cannot be written .*: it must match spaces.follows.write$/);
-  const first = { title: 'First', author: { username: 'ann' }, favorites: { totalCount: 1 } };
-  expect(await bob.post(feed, { me: bob.id })).toEqual({ data: { articles: { nodes: [first] } } });
-  expect(await ann.post(feed, { me: ann.id })).toEqual({ data: { articles: { nodes: [] } } });
-});
-
-test('an article that is withdrawn takes its comments and favorites out of sight', async () => {
-  const counts = '{ comments { totalCount } favorites { totalCount } }';
-  const all = { data: { comments: { totalCount: 2 }, favorites: { totalCount: 1 } } };
-  expect(await visitor.post(counts)).toEqual(all);
-  await codesOf(ann, 'updateArticle(input: { id: 1, status: DRAFT })');
-  expect(await visitor.post(counts)).toEqual({
-    data: { comments: { totalCount: 0 }, favorites: { totalCount: 0 } },
-  });
-  expect(await ann.post(counts)).toEqual(all);
-});
-
 test('an article is added with its tags, and each clap counts', async () => {
   const { data } = await ann.post<{ addArticle: { article: { id: string } } }>(publishing, {
-    title: 'Second',
+    title: 'First',
     body: 'Text',
   });
   const article = data?.addArticle.article.id;
@@ -154,9 +91,23 @@ test('an article is added with its tags, and each clap counts', async () => {
   });
 });
 
-test('an author removes an article with what others have added to it', async () => {
-  expect(await codesOf(ann, 'removeArticle(input: { id: 1 })')).toEqual([]);
-  expect(await bob.post('{ comments { totalCount } }')).toEqual({ data: { comments: { totalCount: 0 } } });
+test('the feed has the articles of those whom a user follows', async () => {
+  expect(await bob.codesOf(`mutation { addFollow(input: { authorId: ${ann.id} }) { bookmark } }`)).toEqual(
+    [],
+  );
+  const article = { title: 'First', author: { username: 'ann' }, favorites: { totalCount: 1 } };
+  expect(await bob.post(feed, { me: bob.id })).toEqual({ data: { articles: { nodes: [article] } } });
+  expect(await ann.post(feed, { me: ann.id })).toEqual({ data: { articles: { nodes: [] } } });
+});
+
+test('its own tests pass', async () => {
+  const run = new Launched(
+    [process.execPath, '--test', '--test-reporter=tap'],
+    place.environment,
+    place.directory,
+  );
+  expect(await run.exit(), run.output).toBe(0);
+  expect(run.output).toContain('# pass 5');
 });
 
 test('check finds nothing in the rules and the files', async () => {
