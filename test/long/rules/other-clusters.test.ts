@@ -78,7 +78,10 @@ const archive = spawnSync('git', ['archive', '7051bdf', 'cluster'], { cwd: packa
 test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no hidden row', async () => {
   const tags = { fields: [id, { name: 'uses', type: 'unsigned' }], rows: [[1, 0]] };
   const open = { notes: { fields: [id, tenant], rows: [[1, 'bolt']] }, tags };
-  const cluster = await TestCluster.prepare({ names: ['a1'], adjust: withSettings({ spaces: open }) });
+  const cluster = await TestCluster.prepare({
+    names: ['a1'],
+    adjust: withSettings({ spaces: open, isolation: undefined }),
+  });
   onTestFinished(() => cluster.stop());
   execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
   cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
