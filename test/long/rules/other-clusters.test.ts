@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ownApplication } from '../../../src/local/node-command.js';
@@ -75,6 +76,11 @@ test('with shards, a subscription has the rows of its tenant, also after a bucke
 
 const archive = spawnSync('git', ['archive', '7051bdf', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
 
+const serializable = `import { mutation, t } from 'employee-gateway';
+export const use = mutation({ returns: t.int, writes: ['tags'], isolation: 'serializable' }, async (_, db) => {
+  db.tags.update('1', { uses: (await db.tags.get('1')).uses + 1 });
+}, () => 1);`;
+
 test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no hidden row', async () => {
   const tags = { fields: [id, { name: 'uses', type: 'unsigned' }], rows: [[1, 0]] };
   const open = { notes: { fields: [id, tenant], rows: [[1, 'bolt']] }, tags };
@@ -86,6 +92,8 @@ test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no h
   execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
   cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
   await cluster.restart('a1');
+  await mkdir(join(cluster.directory, 'operations'));
+  await writeFile(join(cluster.directory, 'operations/own.js'), serializable);
   const CLUSTER_CONFIG = await configWith(cluster, { ...open, notes });
   const acme = await (
     await serve(cluster, { CLUSTER_CONFIG, REQUEST_TIMEOUT_MS: '2000' })
@@ -104,6 +112,7 @@ test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no h
     'mutation { upsertTag(input: { id: 1, uses: 1 }) { bookmark } }',
     'mutation { updateTag(input: { id: 1, increment: { uses: 1 } }) { bookmark } }',
     'mutation @transaction { removeTag(input: { id: 1 }) { bookmark } }',
+    'mutation { use }',
   ];
   const codes = await Promise.all(requests.map((request) => acme.codesOf(request)));
   expect(codes).toEqual(requests.map(() => ['NODE_OUTDATED']));
