@@ -4,7 +4,14 @@ import { type BatchRead, checkBatches } from './checks/check-batches.js';
 import { checkCounters } from './checks/check-counters.js';
 import { type FeedHistory, checkFeed } from './checks/check-feed.js';
 import { checkReferences } from './checks/check-references.js';
-import { type StoredShop, checkCascades, checkTransfers, checkUpserts } from './checks/check-shop.js';
+import {
+  type StoredShop,
+  checkCascades,
+  checkLimits,
+  checkPayments,
+  checkTransfers,
+  checkUpserts,
+} from './checks/check-shop.js';
 import { checkSubscribers } from './checks/check-subscribers.js';
 import { describeViolation } from './checks/explain-violation.js';
 import { type RegisterOperation, checkRegister } from './checks/linearizability.js';
@@ -116,10 +123,13 @@ function checkShops(run: Run, shops: ReadonlyMap<string, StoredShop>): readonly 
   const operations = operationsOf(run, 'shop');
   const count = (kind: string) => operations.filter(({ step }) => step.kind === kind).length;
   const orders = `${count('add order')} orders with their items, ${count('remove order')} removals`;
+  const reviews = `${count('add review')} additions up to a count, ${count('remove review')} removals`;
   return [
     { name: 'transfers', basis: `${count('transfer')} transactions`, check: checkTransfers },
     { name: 'upserts', basis: `${count('upsert')} upserts, two at once of each value`, check: checkUpserts },
     { name: 'cascades', basis: orders, check: checkCascades },
+    { name: 'payments', basis: `${count('payment')} serializable mutations`, check: checkPayments },
+    { name: 'limits', basis: reviews, check: checkLimits },
   ].map(({ name, basis, check }) => ({
     name,
     basis,

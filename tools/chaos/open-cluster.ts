@@ -5,9 +5,9 @@ import { type TarantoolBinary, findTarantool } from '../../src/local/tarantool-b
 import { OperatorError } from '../../src/errors.js';
 import type { Terminal } from '../../src/terminal.js';
 import { PrivateCluster, type PrivateClusterOptions, accepts } from '../testkit/private-cluster.js';
-import { sectionOf, type Adjust } from '../testkit/private-config.js';
+import { sectionOf, type Adjust, writeOperations } from '../testkit/private-config.js';
 import { waitFor } from '../testkit/wait-for.js';
-import { shopSpaces } from './clients/shop.js';
+import { shopOperations, shopSpaces } from './clients/shop.js';
 import { RunningCluster, type TargetCluster } from './running-cluster.js';
 
 /** A cluster, and the configuration of the gateway in front of it. */
@@ -16,11 +16,12 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
   readonly configuration: Configuration;
 }
 
-/** Declares `departments`, to which employees refer, and the spaces of the shop. */
+/** Declares `departments`, to which employees refer, and the spaces and operations of the shop. */
 export async function startPrivateCluster(
   options: Omit<PrivateClusterOptions, 'adjust'>,
 ): Promise<Target<PrivateCluster>> {
   const cluster = await PrivateCluster.start({ ...options, adjust: declareSpaces });
+  await writeOperations(cluster.gatewayDefinition.path, shopOperations);
   // Default settings, whatever the environment of this command says.
   const configuration = await readConfiguration({
     PORT: '0',

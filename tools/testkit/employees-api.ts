@@ -28,7 +28,7 @@ export type ReadOptions =
   { readonly consistency: 'LEADER' | 'LINEARIZABLE' | 'REPLICA' } | { readonly node: string };
 
 /** Error codes that say: nothing was applied, and nothing will be. */
-const notApplied: ReadonlySet<string> = new Set(['CLUSTER_UNAVAILABLE', 'OVERLOADED']);
+const notApplied: ReadonlySet<string> = new Set(['CLUSTER_UNAVAILABLE', 'OVERLOADED', 'CONFLICT']);
 /** Error codes of a request that the cluster has executed and rejected. */
 const rejections: ReadonlySet<string> = new Set([
   'EMPLOYEE_CHANGED',
@@ -222,10 +222,17 @@ export class EmployeesApi {
     return this.#write(query, { first, second });
   }
 
+  /** Calls an own mutation that returns a number or null. */
+  call(mutation: string, args: Readonly<Record<string, number | string>>): Promise<Outcome> {
+    const list = Object.entries(args).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
+    return this.#write(`mutation { result: ${mutation}(${list.join(', ')}) }`, {});
+  }
+
   async #write(query: string, variables: Readonly<Record<string, unknown>>): Promise<Outcome> {
     const result = await this.#send(query, variables);
     if (result.kind === 'data') this.#acknowledgedAt.push(performance.now());
     return outcomeOf(result, (payload) => {
+      if (typeof payload === 'number') return payload;
       const [row] = Object.values(fieldsOf(payload));
       if (typeof row === 'boolean') return Number(row);
       const [value] = Array.isArray(row) ? [] : Object.values(fieldsOf(row));

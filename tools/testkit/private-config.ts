@@ -1,5 +1,5 @@
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { asObject, isObject } from '../../src/json.js';
 import { packageRoot } from '../../src/package-root.js';
@@ -48,6 +48,13 @@ export async function writePrivateConfig(
   };
   adjust?.(config);
   await writeFile(path, stringify(config));
+}
+
+/** Puts own operations beside a configuration, for the gateways that start later. */
+export async function writeOperations(configPath: string, source: string): Promise<void> {
+  const folder = join(dirname(configPath), 'operations');
+  await mkdir(folder, { recursive: true });
+  await writeFile(join(folder, 'own.js'), source);
 }
 
 /** Name of the gateway among the ends of links. */

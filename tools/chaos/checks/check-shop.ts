@@ -1,10 +1,16 @@
 import type { Outcome } from '../../testkit/history.js';
 
-/** An `ok` upsert has the value 1 for `wasAdded`, otherwise 0. */
+/** An `ok` upsert has the value 1 for `wasAdded`, otherwise 0; an `ok` payment has the new balance of the payer. */
 export type ShopStep =
-  | { readonly kind: 'transfer'; readonly from: number; readonly to: number; readonly amount: number }
+  | {
+      readonly kind: 'transfer' | 'payment';
+      readonly from: number;
+      readonly to: number;
+      readonly amount: number;
+    }
   | { readonly kind: 'upsert'; readonly email: string }
-  | { readonly kind: 'add order' | 'remove order'; readonly order: number };
+  | { readonly kind: 'add order' | 'remove order'; readonly order: number }
+  | { readonly kind: 'add review' | 'remove review'; readonly author: number };
 
 export interface ShopOperation {
   readonly step: ShopStep;
@@ -14,6 +20,8 @@ export interface ShopOperation {
 /** The final rows of one node. */
 export interface StoredShop {
   readonly accounts: readonly { readonly id: number; readonly balance: number }[];
+  readonly wallets: StoredShop['accounts'];
+  readonly reviews: readonly { readonly author: number }[];
   readonly customers: readonly { readonly email: string }[];
   readonly orders: readonly { readonly id: number }[];
   readonly items: readonly { readonly orderId: number }[];
@@ -26,19 +34,32 @@ export type ShopCheck = (operations: readonly ShopOperation[], stored: StoredSho
 export const accountIds = [1, 2, 3];
 export const initialBalance = 100;
 export const itemsPerOrder = 3;
+export const maxReviews = 3;
 
-/** Transfers keep the total. An acknowledged one counts once, one of unknown outcome at most once, any other never. */
-export const checkTransfers: ShopCheck = function* (operations, { accounts }) {
-  const total = sum(accounts.map(({ balance }) => balance));
-  const initialTotal = accountIds.length * initialBalance;
-  if (total !== initialTotal) yield `the total is ${total}, not ${initialTotal}`;
-  for (const { id, balance } of accounts) {
-    const changesOf = (kind: Outcome['kind']) =>
-      operations.map(({ step, outcome }) => (outcome.kind === kind ? changeOf(id, step) : 0));
-    const known = initialBalance + sum(changesOf('ok'));
-    const low = known + sum(changesOf('unknown').filter((change) => change < 0));
-    const high = known + sum(changesOf('unknown').filter((change) => change > 0));
-    if (balance < low || balance > high) yield `account ${id} has ${balance}, not ${low} to ${high}`;
+/** Transfers keep the total, and each balance is the result of its transfers. */
+export const checkTransfers: ShopCheck = (operations, { accounts }) =>
+  checkBalances(
+    operations.filter(({ step }) => step.kind === 'transfer'),
+    accounts,
+  );
+
+/** As for transfers; and no balance is negative, after a payment or at the end. */
+export const checkPayments: ShopCheck = function* (operations, { wallets }) {
+  const payments = operations.filter(({ step }) => step.kind === 'payment');
+  yield* checkBalances(payments, wallets);
+  const returned = payments.map(({ outcome }) => (outcome.kind === 'ok' ? (outcome.value ?? 0) : 0));
+  for (const balance of new Set([...returned, ...wallets.map((wallet) => wallet.balance)]))
+    if (balance < 0) yield `a payment has left a balance of ${balance}`;
+};
+
+/** The reviews of an author are those added and not removed, and within the limit. */
+export const checkLimits: ShopCheck = function* (operations, { reviews }) {
+  const rows = groupBy(reviews, ({ author }) => author);
+  for (const [author, own] of groupBy(operations, ({ step }) => ('author' in step ? step.author : null))) {
+    const count = rows.get(author)?.length ?? 0;
+    const { low, high } = rangeOf(0, own, ({ kind }) => (kind === 'add review' ? 1 : -1));
+    if (count < low || count > Math.min(high, maxReviews))
+      yield `author ${author} has ${count} reviews after ${describe(own)}`;
   }
 };
 
@@ -73,8 +94,33 @@ export const checkCascades: ShopCheck = function* (operations, { orders, items }
   }
 };
 
+function* checkBalances(operations: readonly ShopOperation[], accounts: StoredShop['accounts']) {
+  const total = sum(accounts.map(({ balance }) => balance));
+  const initialTotal = accountIds.length * initialBalance;
+  if (total !== initialTotal) yield `the total is ${total}, not ${initialTotal}`;
+  for (const { id, balance } of accounts) {
+    const { low, high } = rangeOf(initialBalance, operations, (step) => changeOf(id, step));
+    if (balance < low || balance > high) yield `account ${id} has ${balance}, not ${low} to ${high}`;
+  }
+}
+
+/** An acknowledged change counts once, one of unknown outcome at most once, any other never. */
+function rangeOf(
+  initial: number,
+  operations: readonly ShopOperation[],
+  amountOf: (step: ShopStep) => number,
+) {
+  const changesOf = (kind: Outcome['kind']) =>
+    operations.map(({ step, outcome }) => (outcome.kind === kind ? amountOf(step) : 0));
+  const known = initial + sum(changesOf('ok'));
+  return {
+    low: known + sum(changesOf('unknown').filter((change) => change < 0)),
+    high: known + sum(changesOf('unknown').filter((change) => change > 0)),
+  };
+}
+
 const changeOf = (account: number, step: ShopStep): number =>
-  step.kind === 'transfer' ? step.amount * (Number(step.to === account) - Number(step.from === account)) : 0;
+  'amount' in step ? step.amount * (Number(step.to === account) - Number(step.from === account)) : 0;
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 

@@ -5,6 +5,8 @@ import {
   type ShopStep,
   type StoredShop,
   checkCascades,
+  checkLimits,
+  checkPayments,
   checkTransfers,
   checkUpserts,
 } from '../../../../tools/chaos/checks/check-shop.js';
@@ -16,7 +18,15 @@ const failed = (step: ShopStep): ShopOperation => ({ step, outcome: { kind: 'fai
 type Case = [name: string, operations: ShopOperation[], stored: Partial<StoredShop>, problems: string[]];
 
 const run = (check: ShopCheck, operations: ShopOperation[], stored: Partial<StoredShop>) => [
-  ...check(operations, { accounts: [], customers: [], orders: [], items: [], ...stored }),
+  ...check(operations, {
+    accounts: [],
+    wallets: [],
+    reviews: [],
+    customers: [],
+    orders: [],
+    items: [],
+    ...stored,
+  }),
 ];
 
 const transfer = { kind: 'transfer', from: 1, to: 2, amount: 10 } as const;
@@ -33,6 +43,33 @@ test.each<Case>([
   ],
 ])('The check of transfers %s', (_, operations, stored, problems) => {
   expect(run(checkTransfers, operations, stored)).toEqual(problems);
+});
+
+const payment = { kind: 'payment', from: 1, to: 2, amount: 110 } as const;
+const refund = ok({ ...payment, from: 2, to: 1 });
+const wallets = (...all: number[]) => ({ wallets: balances(...all).accounts });
+const overdrawn = ['a payment has left a balance of -10'];
+
+test.each<Case>([
+  ['ignores transfers', [ok(transfer)], wallets(100, 100, 100), []],
+  ['finds a lost update', [unknown(payment)], wallets(100, 110, 100), ['the total is 310, not 300']],
+  ['finds a negative balance', [unknown(payment)], wallets(-10, 210, 100), overdrawn],
+  ['finds one that was refunded', [ok(payment, -10), refund], wallets(100, 100, 100), overdrawn],
+])('The check of payments %s', (_, operations, stored, problems) => {
+  expect(run(checkPayments, operations, stored)).toEqual(problems);
+});
+
+const post = ok({ kind: 'add review', author: 1 });
+const retract = { kind: 'remove review', author: 1 } as const;
+
+test.each([
+  ['accepts an addition after a removal', [post, post, post, ok(retract), post], 3, 0],
+  ['finds a row above the limit', [post, post, post, unknown(retract), post], 4, 1],
+  ['finds a lost row', [post, failed(retract)], 0, 1],
+  ['finds a lost removal', [post, ok(retract)], 1, 1],
+])('The check of limits %s', (_, operations, length, problems) => {
+  const reviews = Array.from({ length }, () => ({ author: 1 }));
+  expect(run(checkLimits, operations, { reviews })).toHaveLength(problems);
 });
 
 const upsert = { kind: 'upsert', email: 'a' } as const;

@@ -46,9 +46,13 @@ describe('The evaluation of a run', () => {
     ],
     [
       'the accounts have lost their total',
-      { shops: new Map([['a', { accounts: [], customers: [], orders: [], items: [] }]]) },
+      {
+        shops: new Map([
+          ['a', { accounts: [], wallets: [], reviews: [], customers: [], orders: [], items: [] }],
+        ]),
+      },
       {},
-      { transfers: ['a: the total is 0, not 300'] },
+      { transfers: ['a: the total is 0, not 300'], payments: ['a: the total is 0, not 300'] },
     ],
     ['a request fails in a drill', { errors: ['OVERLOADED'] }, {}, { responses: ['1 requests failed'] }],
     ['a request fails in chaos', { errors: ['OVERLOADED'] }, { mode: 'chaos' }, {}],
