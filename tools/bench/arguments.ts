@@ -39,7 +39,7 @@ Then measures the change feed: its cost for writes, its latency, and many subscr
   --subscribers N up to 20,000 (default 10,000)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
   --shards        compares requests by key without sharding, on one shard and on two, instead
-  --writes        compares increments, upserts, transactions and cascades with an update, instead
+  --writes        compares increments, upserts, transactions, cascades and own mutations with an update, instead
   --soak          runs a long load instead; fails if the heap of the gateway grows
   --minutes N     its duration, up to 600 (default 10); under 3, the warm-up counts as growth
   --help          prints this text

@@ -5,6 +5,8 @@ import { type Results, median } from './results.js';
 export interface ClusterResults extends Results {
   /** Of each leader, per request to the gateway. */
   readonly leaderCpuMicros: readonly number[];
+  /** Of a serializable mutation, per success. */
+  readonly repetitions?: number;
 }
 
 /** Measures the CPU time of the leaders behind targets. */

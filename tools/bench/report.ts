@@ -58,14 +58,16 @@ export function renderFanOut(results: FanOutResults): string {
 }
 
 export function renderClusters(title: string, costs: readonly ClusterResults[]): string {
+  const extra = costs[0]?.repetitions === undefined ? [] : ['repetitions'];
   const table = alignColumns([
-    [title, 'per second', 'relative', 'leader CPU µs', 'gateway CPU µs'],
-    ...costs.map(({ target, perSecond, ratio, leaderCpuMicros, cpuMicros }) => [
+    [title, 'per second', 'relative', 'leader CPU µs', 'gateway CPU µs', ...extra],
+    ...costs.map(({ target, perSecond, ratio, leaderCpuMicros, cpuMicros, repetitions }) => [
       target,
       format(perSecond),
       formatRatio(ratio),
       leaderCpuMicros.map(format).join(' + '),
       format(cpuMicros),
+      ...(repetitions === undefined ? [] : [repetitions.toFixed(3)]),
     ]),
   ]);
   return ['', ...table].join('\n');

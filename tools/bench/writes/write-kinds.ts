@@ -1,9 +1,12 @@
+import { findFreePorts } from '../../testkit/free-ports.js';
+import { writeOperations } from '../../testkit/private-config.js';
 import { type BenchTarget, type TargetOptions, startGateway } from '../bench-targets.js';
 import type { CheckedRequest } from '../check-response.js';
 import { type ComparePlan, type Output, compare } from '../compare.js';
 import { type ClusterResults, LeaderCpu } from '../leader-cpu.js';
 import { summarize } from '../results.js';
 import { type Workload, many, mutation } from '../workloads.js';
+import { ownMutations, ownOperations, readRepetitions } from './own-mutations.js';
 
 const accountCount = 1_000;
 /** Each row gets two values in turn, so that every update changes it. */
@@ -41,6 +44,7 @@ const updates: Readonly<Record<string, Write>> = {
   upsert: (id, index) => requestOf('upsertAccount', { by: 'EMAIL', email: `${id}@a.org`, balance: -index }),
   'transaction of 2 updates': (id, balance) =>
     requestOf('updateAccount', { id, balance }, { id: accountCount + id, balance }),
+  ...ownMutations,
 };
 
 const orderItems = Array.from({ length: childCount }, () => ({ title: 'Item' }));
@@ -64,7 +68,10 @@ export async function measureWrites(
   const { cluster } = options;
   for (const space of ['accounts', 'timed_accounts'])
     await cluster.addRows(space, 2 * accountCount, `{id, id .. '@a.org', 0}`);
-  const gateway = await startGateway(options);
+  await writeOperations(cluster.configPath, ownOperations);
+  const [port = 0] = await findFreePorts(1);
+  const address = `127.0.0.1:${port}`;
+  const gateway = await startGateway(options, { METRICS_ADDRESS: address });
   const cpu = new LeaderCpu();
   const results: ClusterResults[] = [];
   for (const { name, rows, kinds } of spreads) {
@@ -72,15 +79,25 @@ export async function measureWrites(
       name,
       requests: many((index) => write((index % rows) + 1, index), requestCount),
     });
+    const successes = new Map<string, number>();
     // Each kind is a target that sends its own requests: `compare` and `summarize` relate targets.
     const targets = Object.entries(kinds).map(([kind, write]) => {
       const own = workloadOf(write);
-      const run: BenchTarget['run'] = (_, limits) => gateway.run(own, limits);
+      const run: BenchTarget['run'] = async (_, limits) => {
+        const report = await gateway.run(own, limits);
+        successes.set(kind, (successes.get(kind) ?? 0) + report.latenciesMs.length);
+        return report;
+      };
       const target = cpu.watch({ ...gateway, name: kind, run }, cluster.leaderPids);
       return kind === removal ? withCarts(target, options) : target;
     });
+    const before = await readRepetitions(address);
     const measurements = await compare(targets, { ...plan, workloads: [{ ...mutation, name }] }, output);
-    results.push(...summarize(measurements, baseline).map((each) => cpu.complete(each)));
+    const after = await readRepetitions(address);
+    for (const each of summarize(measurements, baseline)) {
+      const repetitions = (after(each.target) - before(each.target)) / (successes.get(each.target) ?? 0);
+      results.push({ ...cpu.complete(each), repetitions });
+    }
   }
   return results;
 }
