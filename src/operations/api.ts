@@ -159,8 +159,8 @@ interface Declaration<Args extends Types, Result> {
   readonly returns: Type<Result>;
   /** All are required. The default is to read every space and field, and to write the spaces in `writes`. */
   readonly permission?: Permission | readonly Permission[];
-  /** With `all`, the function reads and writes without the caller's rules by row. Then `permission` is required. */
-  readonly rows?: 'all';
+  /** With `all`, the function reads and writes without the caller's rules by row. Then `permission` is required. Default: `visible`. */
+  readonly rows?: 'all' | 'visible';
   /** The limit for the reads of one call: `get` costs 1, `find` 10, `count` 100; nested filters add to it. The default is 200. */
   readonly cost?: number;
 }

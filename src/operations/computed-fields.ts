@@ -32,7 +32,10 @@ export function fieldResolverOf(
     const { db } = new UnitOfWork(operation, args, context);
     const plain = await toPlainRows(space, rows, context.store);
     const values = await beforeDeadline(
-      () => operation.run(plain, structuredClone(args), db, callerOf(context.identity)),
+      async () => {
+        const result = await operation.run(plain, structuredClone(args), db, callerOf(context.identity));
+        return Array.isArray(result) ? Promise.all(result) : result;
+      },
       operation,
       context,
     );

@@ -5,7 +5,7 @@ import { callCost } from '../records/api/feature.js';
 import { countCost } from '../records/api/lists.js';
 import { parsePageRequest, readPage } from '../records/api/page.js';
 import type { RecordContext } from '../records/context.js';
-import { hasSerialIds, orderNameOf, type Space } from '../records/model/space.js';
+import { hasSerialIds, orderNameOf, rulePathOf, type Space } from '../records/model/space.js';
 import { filterCostOf } from '../records/query/filter-cost.js';
 import type { Input } from '../records/query/inputs.js';
 import { keyOf, ordersBy, type OrderBy } from '../records/query/order.js';
@@ -52,7 +52,7 @@ export class UnitOfWork {
     const queue = { spaces: context.spaces, add: this.#queue.bind(this) };
     const methodsOf = (space: Space) =>
       withAllArguments(space, {
-        ...readsOf(space, context, { read: this.#read.bind(this), paths: this.#paths }),
+        ...readsOf(space, context, { operation, read: this.#read.bind(this), paths: this.#paths }),
         ...writesOf(space, queue),
         newId: () => drawId(space, () => newIdOf(space)),
       });
@@ -81,8 +81,10 @@ export class UnitOfWork {
   #read<T>(amount: number, start: () => Promise<T>): Promise<T> {
     const { name, cost } = this.#operation;
     this.#spent += amount;
-    if (this.#spent > cost)
-      throw limitExceeded(`The reads of ${name} cost more than ${cost}`, 'readCost', cost);
+    if (this.#spent > cost) {
+      const fix = `read less, or declare a higher cost; get costs 1, find ${callCost}, count ${countCost}`;
+      throw limitExceeded(`The reads of ${name} cost more than ${cost}: ${fix}`, 'readCost', cost);
+    }
     const result = start();
     const end = () => (this.#readsInFlight -= 1);
     this.#readsInFlight += 1;
@@ -104,11 +106,24 @@ export class UnitOfWork {
   }
 }
 
-function readsOf(
-  space: Space,
-  context: Source,
-  { read, paths }: { read: <T>(cost: number, start: () => Promise<T>) => Promise<T>; paths: InputPaths },
-) {
+interface Reading {
+  readonly operation: OwnOperation;
+  readonly read: <T>(cost: number, start: () => Promise<T>) => Promise<T>;
+  readonly paths: InputPaths;
+}
+
+const warned = new WeakSet<OwnOperation>();
+
+/** A limit that counts only the rows of its caller never holds, and requests without a token do not show it. */
+function warnOfPartialCount(operation: OwnOperation, space: Space): void {
+  if (operation.rows !== undefined || rulePathOf(space, 'read') === null || warned.has(operation)) return;
+  warned.add(operation);
+  process.emitWarning(
+    `${operation.place}: ${operation.name} counts only the ${space.name} that its caller may read. Declare rows: 'all' to count all of them, or rows: 'visible' to keep that`,
+  );
+}
+
+function readsOf(space: Space, context: Source, { operation, read, paths }: Reading) {
   const { spaces, store } = context;
   return {
     get: (id: unknown) =>
@@ -120,14 +135,11 @@ function readsOf(
     find: (options: FindOptions = {}) =>
       read(callCost + filterCostOf(options.filter, space, spaces), () => find(space, options, context)),
     count: (filter: Input = {}) =>
-      read(countCost + filterCostOf(filter, space, spaces), () =>
-        store.read({
-          kind: 'count',
-          space,
-          filter: parseFilter(space, checkFilter(space, filter, spaces), spaces),
-          mode: leaderMode,
-        }),
-      ),
+      read(countCost + filterCostOf(filter, space, spaces), () => {
+        warnOfPartialCount(operation, space);
+        const parsed = parseFilter(space, checkFilter(space, filter, spaces), spaces);
+        return store.read({ kind: 'count', space, filter: parsed, mode: leaderMode });
+      }),
   };
 }
 

@@ -33,7 +33,7 @@ export interface OwnOperation {
   readonly args: Shapes;
   readonly returns: Shape;
   readonly permissions: readonly string[];
-  readonly rows?: 'all' | undefined;
+  readonly rows?: 'all' | 'visible' | undefined;
   readonly cost: number;
   /** Of a mutation: its own, or that of the project. Absent if neither is declared. */
   readonly isolation?: Isolation | undefined;
@@ -53,7 +53,7 @@ const defaultCost = 200;
 
 const nameRule = 'must be a GraphQL name: letters, digits and _';
 const graphqlName = z.string(nameRule).regex(/^(?!__|(true|false|null)$)[A-Za-z_]\w*$/, nameRule);
-const aFunction = z.custom<ProjectFunction>((value) => typeof value === 'function', 'must be a function');
+const aFunction = (rule: string) => z.custom<ProjectFunction>((value) => typeof value === 'function', rule);
 const oneOf = <const Name extends string>(names: readonly Name[]) =>
   z.enum(names, { error: ({ input }) => `must be one of ${names.join(', ')}, not ${String(input)}` });
 const spaceIn = (spaces: readonly Space[]) =>
@@ -96,7 +96,7 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
       .default({}),
     returns: shapeOf('object', spaces),
     permission: z.preprocess((given) => [given].flat(), permissions).optional(),
-    rows: z.literal('all', "must be 'all', or omitted").optional(),
+    rows: oneOf(['all', 'visible']).optional(),
     cost: z.int().nonnegative().default(defaultCost),
     isolation: (isMutation ? oneOf(isolations) : z.never('is for mutations only')).optional(),
     writes: isMutation
@@ -106,18 +106,16 @@ function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
         )
       : z.never('only a mutation can write').optional(),
   });
+  const result = aFunction('must be a function, after the one that writes: (written) => result');
   return z.object({
     name: graphqlName,
     space: root === 'Field' ? spaceIn(spaces) : z.undefined().optional(),
-    declaration: declaration.refine(
-      ({ rows, permission }) => rows === undefined || permission !== undefined,
-      {
-        path: ['permission'],
-        error: "is required with rows: 'all'; [] allows every client",
-      },
-    ),
-    run: aFunction,
-    result: isMutation ? aFunction : aFunction.optional(),
+    declaration: declaration.refine(({ rows, permission }) => rows !== 'all' || permission !== undefined, {
+      path: ['permission'],
+      error: "is required with rows: 'all'; [] allows every client",
+    }),
+    run: aFunction('must be a function'),
+    result: isMutation ? result : result.optional(),
   });
 }
 

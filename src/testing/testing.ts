@@ -126,7 +126,9 @@ async function explain(errors: readonly ResponseError[], child: GatewayProcess):
 }
 
 function viewerOf(user: Parameters<TestGateway['as']>[0]) {
-  if (typeof user === 'string') return { kind: user };
+  if (user === 'visitor' || user === 'unrestricted') return { kind: user };
+  if (typeof user !== 'object' || user === null)
+    throw new TypeError("as() needs a user such as { sub: 'ann' }, or 'visitor', or 'unrestricted'");
   const { sub, roles = [], permissions = [], claims = {} } = user;
   const given = Object.entries(claims).filter(([, value]) => value !== undefined);
   const entries = given.map(([name, value]) => `${name}=${JSON.stringify(value)}`);

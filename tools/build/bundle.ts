@@ -42,30 +42,34 @@ async function timeOf(path: string): Promise<number> {
   return status?.mtimeMs ?? 0;
 }
 
-async function bundle(): Promise<void> {
+async function write(dir: string, files: readonly string[], plugins: readonly Plugin[], isCompact: boolean) {
   const { rolldown } = await import('rolldown');
-  const unfinished = join(dist, `.bundled.${process.pid}`);
-  const build = await rolldown({
-    input: [`cli/${program}`, 'testing/testing.js', 'testing/test-process.js'].map((file) =>
-      join(dist, 'src', file),
-    ),
+  await using build = await rolldown({
+    input: files.map((file) => join(dist, 'src', file)),
     platform: 'node',
     external,
     resolve: { alias },
-    plugins: [sourceMaps, licenses, billOfMaterials()],
+    plugins: [sourceMaps, ...plugins],
   });
+  // Without white space it loads 10 % faster. Names stay, for stack traces.
+  const minify = isCompact && { compress: false, mangle: false };
+  await build.write({ dir, sourcemap: true, sourcemapExcludeSources: true, minify });
+}
+
+async function bundle(): Promise<void> {
+  const unfinished = join(dist, `.bundled.${process.pid}`);
   try {
-    await build.write({
-      dir: unfinished,
-      sourcemap: true,
-      sourcemapExcludeSources: true,
-      // Without white space it loads 10 % faster. Names stay, for stack traces.
-      minify: { compress: false, mangle: false },
-    });
+    await write(
+      unfinished,
+      [`cli/${program}`, 'testing/test-process.js'],
+      [licenses, billOfMaterials()],
+      true,
+    );
+    // It has no libraries. Node prints the whole line of an error that a test does not catch.
+    await write(unfinished, ['testing/testing.js'], [], false);
     await rm(bundled, { recursive: true, force: true });
     await rename(unfinished, bundled);
   } finally {
-    await build.close();
     await rm(unfinished, { recursive: true, force: true });
   }
 }

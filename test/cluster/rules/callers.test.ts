@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { configWith, startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -42,6 +42,7 @@ const operations = `
 import { mutation, query, t } from 'employee-gateway';
 const count = (_args, db) => db.projects.count();
 export const ownCount = query({ returns: t.int, permission: [] }, count);
+export const visibleCount = query({ returns: t.int, permission: [], rows: 'visible' }, count);
 export const allCount = query({ returns: t.int, permission: [], rows: 'all' }, count);
 export const tenant = query({ returns: t.json, permission: [] }, (_args, _db, { claims }) => claims.tenant);
 const move = (rows) => mutation(
@@ -143,10 +144,12 @@ test('no rule applies where no token is needed', async () => {
 
 test("own operations have the rules and the claims of their caller, unless they declare rows: 'all'", async () => {
   const bolt = await gateway.as({ tenant: 'bolt' });
+  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   const all = await cluster().evaluate('a1', 'return box.space.projects:len()');
-  expect(await bolt.post('{ ownCount allCount tenant }')).toEqual({
-    data: { ownCount: 1, allCount: all, tenant: 'bolt' },
+  expect(await bolt.post('{ ownCount again: ownCount visibleCount allCount tenant }')).toEqual({
+    data: { ownCount: 1, again: 1, visibleCount: 1, allCount: all, tenant: 'bolt' },
   });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('ownCount counts only the projects')]]);
   const codes = await bolt.codesOf(
     'mutation { a: ownMove(id: 1, to: "bolt") { id } b: ownMove(id: 2, to: "acme") { id } }',
   );

@@ -26,7 +26,7 @@ export const seenBy = field(
   { args: { mark: t.optional(t.string) }, returns: t.string, permission: [] },
   (posts, { mark = ':' }, _db, caller) => posts.map(({ id }) => caller.subject + mark + id + '/' + posts.length),
 );
-export const bills = field('posts', { returns: t.int, permission: [] }, async (posts, _args, db) => {
+export const bills = field('posts', { returns: t.int, permission: [], rows: 'visible' }, async (posts, _args, db) => {
   const count = await db.bills.count();
   return posts.map(() => count);
 });
