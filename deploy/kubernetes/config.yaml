@@ -85,6 +85,8 @@ snapshot:
 roles: [roles.records, roles.failover]
 roles_cfg:
   roles.records:
+    # Own mutations act as if each ran alone: docs/own-operations.md.
+    isolation: serializable
     # Each space has the same API in GraphQL: docs/spaces.md.
     spaces:
       employees:
