@@ -74,3 +74,13 @@ test('many rows are changed together, or not at all', async () => {
   const items = [2, 1].map((id) => ({ id, changes: { likes: 7 } }));
   expect(await send('update_many', items)).toMatchObject({ rows: items.map(({ id }) => [id, 1, 7]) });
 });
+
+test('a retry waits for the outcome that the sweeper is copying', async () => {
+  const request = newPost();
+  await run(`rawset(_G, 'fail', box.space.requests:on_replace(function() error('the copy fails') end))`);
+  await expect(call('records.write', request)).rejects.toMatchObject({ code: 'QUORUM_UNCONFIRMED' });
+  const retry = `box.space.requests:on_replace(nil, fail)
+    require('fiber').create(require('records.write.vinyl_writes').sweep)
+    return records.write(...)`;
+  expect(await cluster().evaluate(leader, retry, request)).toMatchObject({ status: 'ok', rows: [[3, 1, 0]] });
+});

@@ -155,7 +155,8 @@ local function attempt_in_vinyl(write)
     if stage == nil then
         return stored_reply(write), false
     elseif stage == 'request' or stage == 'outcome' then
-        return unconfirmed(tostring(err)), stage == 'request'
+        -- A duplicate outcome is the sweeper's copy, which is not confirmed yet.
+        return unconfirmed(tostring(err)), stage == 'request' or type(err) == 'cdata' and err.code == box.error.TUPLE_FOUND
     end
     local reply = reply_to_error(err, stage)
     return reply, reply.code == 'TRY_AGAIN'
