@@ -51,11 +51,14 @@ export class UnitOfWork {
     const drawId = context.store.createIdDrawer({ spaces: operation.writes, steps: this.#writes });
     const queue = { spaces: context.spaces, add: this.#queue.bind(this) };
     const methodsOf = (space: Space) =>
-      withAllArguments(space, {
-        ...readsOf(space, context, { operation, read: this.#read.bind(this), paths: this.#paths }),
-        ...writesOf(space, queue),
-        newId: () => drawId(space, () => newIdOf(space)),
-      });
+      withAllArguments(
+        space,
+        Object.assign(
+          readsOf(space, context, { operation, read: this.#read.bind(this), paths: this.#paths }),
+          writesOf(space, queue),
+          { newId: () => drawId(space, () => newIdOf(space)) },
+        ),
+      );
     this.#operation = operation;
     this.#paths = new InputPaths(operation.args, args);
     this.db = Object.fromEntries(context.spaces.map((space) => [space.name, methodsOf(space)]));

@@ -35,7 +35,9 @@ export function withAllArguments(space: Space, methods: Readonly<Record<string, 
       throw new TypeError(`Too many arguments for db.${space.name}.${name}: it takes ${max}`);
     };
   };
-  return Object.fromEntries(Object.entries(methods).map(([name, method]) => [name, guard(name, method)]));
+  const guarded: Record<string, Method> = {};
+  for (const [name, method] of Object.entries(methods)) guarded[name] = guard(name, method);
+  return guarded;
 }
 
 /** As in `ids.map(db.users.get)`, `set.forEach(db.users.remove)` or `Array.from(ids, db.users.get)`. */

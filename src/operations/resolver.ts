@@ -2,11 +2,11 @@ import type { GraphQLFieldResolver } from 'graphql';
 import { parseBoth } from '../errors.js';
 import { beginMutation, type MutationCall } from '../records/api/mutations/mutation.js';
 import { ConflictError, IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/model/errors.js';
-import { rowClassOf } from '../records/model/row.js';
+import { rowClassOf, type Row } from '../records/model/row.js';
 import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
 import type { ReadLog } from '../records/query/read.js';
-import type { Step, Written } from '../records/query/write.js';
+import type { Step } from '../records/query/write.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -14,6 +14,7 @@ import {
   OverloadedError,
   StoppingError,
 } from '../replicaset/errors.js';
+import type { Caller } from './api.js';
 import { beforeDeadline, callerOf, contextFor, UnfinishedError, type OwnOperationContext } from './call.js';
 import { UnitOfWork } from './database.js';
 import type { OwnOperation } from './declaration.js';
@@ -81,7 +82,7 @@ async function attempt(
   call: Call,
   { idempotencyKey, apply }: MutationCall,
   log?: ReadLog,
-): Promise<Written & { readonly rows: NonNullable<Written['rows']> }> {
+): Promise<{ readonly rows: readonly Row[]; readonly bookmark: string }> {
   const { operation, args, context } = call;
   const store = log ? context.store.withLog(log) : context.store;
   const work = new UnitOfWork(operation, args, { spaces: context.spaces, store });
@@ -89,7 +90,7 @@ async function attempt(
     if (interruptions.some((kind) => error instanceof kind)) throw error;
     return { writes: null, error };
   });
-  const { rows, ...written } = await apply({
+  const { rows, bookmark } = await apply({
     origin: { kind: 'operation', name: operation.name, args, hasFailed: outcome.writes === null },
     spaces: operation.writes,
     steps: outcome.writes ?? [],
@@ -97,12 +98,35 @@ async function attempt(
     reads: log?.reads.slice(),
     inputAt: work.inputAt,
   });
-  if (rows !== null) return { rows, ...written };
+  if (rows !== null) return { rows, bookmark };
   throw outcome.writes === null ? outcome.error : new IdempotencyKeyReusedError(idempotencyKey);
 }
 
+/** For the second function of a mutation. Its `db` and `caller` are made on demand: most functions need neither. */
+class Committed {
+  readonly args: Input;
+  readonly bookmark: string;
+  readonly #call: Call;
+  #work: UnitOfWork | undefined;
+
+  constructor(call: Call, bookmark: string) {
+    this.args = call.args;
+    this.bookmark = bookmark;
+    this.#call = call;
+  }
+
+  get db(): object {
+    const { operation, args, context } = this.#call;
+    return (this.#work ??= new UnitOfWork({ ...operation, writes: [] }, args, context)).db;
+  }
+
+  get caller(): Caller {
+    return callerOf(this.#call.context.identity);
+  }
+}
+
 async function mutate(call: Call, mutation: MutationCall, turns: Turns): Promise<unknown> {
-  const { operation, args, context } = call;
+  const { operation, context } = call;
   const [{ name, writes: spaces }, { clock, deadlineAt, tracker }] = [operation, context];
   const onRepetition = () => tracker.reportRepetition(name);
   const { rows, bookmark } = await (operation.isolation === 'serializable'
@@ -114,17 +138,6 @@ async function mutate(call: Call, mutation: MutationCall, turns: Turns): Promise
       spaces.map(async (space) => [space.name, await toPlainRows(space, rowsOf(space), context.store)]),
     ),
   );
-  let work: UnitOfWork | undefined;
-  // Made on demand: most functions need neither.
-  const committed = {
-    args,
-    bookmark,
-    get db() {
-      return (work ??= new UnitOfWork({ ...operation, writes: [] }, args, context)).db;
-    },
-    get caller() {
-      return callerOf(context.identity);
-    },
-  };
+  const committed = new Committed(call, bookmark);
   return beforeDeadline(() => operation.result?.(written, committed), operation, context);
 }

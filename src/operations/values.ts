@@ -68,12 +68,12 @@ const mapFields = (fields: Shapes, convert: (shape: Shape, name: string) => unkn
 
 /** The arguments in the order of their declaration, with null for omitted ones that are not optional. @throws BadInputError */
 export function parseArguments(fields: Shapes, given: Input, prefix = ''): Input {
-  const present = Object.entries(fields).filter(
-    ([name, shape]) => given[name] !== undefined || !isOptional(shape),
-  );
-  return mapFields(Object.fromEntries(present), (shape, name) =>
-    parseArgument(shape, given[name], prefix + name),
-  );
+  const args: Record<string, unknown> = {};
+  parseEach(Object.entries(fields), ([name, shape]) => {
+    if (given[name] !== undefined || !isOptional(shape))
+      args[name] = parseArgument(shape, given[name], prefix + name);
+  });
+  return args;
 }
 
 const isOptional = (shape: Shape): boolean =>

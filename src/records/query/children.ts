@@ -59,7 +59,9 @@ function listsIn(
 
 /** The rows of a mutation with their children, level by level. Ends soon after the limit of rows. */
 export function treeOf(roots: readonly GivenRow[], spaces: readonly Space[]) {
-  const [rows, lists] = [[...roots], Array.of<ChildList>()];
+  const lists: ChildList[] = [];
+  if (roots.every(({ space }) => space.referrers.length === 0)) return { rows: roots, lists };
+  const rows = [...roots];
   for (const [place, row] of rows.entries()) {
     for (const list of rows.length > maxSequenceSteps ? [] : listsIn(row, place, spaces)) {
       lists.push(list);

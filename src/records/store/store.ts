@@ -125,7 +125,7 @@ export class Store {
 
   /** The store of the same operation, whose reads are logged: also those by which rules hide fields. */
   withLog(log: ReadLog): Store {
-    return this.during({ ...this.#operation, log });
+    return this.during(Object.assign({ log }, this.#operation));
   }
 
   /** The store of the same caller without its rules. Its errors still name no row that these can hide. */

@@ -202,9 +202,8 @@ function plannerOf(space: Space, { kind, items, parse }: Mutation, spaces: reado
       rows: tree.rows,
       parse: () => parseTree(tree, () => parse(input, roots)),
       payloadOf({ rows, added, bookmark }, first) {
-        const payload = items
-          ? { [many]: rows?.slice(first, first + roots.length), bookmark }
-          : { [one]: rows?.[first], bookmark };
+        const payload: Record<string, unknown> = { bookmark };
+        payload[items ? many : one] = items ? rows?.slice(first, first + roots.length) : rows?.[first];
         if (kind !== 'upsert') return payload;
         const flags = roots.map((_, at) => added.includes(first + at));
         return { ...payload, [wasAdded]: items ? flags : flags[0] };

@@ -63,6 +63,17 @@ local function parse_changes(space, given, place)
     return changes
 end
 
+local function check_increment(space, amounts, place)
+    validation.check_keys(amounts, space.by_name, 'a write')
+    for name, amount in pairs(amounts) do
+        local field = space.by_name[name]
+        if field.type.sum == nil or field.references ~= nil or field.is_key or buckets.depends_on(space, field) then
+            return rejections.of_value(field, 'cannot be incremented', amount, place)
+        end
+    end
+    return nil
+end
+
 local function parse_update(space, given, place)
     local write, problem = parse_target(space, given, place)
     if write ~= nil then
@@ -71,12 +82,9 @@ local function parse_update(space, given, place)
     if problem ~= nil then
         return nil, problem
     end
-    validation.check_keys(given.increment, space.by_name, 'a write')
-    for name, amount in pairs(given.increment or {}) do
-        local field = space.by_name[name]
-        if field.type.sum == nil or field.references ~= nil or field.is_key or buckets.depends_on(space, field) then
-            return nil, rejections.of_value(field, 'cannot be incremented', amount, place)
-        end
+    problem = given.increment and check_increment(space, given.increment, place)
+    if problem ~= nil then
+        return nil, problem
     end
     write.increment, write.known = given.increment, constraints.look_ahead(space, write.changes)
     return write
