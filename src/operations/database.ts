@@ -48,19 +48,18 @@ export class UnitOfWork {
   #readsInFlight = 0;
 
   constructor(operation: OwnOperation, args: Input, context: Source) {
+    this.#operation = operation;
+    this.#paths = new InputPaths(operation.args, args);
     const drawId = context.store.createIdDrawer({ spaces: operation.writes, steps: this.#writes });
+    const reading = { operation, read: this.#read.bind(this), paths: this.#paths };
     const queue = { spaces: context.spaces, add: this.#queue.bind(this) };
     const methodsOf = (space: Space) =>
       withAllArguments(
         space,
-        Object.assign(
-          readsOf(space, context, { operation, read: this.#read.bind(this), paths: this.#paths }),
-          writesOf(space, queue),
-          { newId: () => drawId(space, () => newIdOf(space)) },
-        ),
+        Object.assign(readsOf(space, context, reading), writesOf(space, queue), {
+          newId: () => drawId(space, () => newIdOf(space)),
+        }),
       );
-    this.#operation = operation;
-    this.#paths = new InputPaths(operation.args, args);
     this.db = Object.fromEntries(context.spaces.map((space) => [space.name, methodsOf(space)]));
   }
 
