@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Isolation } from '../operations/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { withServableRules } from '../records/declaration/declared-rules.js';
+import { hashOfDeclaration } from '../records/declaration/hash.js';
 import type { Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
 import { checkRecordsSettings, hasRecordsRole, isolationOf, recordsSettingsOf } from './former-role.js';
@@ -29,6 +30,8 @@ export interface ClusterContent {
   readonly timing: ClusterTiming;
   /** The declared spaces. */
   readonly spaces: readonly Space[];
+  /** The same as config.yaml has them, and their hash. */
+  readonly declaration: { readonly given: unknown; readonly hash: string };
   /** Of the own mutations that declare none. */
   readonly isolation?: Isolation | undefined;
   /** True if the nodes lack the role: the gateway only reads, with plain requests. */
@@ -94,7 +97,7 @@ const checkTypes = (instance: Instance): readonly string[] => [
 function defineRecords(
   instances: readonly Instance[],
   report: (problem: string) => void,
-): Pick<ClusterContent, 'spaces' | 'warnings' | 'isPlain' | 'isolation'> {
+): Pick<ClusterContent, 'spaces' | 'declaration' | 'warnings' | 'isPlain' | 'isolation'> {
   const declared = instances.map(({ options }) => recordsSettingsOf(options)['spaces']);
   const { spaces, warnings, problems } = parseDeclaration(declared[0]);
   const elects = instances.every(({ options }) => valueAt(options, 'replication', 'failover') === 'election');
@@ -121,7 +124,14 @@ function defineRecords(
     ruleMistakes.map((mistake) => `${mistake}; ${name} is closed`),
   );
   const isolation = instances.map(({ options }) => isolationOf(options)).find((each) => each !== undefined);
-  return { spaces: served, warnings: [...closed, ...warnings, ...ofTemplates], isPlain, isolation };
+  const declaration = { given: declared[0], hash: hashOfDeclaration(declared[0]) };
+  return {
+    spaces: served,
+    declaration,
+    warnings: [...closed, ...warnings, ...ofTemplates],
+    isPlain,
+    isolation,
+  };
 }
 
 /** The gateway and older nodes take these texts as they are. Tarantool has no way to escape the braces. */

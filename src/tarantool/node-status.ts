@@ -28,6 +28,9 @@ export interface NodeStatus {
   readonly clocks: NodeClocks | null;
   /** Bytes of `memtx.memory`; null from older nodes. */
   readonly memory: { readonly used: number; readonly limit: number } | null;
+  /** Of the Lua application; absent from older nodes, like the next. */
+  readonly packageVersion?: string | undefined;
+  readonly declaration?: DeclarationStatus | undefined;
   /** In the order of their paths; absent when there are none, and from older nodes. Leaders know most. */
   readonly declarationProblems?: readonly DeclarationProblem[] | undefined;
   /** Absent without `sharding`. */
@@ -35,6 +38,19 @@ export interface NodeStatus {
   /** Since the start of the node; absent from older nodes. */
   readonly fiberFailures?: readonly FiberFailure[] | undefined;
   readonly replication: readonly ReplicationLink[];
+}
+
+/** The declared spaces in the config.yaml that a node has loaded. */
+export interface DeclarationStatus {
+  readonly hash: string;
+  /** Since it has loaded them. */
+  readonly ageSeconds: number;
+  /** The hashes of the gateways that have called it in the last second with another declaration. */
+  readonly ofGateways: readonly string[];
+  /** What `employee-gateway release` has completed last. */
+  readonly release: { readonly id: string; readonly hash: string } | null;
+  /** True if it does not know the declaration of the gateway that polls it. */
+  readonly needsOutline: boolean;
 }
 
 /** The uncaught errors in the fibers of one name. */
@@ -139,6 +155,21 @@ const fiberFailure = z
   .object({ fiber: text, count, message: text, age: z.number() })
   .transform(({ age, ...same }) => ({ ...same, ageSeconds: age }));
 
+const declarationStatus = z
+  .object({
+    hash: text,
+    age: z.number(),
+    of_gateways: z.array(text).max(100).default([]),
+    release: orNull(z.object({ id: text, hash: text })),
+    needs_outline: z.boolean().default(false),
+  })
+  .transform(({ age, of_gateways, needs_outline, ...same }) => ({
+    ...same,
+    ageSeconds: age,
+    ofGateways: of_gateways,
+    needsOutline: needs_outline,
+  }));
+
 const bucketStatus = z.object({
   readable: z.string().regex(/^[\d,-]*$/),
   count,
@@ -171,6 +202,8 @@ const nodeStatus = z
     monotonic_time: orNull(z.number()),
     wall_time: orNull(z.number()),
     memory: orNull(z.object({ used: z.number(), limit: z.number().positive() })),
+    package_version: text.optional(),
+    declaration: declarationStatus.optional(),
     declaration_problems: declarationProblems.nullish(),
     buckets: bucketStatus.nullish(),
     fiber_failures: z.array(fiberFailure).optional(),
@@ -188,12 +221,14 @@ const nodeStatus = z
       awaits_grants,
       monotonic_time,
       wall_time,
+      package_version,
       declaration_problems,
       buckets,
       fiber_failures,
       ...same
     }): NodeStatus => ({
       ...same,
+      packageVersion: package_version,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,

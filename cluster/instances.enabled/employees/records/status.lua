@@ -1,5 +1,7 @@
 -- replicaset.status(): the state of this node and of its replication. The gateway polls it on every node.
 local clock = require('clock')
+local fiber = require('fiber')
+local own_file = require('records.releases.own_file')
 local shard = require('records.sharding.shard')
 local uuid = require('uuid')
 local fibers = require('replicaset.fibers')
@@ -7,6 +9,7 @@ local grants = require('replicaset.grants')
 local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
 local schema = require('records.schema.schema')
+local version = require('records.releases.version')
 
 -- Changes with every start of the process, which tells a restart from a late reply.
 local boot_id = uuid.str()
@@ -78,6 +81,8 @@ local function status()
         lsn = box.info.lsn,
         schema_version = schema.stored_version(),
         awaits_grants = grants.are_pending(leader.term),
+        package_version = version,
+        declaration = {hash = own_file.hash, age = fiber.clock() - own_file.loaded_at},
         declaration_problems = declaration_problems(),
         buckets = shard.status(),
         fiber_failures = fibers.failures(),

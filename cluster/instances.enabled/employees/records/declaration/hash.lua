@@ -1,0 +1,45 @@
+-- The hash of a declaration, as src/records/declaration/hash.ts computes it.
+local digest = require('digest')
+local entries = require('records.declaration.entries')
+local pickle = require('pickle')
+
+local hash = {}
+
+-- Hexadecimal digits.
+local LENGTH = 12
+
+-- A list is like a map from its positions. Null is skipped, and so is '', which Tarantool 2.6 reads for an empty key.
+local function encode(value)
+    if type(value) == 'string' then
+        return ('s%d:'):format(#value) .. value
+    elseif type(value) == 'boolean' then
+        return tostring(value)
+    elseif type(value) ~= 'table' then
+        -- Adding zero turns -0 into 0.
+        return 'n' .. pickle.pack('d', (tonumber(value) or 0) + 0):hex()
+    end
+    local parts = {}
+    for key, item in pairs(value) do
+        if item ~= nil and item ~= '' then
+            table.insert(parts, digest.sha1_hex(encode(tostring(key)) .. encode(item)))
+        end
+    end
+    table.sort(parts)
+    return '{' .. table.concat(parts) .. '}'
+end
+
+-- Returns `spaces` of config.yaml without the first rows, which matter only to a new space.
+function hash.without_rows(given)
+    local copy = {}
+    for name, space in pairs(entries.table_of(given)) do
+        copy[name] = table.copy(entries.table_of(space))
+        copy[name].rows = nil
+    end
+    return copy
+end
+
+function hash.of(given)
+    return digest.sha1_hex(encode(hash.without_rows(given))):sub(1, LENGTH)
+end
+
+return hash
