@@ -6,17 +6,21 @@ import { asObject } from '../../json.js';
 /** Hexadecimal digits. */
 const length = 12;
 
-/** A list is like a map from its positions. Null is skipped, and so is '', which Tarantool 2.6 reads for an empty key. */
+/** A list is like a map from its positions. */
+const entriesOf = (value: unknown): readonly (readonly [string, unknown])[] =>
+  Array.isArray(value)
+    ? value.map((item: unknown, at) => [String(at + 1), item])
+    : Object.entries(asObject(value));
+
+/** Null is skipped, and so is '', which Tarantool 2.6 reads for an empty key. */
 function encode(value: unknown): string {
-  if (typeof value === 'string') return `s${Buffer.byteLength(value)}:${value}`;
+  if (typeof value === 'string' || value instanceof Uint8Array) return `s${hash('sha1', value)}`;
   if (typeof value === 'boolean') return String(value);
-  // Adding zero turns -0 into 0.
+  // NaN and zero have several encodings.
+  if (Number.isNaN(value)) return 'nan';
   if (typeof value !== 'object')
     return `n${Buffer.from(Float64Array.of(Number(value) + 0).buffer).toString('hex')}`;
-  const entries = Array.isArray(value)
-    ? value.map((item: unknown, at) => [String(at + 1), item] as const)
-    : Object.entries(asObject(value));
-  const parts = entries.flatMap(([key, item]) =>
+  const parts = entriesOf(value).flatMap(([key, item]) =>
     item == null || item === '' ? [] : hash('sha1', encode(key) + encode(item)),
   );
   return `{${parts.toSorted().join('')}}`;
@@ -24,9 +28,9 @@ function encode(value: unknown): string {
 
 /** `given` is `spaces` of config.yaml. Its first rows do not count: they matter only to a new space. */
 export function hashOfDeclaration(given: unknown): string {
-  const spaces = Object.entries(asObject(given)).map(([name, space]) => [
+  const spaces = entriesOf(given).map(([name, space]) => [
     name,
-    { ...asObject(space), rows: null },
+    { ...Object.fromEntries(entriesOf(space)), rows: null },
   ]);
   return hash('sha1', encode(Object.fromEntries(spaces))).slice(0, length);
 }

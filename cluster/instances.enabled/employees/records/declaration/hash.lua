@@ -10,13 +10,16 @@ local LENGTH = 12
 
 -- A list is like a map from its positions. Null is skipped, and so is '', which Tarantool 2.6 reads for an empty key.
 local function encode(value)
-    if type(value) == 'string' then
-        return ('s%d:'):format(#value) .. value
-    elseif type(value) == 'boolean' then
+    if type(value) == 'boolean' then
         return tostring(value)
     elseif type(value) ~= 'table' then
-        -- Adding zero turns -0 into 0.
-        return 'n' .. pickle.pack('d', (tonumber(value) or 0) + 0):hex()
+        local number = type(value) ~= 'string' and tonumber(value)
+        if not number then
+            -- Tarantool 3 reads !!binary as cdata.
+            return 's' .. digest.sha1_hex(tostring(value))
+        end
+        -- NaN and zero have several encodings.
+        return number ~= number and 'nan' or 'n' .. pickle.pack('d', number == 0 and 0 or number):hex()
     end
     local parts = {}
     for key, item in pairs(value) do
@@ -27,6 +30,8 @@ local function encode(value)
     table.sort(parts)
     return '{' .. table.concat(parts) .. '}'
 end
+-- Compiled, tonumber rounds integers above 2^63 differently.
+jit.off(encode)
 
 -- Returns `spaces` of config.yaml without the first rows, which matter only to a new space.
 function hash.without_rows(given)

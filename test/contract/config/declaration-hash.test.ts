@@ -1,0 +1,100 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  type Arbitrary,
+  array,
+  bigInt,
+  constantFrom,
+  double,
+  letrec,
+  oneof,
+  sample,
+  string,
+  tuple,
+  uniqueArray,
+} from 'fast-check';
+import { expect, test } from 'vitest';
+import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
+import { packageRoot } from '../../../src/package-root.js';
+import { hashOfDeclaration } from '../../../src/records/declaration/hash.js';
+
+/* Random declarations, which the gateway and each installed Tarantool parse and hash on their own. */
+
+const binaries = [...new Set([process.env['TARANTOOL'] ?? 'tarantool', 'tarantool3'])].filter(
+  (binary, index) => index === 0 || spawnSync(binary, ['--version']).status === 0,
+);
+
+const script = `
+local hash = require('records.declaration.hash')
+for _, text in ipairs(require('json').decode(io.read('*a'))) do
+    print(hash.of((require('yaml').decode(text))))
+end
+os.exit(0)
+`;
+
+function hashOnGateway(text: string): string {
+  const { value, problems } = parseTarantoolYaml(text);
+  expect(problems, text).toEqual([]);
+  return hashOfDeclaration(value);
+}
+
+const quoted = string({ unit: constantFrom(...Array.from('ab1 :#"\\\n\0éя日😀')), maxLength: 5 }).map(
+  (text) => JSON.stringify(text),
+);
+const words =
+  `null ~ true no True '' [] {} é日😀 0 -0 -0.0 1.0 0.1 1e3 1e400 5e-324 0x1F 010 .5 inf -inf nan -nan
+  9007199254740993 9223372036854775808 18446744073709551615 -9223372036854775808`.split(/\s+/);
+const scalar = oneof(
+  constantFrom(...words),
+  quoted,
+  bigInt({ min: -(2n ** 65n), max: 2n ** 65n }).map(String),
+  double().map(String),
+);
+const key = constantFrom('a', 'b', 'rows', 'fields', 'é', '日本', '"1"', '""', '__proto__');
+const mapOf = (value: Arbitrary<string>) =>
+  uniqueArray(tuple(key, value), { selector: ([name]) => name, maxLength: 4 }).map(
+    (entries) => `{${entries.map((entry) => entry.join(': ')).join(', ')}}`,
+  );
+const { value } = letrec<{ value: string }>((tie) => ({
+  value: oneof(
+    { maxDepth: 3 },
+    scalar,
+    array(tie('value'), { maxLength: 4 }).map((items) => `[${items.join(', ')}]`),
+    mapOf(tie('value')),
+  ),
+}));
+const declaration = tuple(mapOf(value), mapOf(value), value).map(
+  ([shared, other, last]) =>
+    `a: &shared ${shared}\nb: *shared\nc: ${other}\nd:\n  empty:\n  in: [*shared]\n  last: ${last}\n`,
+);
+
+const texts = [
+  ...words.map((word) => `a: {b: ${word}}`),
+  'a:',
+  'a: null',
+  'a: 1',
+  'a: [1]',
+  '[a]',
+  '{}',
+  'null',
+  'a: {b: !!binary w6k=}',
+  'a: {b: !!binary /w==}',
+  // Enough for LuaJIT to compile the loop.
+  `a: {b: [${sample(bigInt({ min: 2n ** 63n, max: 2n ** 64n }), 1_000).join(', ')}]}`,
+  ...sample(declaration, 300),
+];
+
+test.each(binaries)('%s and the gateway compute the same hash', (binary) => {
+  const hashes = execFileSync(binary, ['-e', script], {
+    cwd: `${packageRoot}cluster/instances.enabled/employees`,
+    input: JSON.stringify(texts),
+    encoding: 'utf8',
+  }).split('\n');
+  expect(texts.filter((text, index) => hashOnGateway(text) !== hashes[index])).toEqual([]);
+});
+
+test('the order of keys and the first rows do not count, but the order of a list does', () => {
+  const hash = hashOnGateway('a: {b: 1, c: [1, 2]}');
+  expect(hashOnGateway('a: {c: [1, 2], rows: [[1]], b: 1}')).toBe(hash);
+  expect(hashOnGateway('a: {b: 1, c: [2, 1]}')).not.toBe(hash);
+  expect(hashOnGateway('a: {b: "1", c: [1, 2]}')).not.toBe(hash);
+});
