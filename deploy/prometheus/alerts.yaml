@@ -132,6 +132,12 @@ groups:
           {
             summary: 'The data{{ with $labels.shard }} of {{ . }}{{ end }} contradicts config.yaml in {{ $value }} places',
           }
+      # Over all shards together. They differ for a moment in every release.
+      - alert: DeclarationsDiffer
+        expr: count(count by (declaration) (employee_gateway_node_info)) > 1 or max(employee_gateway_other_declarations) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations: { summary: 'Nodes or gateways have different declarations of the spaces' }
       # Shards report at different moments, so moving buckets can appear as missing or duplicated.
       - alert: BucketsMissing
         expr: |

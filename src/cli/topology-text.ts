@@ -25,8 +25,12 @@ export function renderTopology(name: string, view: ReplicaSetView, paint: Paint)
   ].join('\n');
 }
 
-/** One line: whether writes are possible, and what is not healthy. */
-export function renderSummaryLine(view: ReplicaSetView, paint: Paint): string {
+/** One line: whether writes are possible, and what is not healthy. `allNodes` are those of all shards. */
+export function renderSummaryLine(
+  view: ReplicaSetView,
+  paint: Paint,
+  { allNodes = view.nodes } = {},
+): string {
   const reason = explainNotWritable(view);
   if (reason !== null) return paint('red', `${reason.charAt(0).toUpperCase()}${reason.slice(1)}`);
   const reachable = view.nodes.filter(({ reach }) => reach === 'reachable').length;
@@ -34,8 +38,13 @@ export function renderSummaryLine(view: ReplicaSetView, paint: Paint): string {
   const broken = links.filter(({ link }) => !isHealthy(link)).length;
   const orphans = view.nodes.filter(isOrphan).map((node) => node.name);
   const { declarationProblems: { length: problems } = [] } = view;
+  const differences = differencesOf(allNodes);
   const allHealthy =
-    reachable === view.nodes.length && broken === 0 && orphans.length === 0 && problems === 0;
+    reachable === view.nodes.length &&
+    broken === 0 &&
+    orphans.length === 0 &&
+    problems === 0 &&
+    differences.length === 0;
   return paint(
     allHealthy ? 'green' : 'yellow',
     `Writable: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable, ` +
@@ -43,8 +52,17 @@ export function renderSummaryLine(view: ReplicaSetView, paint: Paint): string {
         ? `replication ${links.length === 0 && reachable > 1 ? 'unknown' : 'healthy'}`
         : `replication broken in ${broken} of ${links.length} rows`) +
       (orphans.length === 0 ? '' : `, cannot lead yet: ${orphans.join(', ')}`) +
-      (problems === 0 ? '' : `, problems of declared spaces: ${problems}`),
+      (problems === 0 ? '' : `, problems of declared spaces: ${problems}`) +
+      (differences.length === 0 ? '' : `, nodes differ in ${differences.join(' and ')}`),
   );
+}
+
+function differencesOf(nodes: readonly NodeView[]): readonly string[] {
+  const statuses = nodes.flatMap(({ reach, status }) => (reach === 'reachable' ? (status ?? []) : []));
+  return Object.entries({
+    package: statuses.map(({ packageVersion }) => packageVersion),
+    declaration: statuses.map(({ declaration }) => declaration?.hash),
+  }).flatMap(([name, values]) => (new Set(values).size > 1 ? name : []));
 }
 
 function renderNodes(view: ReplicaSetView, paint: Paint): string[] {
@@ -58,12 +76,14 @@ function renderNodes(view: ReplicaSetView, paint: Paint): string[] {
       orDash(status?.term),
       status === null || status.lsn < 0 ? '-' : String(status.lsn),
       orDash(status?.version.replace(/-\d+-g[0-9a-f]+$/, '')),
+      orDash(status?.packageVersion),
+      orDash(status?.declaration?.hash),
       status?.uptimeSeconds == null ? '-' : formatDuration(status.uptimeSeconds),
       node.problem ?? '',
     ];
   });
   const [header = '', ...lines] = alignColumns([
-    [' ', 'node', 'uri', 'role', 'term', 'lsn', 'version', 'uptime', ''],
+    [' ', 'node', 'uri', 'role', 'term', 'lsn', 'version', 'package', 'declaration', 'uptime', ''],
     ...rows,
   ]);
   return [

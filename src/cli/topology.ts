@@ -57,10 +57,11 @@ async function readViews(
 }
 
 function toText(shards: ShardViews, report: BucketReport | null, paint: Paint): string {
+  const allNodes = shards.flatMap(({ view }) => view.nodes);
   return [
     ...shards.flatMap(({ name, view }) => [
       renderTopology(name, view, paint),
-      renderSummaryLine(view, paint),
+      renderSummaryLine(view, paint, { allNodes }),
     ]),
     ...(report === null ? [] : [renderBuckets(report, paint)]),
   ].join('\n\n');

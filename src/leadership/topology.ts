@@ -30,13 +30,26 @@ export function nodeNamed(name: string | null, view: ReplicaSetView): ClusterNod
 /** Equal for views that differ only in what changes with every poll: log positions, lag, idle times, uptimes and times of day. */
 export function digestOf({ term, leader, nodes, declarationProblems, buckets }: Topology): string {
   const facts = nodes.map(
-    ({ name, uri, role, writable, readOnlyReason, version, term: own, replication }) => [
+    ({
       name,
       uri,
       role,
       writable,
       readOnlyReason,
       version,
+      packageVersion,
+      declarationHash,
+      term: own,
+      replication,
+    }) => [
+      name,
+      uri,
+      role,
+      writable,
+      readOnlyReason,
+      version,
+      packageVersion,
+      declarationHash,
       own,
       replication.map(({ peer, upstream, downstream }) => [peer, upstream?.status, downstream?.status]),
     ],
@@ -58,6 +71,8 @@ function nodeOf({ name, uri, reach, status, lastSeenAt }: NodeView, view: Replic
     // Negative before the node has joined.
     lsn: status === null || status.lsn < 0 ? null : status.lsn,
     version: status?.version ?? null,
+    packageVersion: status?.packageVersion ?? null,
+    declarationHash: status?.declaration?.hash ?? null,
     uptimeSeconds: heard?.uptimeSeconds ?? null,
     lastSeenAt,
     replication: (heard?.replication ?? []).map(({ peer, upstream, downstream }) => ({

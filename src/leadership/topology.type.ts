@@ -61,7 +61,7 @@ export class ReplicationLink {
 @ObjectType({
   simpleResolvers: true,
   description:
-    'A Tarantool node. While it is unreachable, `term`, `lsn` and `version` keep their last known values.',
+    'A Tarantool node. While it is unreachable, `term`, `lsn`, the versions and `declarationHash` keep their last known values.',
 })
 export class ClusterNode {
   @Field(() => String)
@@ -105,6 +105,19 @@ export class ClusterNode {
     description: 'Version of Tarantool. Null if the node has never responded.',
   })
   readonly version!: string | null;
+
+  @Field(() => String, {
+    nullable: true,
+    description: 'Version of the package whose Lua application the node runs. Null if the node reports none.',
+  })
+  readonly packageVersion!: string | null;
+
+  @Field(() => String, {
+    nullable: true,
+    description:
+      'Hash of the declared spaces in the `config.yaml` that the node has loaded. Null if the node reports none.',
+  })
+  readonly declarationHash!: string | null;
 
   @Field(() => Float, {
     nullable: true,

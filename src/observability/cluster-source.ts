@@ -48,6 +48,8 @@ interface ObservedNode {
   readonly reach: 'unknown' | 'reachable' | 'unreachable';
   readonly status: {
     readonly memory: { readonly used: number; readonly limit: number } | null;
+    readonly packageVersion?: string | undefined;
+    readonly declaration?: { readonly hash: string; readonly ofGateways: readonly string[] } | undefined;
     readonly fiberFailures?: readonly { readonly count: number }[] | undefined;
     readonly replication: readonly {
       readonly peer: string;

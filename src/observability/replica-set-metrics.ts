@@ -91,6 +91,23 @@ const metrics: readonly Metric[] = [
     read: ({ view }) => [[view.declarationProblems?.length ?? 0]],
   },
   {
+    name: 'node_info',
+    help: 'Always 1, with the version of the package and the hash of the declaration; empty if the node reports none',
+    labelNames: ['node', 'version', 'declaration'],
+    read: (source) =>
+      reachable(source).map(({ name, status }) => [
+        1,
+        { node: name, version: status?.packageVersion ?? '', declaration: status?.declaration?.hash ?? '' },
+      ]),
+  },
+  {
+    name: 'other_declarations',
+    help: 'Declarations of gateways that differ from that of a node which they call',
+    read: (source) => [
+      [new Set(reachable(source).flatMap(({ status }) => status?.declaration?.ofGateways ?? [])).size],
+    ],
+  },
+  {
     name: 'node_reachable',
     help: '1 if this gateway can reach the node, else 0',
     labelNames: ['node'],

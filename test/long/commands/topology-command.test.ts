@@ -66,6 +66,8 @@ test('npm run topology shows a healthy cluster, a dead leader, and a cluster wit
 
   const json: unknown = JSON.parse((await topology('--json')).text);
   expect(json).toMatchObject({ name: 'replicaset001', state: 'led', quorum: 2 });
+  const status = { packageVersion: expect.any(String), declaration: { hash: expect.any(String) } };
+  expect(json).toMatchObject({ nodes: [...pids.keys()].map((name) => (name === leader ? {} : { status })) });
 
   kill(next);
   kill(other);

@@ -152,6 +152,16 @@ test('a fiber that has failed is reported', () => {
   );
 });
 
+test('declarations that differ for more than 5 minutes are reported', async () => {
+  const alerts = [{ alertname: 'DeclarationsDiffer' }];
+  expect(Object.keys(healthy).join()).toMatch(/node_info{node="\w+",version="[\d.]+",declaration="\w{12}"}/);
+  const ofOtherShard = 'node_info{shard="b",node="b1",declaration="other"}';
+  await expectAlerts([{ ...healthy, [ofOtherShard]: 1 }], alerts);
+  await expectAlerts([{ ...healthy, 'node_info{node="older"}': 1 }], alerts);
+  await expectAlerts([healthy, { ...healthy, other_declarations: 1 }], alerts);
+  await expectAlerts([{ ...healthy, [ofOtherShard]: '_x7 1x3', other_declarations: '0x6 1x3' }], []);
+});
+
 const twoShards: Samples = {
   'node_is_leader{shard="a",node="a1"}': 1,
   'node_is_leader{shard="b",node="b1"}': 1,

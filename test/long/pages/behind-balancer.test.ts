@@ -93,6 +93,21 @@ test('the console lists the problems of a declaration while they last', async ()
   await page.getByRole('alert').waitFor({ state: 'detached' });
 });
 
+const declare = (name: string, hash: string) => {
+  const declaration = { hash, ageSeconds: 1, ofGateways: [], release: null, needsOutline: false };
+  streaming.replicaSet.observeNode(name, {}, { packageVersion: '0.5.0', declaration });
+};
+
+test('the console marks a node with another declaration while it differs', async () => {
+  for (const name of ['instance001', 'instance002']) declare(name, '0123456789ab');
+  declare('instance003', 'ba9876543210');
+  const page = await open();
+  await seeText(page, '.deviations', /^Another declaration is on instance003/);
+  expect(await page.locator('.nodes mark').allTextContents()).toEqual(['≠ ba9876543210']);
+  declare('instance003', '0123456789ab');
+  await page.locator('.deviations').waitFor({ state: 'detached' });
+});
+
 test.each(['', 'graphiql', 'playground'])('/%s says what to do if its scripts are missing', async (path) => {
   isBlocked = ({ url = '' }) => url.endsWith('.js');
   const page = await open(path);

@@ -15,12 +15,22 @@ const disconnected: ReplicationStream = {
 };
 const stopped: ReplicationStream = { status: 'stopped', lagSeconds: null, idleSeconds: null, message: null };
 
+const declared = (hash: string) => ({
+  hash,
+  ageSeconds: 1,
+  ofGateways: [],
+  release: null,
+  needsOutline: false,
+});
+
 function statusOf(name: string, changes: Partial<NodeStatus> = {}): NodeStatus {
   return {
     name,
     instanceUuid: 'c5bfd89f-0d2f-4b8d-a8a4-d5f5b7b5a001',
     bootId: 'e2a2b3f0-6a41-4d25-9f8c-d7d8a5a3a002',
     version: '3.3.0-0-g5fc82b85d6',
+    packageVersion: '0.5.0',
+    declaration: declared('0123456789ab'),
     uptimeSeconds: 75,
     pid: 4711,
     role: 'follower',
@@ -72,15 +82,20 @@ const view = (changes: Partial<ReplicaSetView>): ReplicaSetView => ({
   ...changes,
 });
 
+const summaryWith = (other: NodeView) =>
+  renderSummaryLine(view({}), (style, text) => `${style}: ${text}`, {
+    allNodes: [...view({}).nodes, other],
+  });
+
 describe('the topology as text', () => {
   test('shows a healthy replica set', () => {
     expect(`\n${renderTopology('replicaset001', view({}), plain)}\n`).toBe(`
 replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 
-   node         uri             role      term  lsn   version  uptime
-   instance001  127.0.0.1:3301  follower  7     1204  3.3.0    75 s
-*  instance002  127.0.0.1:3302  leader    7     1204  3.3.0    75 s
-   instance003  127.0.0.1:3303  follower  7     1204  3.3.0    75 s
+   node         uri             role      term  lsn   version  package  declaration   uptime
+   instance001  127.0.0.1:3301  follower  7     1204  3.3.0    0.5.0    0123456789ab  75 s
+*  instance002  127.0.0.1:3302  leader    7     1204  3.3.0    0.5.0    0123456789ab  75 s
+   instance003  127.0.0.1:3303  follower  7     1204  3.3.0    0.5.0    0123456789ab  75 s
 
    node         peer         upstream (from peer)  downstream (to peer)
    instance001  instance002  follow, lag 0.3 ms    follow, lag 0.3 ms
@@ -101,6 +116,16 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     );
   });
 
+  test.each<[Partial<NodeStatus>, string]>([
+    [{ packageVersion: '0.5.1' }, 'package'],
+    [{ declaration: declared('ba9876543210') }, 'declaration'],
+    [{ packageVersion: undefined, declaration: undefined }, 'package and declaration'],
+  ])('has no green summary while a reachable node of any shard differs: %#', (changes, what) => {
+    const other = reachable(statusOf('instance004', changes));
+    expect(summaryWith(other)).toMatch(new RegExp(`^yellow: .*, nodes differ in ${what}$`));
+    expect(summaryWith({ ...other, reach: 'unreachable' })).toMatch(/^green: /);
+  });
+
   test('marks a dead node, which is disconnected and stopped at the others', () => {
     const dead = { peer: 'instance001', upstream: disconnected, downstream: stopped };
     const links = (other: string) => [dead, { peer: other, upstream: follow, downstream: follow }];
@@ -114,10 +139,10 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     expect(`\n${renderTopology('replicaset001', view({ nodes }), plain)}\n`).toBe(`
 replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 
-   node         uri             role         term  lsn   version  uptime
-   instance001  127.0.0.1:3301  unreachable  -     -     -        -       connect ECONNREFUSED 127.0.0.1:3301
-*  instance002  127.0.0.1:3302  leader       7     1204  3.3.0    75 s
-   instance003  127.0.0.1:3303  follower     7     1204  3.3.0    75 s
+   node         uri             role         term  lsn   version  package  declaration   uptime
+   instance001  127.0.0.1:3301  unreachable  -     -     -        -        -             -       connect ECONNREFUSED 127.0.0.1:3301
+*  instance002  127.0.0.1:3302  leader       7     1204  3.3.0    0.5.0    0123456789ab  75 s
+   instance003  127.0.0.1:3303  follower     7     1204  3.3.0    0.5.0    0123456789ab  75 s
 
    node         peer         upstream (from peer)         downstream (to peer)
 !  instance002  instance001  disconnected, idle for 12 s  stopped               Connection refused (check instance001 first)

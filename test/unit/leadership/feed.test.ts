@@ -82,6 +82,19 @@ describe('leadership changes', () => {
     expect(await next(feed.of().leadershipChanges())).toMatchObject({ leader: null, leaderlessMs: null });
   });
 
+  test('arrive when a node has another package or declaration, not when that gets older', async () => {
+    const topologies = feed.of().topologyChanges();
+    await next(topologies);
+    const declaration = { hash: 'a', ageSeconds: 1, ofGateways: [], release: null, needsOutline: false };
+    const first = next(topologies);
+    replicaSet.observeNode('instance001', {}, { declaration });
+    expect((await first).nodes[0]).toMatchObject({ packageVersion: null, declarationHash: 'a' });
+    const second = next(topologies);
+    replicaSet.observeNode('instance001', {}, { declaration: { ...declaration, ageSeconds: 2 } });
+    replicaSet.observeNode('instance001', {}, { packageVersion: '0.5.1' });
+    expect((await second).nodes[0]).toMatchObject({ packageVersion: '0.5.1' });
+  });
+
   test('give a slow subscriber only the newest one, with a gap in the sequence', async () => {
     const changes = feed.of().leadershipChanges();
     await next(changes);

@@ -137,6 +137,26 @@ describe('metrics of the cluster', () => {
     expect(await read()).toMatchObject({ declaration_problems: 2 });
   });
 
+  test('have the package and the declaration of each reachable node, and count the others of gateways', async () => {
+    expect(await read()).toMatchObject({ other_declarations: 0 });
+    const declaration = {
+      hash: 'a',
+      ageSeconds: 1,
+      ofGateways: ['b', 'c'],
+      release: null,
+      needsOutline: false,
+    };
+    replicaSet.observeNode('instance001', {}, { packageVersion: '0.5.0', declaration });
+    replicaSet.observeNode('instance002', {}, { declaration: { ...declaration, ofGateways: ['b'] } });
+    replicaSet.observeNode('instance003', { reach: 'unreachable' });
+    const lines = await read();
+    expect(lines).toMatchObject({ other_declarations: 2 });
+    expect(Object.keys(lines).filter((line) => line.startsWith('node_info'))).toEqual([
+      'node_info{node="instance001",version="0.5.0",declaration="a"}',
+      'node_info{node="instance002",version="",declaration="a"}',
+    ]);
+  });
+
   test('have the used memory and the clock skew of each node', async () => {
     const clocksAhead = { monotonicMs: 5, wallMs: -1_500 };
     replicaSet.observeNode('instance002', { clocksAhead }, { memory: { used: 30, limit: 40 } });

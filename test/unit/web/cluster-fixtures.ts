@@ -59,6 +59,8 @@ export function node(name: string, peers: readonly string[], changes: Partial<No
     readOnlyReason: 'election',
     term: 1,
     version: '3.3.0',
+    packageVersion: '0.5.0',
+    declarationHash: 'aaaaaaaaaaaa',
     uptimeSeconds: 1,
     lastSeenAt: at(0),
     replication: peers.map((peer) => ({ peer, upstream: follow(0.001), downstream: follow() })),

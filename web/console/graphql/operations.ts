@@ -29,6 +29,8 @@ export interface NodeState {
   readonly readOnlyReason: string | null;
   readonly term: number | null;
   readonly version: string | null;
+  readonly packageVersion: string | null;
+  readonly declarationHash: string | null;
   readonly uptimeSeconds: number | null;
   readonly lastSeenAt: string | null;
   readonly replication: readonly LinkState[];
@@ -82,7 +84,7 @@ const topology = `{
   shard buckets { total active target sending receiving garbage isHome preparing }
   term writable quorum leader { name } declarationProblems { path message }
   nodes {
-    name uri role reachable writable readOnlyReason term version uptimeSeconds lastSeenAt
+    name uri role reachable writable readOnlyReason term version packageVersion declarationHash uptimeSeconds lastSeenAt
     replication { peer upstream ${stream} downstream ${stream} }
   }
 }`;

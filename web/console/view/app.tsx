@@ -32,10 +32,11 @@ function ClusterPanels({ live, ...rest }: ClusterProps) {
   const [chosen, choose] = useState<string | null>(null);
   const shown = ofShard(live, chosen);
   const shard = shown.snapshot?.topology.shard;
+  const allNodes = live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? [];
   return (
     <>
       {shard != null && <ShardsPanel live={live} chosen={shard} onChoose={choose} />}
-      <TopologyPanel key={shard ?? ''} live={shown} {...rest} />
+      <TopologyPanel key={shard ?? ''} live={shown} allNodes={allNodes} {...rest} />
       <LeadershipPanel live={shown} />
     </>
   );

@@ -12,13 +12,18 @@ interface Actions {
   readonly onAct: (name: string, action: LocalAction) => void;
 }
 
-interface Props extends Actions {
+/** The names of the nodes of all shards that differ from most others. */
+interface Deviating {
+  readonly deviating: Readonly<Record<'package' | 'declaration', readonly string[]>>;
+}
+
+interface Props extends Actions, Deviating {
   readonly snapshot: ShardSnapshot;
   readonly canManage: boolean;
   readonly localNodes: readonly LocalNode[] | null;
 }
 
-export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, ...actions }: Props) {
+export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, ...rest }: Props) {
   return (
     <div class="scroll">
       <table class="nodes">
@@ -28,6 +33,7 @@ export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, .
             <th scope="col">Node</th>
             <th scope="col">State</th>
             <th scope="col">Version</th>
+            <th scope="col">Package</th>
             <th scope="col">Uptime</th>
             <th scope="col">
               <span class="visually-hidden">Actions</span>
@@ -38,7 +44,7 @@ export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, .
           {topology.nodes.map((node) => {
             const local = localNodes?.find(({ name }) => name === node.name) ?? null;
             const canLead = canManage && topology.leader !== null && node.reachable && !node.writable;
-            return <Row key={node.name} node={node} now={at} local={local} canLead={canLead} {...actions} />;
+            return <Row key={node.name} node={node} now={at} local={local} canLead={canLead} {...rest} />;
           })}
         </tbody>
       </table>
@@ -46,15 +52,25 @@ export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, .
   );
 }
 
-interface RowProps extends Actions {
+/** Names the nodes that differ, which can be in another shard than the shown one. */
+export function Deviations({ deviating }: Deviating) {
+  const texts = Object.entries(deviating).flatMap(([what, names]) =>
+    names.length === 0 ? [] : `Another ${what} is on ${names.join(', ')}.`,
+  );
+  return texts.length === 0 ? null : <p class="notice deviations">{texts.join(' ')}</p>;
+}
+
+interface RowProps extends Actions, Deviating {
   readonly node: NodeState;
   readonly local: LocalNode | null;
   readonly now: string;
   readonly canLead: boolean;
 }
 
-function Row({ node, now, local, canLead, busy, onMakeLeader, onAct }: RowProps) {
+function Row({ node, now, local, canLead, deviating, busy, onMakeLeader, onAct }: RowProps) {
   const { name, uri, version, uptimeSeconds, writable } = node;
+  const marked = (names: readonly string[], value: string | null) =>
+    names.includes(name) ? <mark>≠ {value ?? 'none'}</mark> : value;
   const kind = writable ? 'leader' : node.role.toLowerCase();
   return (
     <tr class={kind} data-testid={`node-${name}`}>
@@ -66,6 +82,12 @@ function Row({ node, now, local, canLead, busy, onMakeLeader, onAct }: RowProps)
         <span class="muted">{local?.state === 'frozen' ? 'frozen' : detailOf(node, now)}</span>
       </td>
       <td class="version">{version?.split('-')[0] ?? '–'}</td>
+      <td class="package">
+        {marked(deviating.package, node.packageVersion) ?? '–'}{' '}
+        <span class="muted" title="Hash of the declared spaces">
+          {marked(deviating.declaration, node.declarationHash)}
+        </span>
+      </td>
       <td class="uptime">{uptimeSeconds === null ? '–' : formatUptime(uptimeSeconds)}</td>
       <td class="actions">
         {canLead && (

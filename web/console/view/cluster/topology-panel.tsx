@@ -1,17 +1,20 @@
 import { useState } from 'preact/hooks';
 import { actOnNode, type LocalAction } from '../../api/local-nodes.js';
 import { query } from '../../api/query.js';
-import { TransferLeadership } from '../../graphql/operations.js';
+import { type NodeState, TransferLeadership } from '../../graphql/operations.js';
 import { ApiError } from '../../graphql/response.js';
 import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
+import { deviatingNodes } from '../../state/releases.js';
 import { useLocalNodes } from '../hooks.js';
-import { NodeTable } from './node-table.js';
+import { Deviations, NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
 import { TopologyDrawing } from './topology-drawing.js';
 
 interface Props {
   readonly live: LiveState<ShardSnapshot>;
+  /** Of all shards. */
+  readonly allNodes: readonly NodeState[];
   readonly canManage: boolean;
   readonly onAnnounce: (message: string) => void;
 }
@@ -23,11 +26,15 @@ const done: Readonly<Record<LocalAction, string>> = {
   start: 'was started',
 };
 
-export function TopologyPanel({ live, canManage, onAnnounce }: Props) {
+export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) {
   const { snapshot } = live;
   const [busy, setBusy] = useState<string | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   const [localNodes, setLocalNodes] = useLocalNodes(canManage ? (snapshot?.topology ?? null) : null);
+  const deviating = {
+    package: deviatingNodes(allNodes, 'packageVersion'),
+    declaration: deviatingNodes(allNodes, 'declarationHash'),
+  };
 
   async function run(name: string, action: () => Promise<string>): Promise<void> {
     setBusy(name);
@@ -73,12 +80,14 @@ export function TopologyPanel({ live, canManage, onAnnounce }: Props) {
           )}
           <NodeTable
             snapshot={snapshot}
+            deviating={deviating}
             localNodes={localNodes}
             canManage={canManage}
             busy={busy}
             onMakeLeader={(to) => void makeLeader(to)}
             onAct={(name, action) => void act(name, action)}
           />
+          <Deviations deviating={deviating} />
           <StreamTable topology={snapshot.topology} />
         </>
       )}

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { deviatingNodes } from '../../../web/console/state/releases.js';
+import { node } from './cluster-fixtures.js';
+
+test('the reachable nodes that differ from most others are marked', () => {
+  const nodes = [
+    node('a', [], { declarationHash: null }),
+    node('b', []),
+    node('c', []),
+    node('d', [], { packageVersion: '0.4.0', reachable: false }),
+  ];
+  expect(deviatingNodes(nodes, 'declarationHash')).toEqual(['a']);
+  expect(deviatingNodes(nodes, 'packageVersion')).toEqual([]);
+  expect(deviatingNodes([], 'packageVersion')).toEqual([]);
+});
