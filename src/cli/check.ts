@@ -8,10 +8,17 @@ import { loadProject } from '../operations/load.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
 import { openTerminal } from '../terminal.js';
 import { clusterChecks } from './checks/cluster-checks.js';
-import { type ClusterFacts, factsByShard, gatherClusterFacts } from './checks/cluster-facts.js';
+import {
+  type ClusterFacts,
+  factsByShard,
+  gatherClusterFacts,
+  reachableNodes,
+} from './checks/cluster-facts.js';
 import { type CheckFinding, renderFindings, runChecks, summarize, toJson } from './checks/findings.js';
 import { nodeConfigChecks } from './checks/node-config-checks.js';
+import { optionChecks } from './checks/option-checks.js';
 import { plainChecks } from './checks/plain-checks.js';
+import { releaseChecks } from './checks/release-checks.js';
 import { gatherSettingsFacts, settingsChecks } from './checks/settings-checks.js';
 import { shardingChecks } from './checks/sharding-checks.js';
 import { timingChecks } from './checks/timing-checks.js';
@@ -32,7 +39,9 @@ export async function check(options: readonly string[], environmentFile?: string
   });
   if (facts === null) return 2;
   const findings = [...runChecks(settingsChecks, facts)];
-  if (!options.includes('--settings')) {
+  if (options.includes('--settings')) {
+    findings.unshift(...runChecks(optionChecks, { cluster: facts.cluster, versions: [] }));
+  } else {
     const [other] = await warnOfOtherProject(facts.cluster);
     if (other !== undefined) throw new OperatorError('These nodes cannot be checked', [other]);
     findings.unshift(...checkCluster(await gatherClusterFacts(facts, systemClock)));
@@ -56,9 +65,14 @@ function adviseIsolation(operations: readonly OwnOperation[]): readonly string[]
 function checkCluster(facts: ClusterFacts): readonly CheckFinding[] {
   const { isPlain, bucketCount } = facts.cluster;
   const ofEach = isPlain ? plainChecks : { ...clusterChecks, ...nodeConfigChecks };
-  const ofAll = isPlain ? shardingChecks : { ...shardingChecks, ...timingChecks };
+  const ofAll = isPlain ? shardingChecks : { ...shardingChecks, ...releaseChecks, ...timingChecks };
   const ofShards = [...factsByShard(facts)].flatMap(([shard, own]) =>
     runChecks(ofEach, own).map((finding) => (bucketCount === null ? finding : { shard, ...finding })),
   );
-  return [...ofShards, ...runChecks(ofAll, facts)];
+  const versions = reachableNodes(facts).map(({ status }) => status.version);
+  return [
+    ...ofShards,
+    ...runChecks(ofAll, facts),
+    ...runChecks(optionChecks, { cluster: facts.cluster, versions }),
+  ];
 }

@@ -9,6 +9,7 @@ import { checkRecordsSettings, hasRecordsRole, isolationOf, recordsSettingsOf } 
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';
+import { type DoubtfulOption, findDoubtfulOptions, warnOfOption } from './options/doubtful-options.js';
 import { type ConfigMap, asMap, asText, fillTemplate, hasTemplate, isMap, valueAt } from './scopes.js';
 import { checkShardingLogin, findSharding, warnOfShardingKeys } from './sharding.js';
 
@@ -36,7 +37,9 @@ export interface ClusterContent {
   readonly isolation?: Isolation | undefined;
   /** True if the nodes lack the role: the gateway only reads, with plain requests. */
   readonly isPlain: boolean;
-  /** About the declaration. */
+  /** Options that some Tarantool 3 refuses. */
+  readonly doubtfulOptions: readonly DoubtfulOption[];
+  /** About the declaration, and about unknown options. */
   readonly warnings: readonly string[];
 }
 
@@ -48,21 +51,29 @@ interface ClusterTiming {
   readonly idempotencyTtlMs: number;
 }
 
-export type Definition =
-  | { readonly kind: 'valid'; readonly cluster: ClusterContent }
+export type Definition<Cluster = ClusterContent> =
+  | { readonly kind: 'valid'; readonly cluster: Cluster }
   | { readonly kind: 'invalid'; readonly problems: readonly string[] };
 
 /** Finds the cluster in a parsed config.yaml, or all problems with it. */
 export function defineCluster(document: unknown): Definition {
   if (!isMap(document)) return invalid('it must be a mapping with "groups" at its top level');
   const problems = checkSources(document, define);
-  return problems.length > 0 ? { kind: 'invalid', problems } : define(document);
+  const definition = problems.length > 0 ? invalid(...problems) : define(document);
+  if (definition.kind === 'invalid') return definition;
+  // Not in `define`, whose result a section of `conditional` must not change.
+  const doubtfulOptions = findDoubtfulOptions(document);
+  const warnings = [
+    ...definition.cluster.warnings,
+    ...doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []),
+  ];
+  return { kind: 'valid', cluster: { ...definition.cluster, doubtfulOptions, warnings } };
 }
 
 const switchCaution =
   ': a restart with it can lose writes, so follow docs/existing-data.md; or remove roles.records from roles to only read';
 
-function define(document: ConfigMap): Definition {
+function define(document: ConfigMap): Definition<Omit<ClusterContent, 'doubtfulOptions'>> {
   const found = findReplicaSets(document);
   if (found.length === 0)
     return invalid('no instances: list them under groups.<group>.replicasets.<name>.instances');
@@ -87,7 +98,7 @@ function define(document: ConfigMap): Definition {
   return { kind: 'valid', cluster: { replicaSets, bucketCount, nodes, users, timing, ...records, warnings } };
 }
 
-const invalid = (...problems: readonly string[]): Definition => ({ kind: 'invalid', problems });
+const invalid = (...problems: readonly string[]): Definition<never> => ({ kind: 'invalid', problems });
 
 const checkTypes = (instance: Instance): readonly string[] => [
   ...(instance.isMap ? [] : [`the instance ${instance.name} must be a map: {} if it has no options`]),

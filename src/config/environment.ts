@@ -120,7 +120,7 @@ const hasSameLetters = (one: string, other: string): boolean =>
   Array.from(one).toSorted().join('') === Array.from(other).toSorted().join('');
 
 /** Letters to add, remove, replace, or exchange with the next one (the optimal string alignment distance). */
-function countEdits(from: string, to: string): number {
+export function countEdits(from: string, to: string): number {
   const rows: number[][] = [Array.from({ length: to.length + 1 }, (_, column) => column)];
   const at = (row: number, column: number): number => rows[row]?.[column] ?? Infinity;
   for (let row = 1; row <= from.length; row += 1) {

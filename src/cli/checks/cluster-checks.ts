@@ -1,3 +1,4 @@
+import { upgradeFor } from '../../config/options/versions.js';
 import { explainOpenFileLimit } from '../../open-files.js';
 import { quorumOf } from '../../replicaset/leadership.js';
 import type { NodeErrorCode } from '../../tarantool/errors.js';
@@ -119,16 +120,11 @@ function explainFiberFailure(node: string, { fiber, count, message, ageSeconds }
 export function checkVersion(version: string): Finding {
   if (version.startsWith('2.'))
     return warning(`Tarantool ${version} is for development only`, 'use Tarantool 3 in production');
-  const needed = minVersions.find((min) => compareVersions(seriesOf(min), seriesOf(version)) >= 0);
-  return needed !== undefined && compareVersions(version, needed) < 0
+  const needed = upgradeFor(version, minVersions);
+  return needed !== undefined
     ? warning(`Tarantool ${version} has defects in elections`, `upgrade to ${needed}, or to 3.7 or later`)
     : ok(`Tarantool ${version}`);
 }
-
-const seriesOf = (version: string): string => version.split('.', 2).join('.');
-
-const compareVersions = (one: string, other: string): number =>
-  one.localeCompare(other, 'en', { numeric: true });
 
 /** Tarantool 3 has `read` on a function, which allows nothing, and which it refuses to revoke. */
 const isMeaningful = ({ privileges, object }: Right): boolean =>

@@ -12,6 +12,7 @@ import {
   webFeaturesOf,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
+import { warnOfOption } from '../../config/options/doubtful-options.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { fieldPermissionsOf, readOf } from '../../records/model/permissions.js';
@@ -154,8 +155,11 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
   warnings: {
     rule: 'The gateway starts without a warning, such as one about a misspelt setting.',
     run: ({ warnings, cluster }) => {
-      // The check `rules` has these.
-      const mistakes = cluster.spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
+      // The checks `rules` and `options` have these.
+      const mistakes = [
+        ...cluster.spaces.flatMap(({ ruleMistakes }) => ruleMistakes),
+        ...cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []),
+      ];
       const others = warnings.filter((text) => !mistakes.some((mistake) => text.includes(mistake)));
       return others.length === 0
         ? ok('none')

@@ -64,7 +64,20 @@ test('employee-gateway check has no errors for a healthy cluster', async () => {
   expect(output).toMatch(/^ok +synchronous +employees, requests$/m);
   expect(output).toMatch(/^ok +schema +version 1$/m);
   expect(output).toMatch(/^ok +clock-skew +at most \d+ ms$/m);
+  expect(output).toMatch(/^ok +release +package [\d.]+, declaration [\da-f]{12}$/m);
   expect(output).toMatch(/^Passed: 0 errors/m);
+});
+
+test('it reports a misspelt option once, also with --settings', async () => {
+  const config = join(cluster().directory, 'misspelt.yaml');
+  await writeFile(config, `${await readFile(cluster().definition.path, 'utf8')}\nsql: {cache_szie: 1}\n`);
+  for (const args of [[], ['--settings']]) {
+    const { code, output } = await check({ CLUSTER_CONFIG: config }, ...args);
+    expect(code).toBe(1);
+    expect(output.match(/^.*cache_szie.*$/gm)).toEqual([
+      expect.stringMatching(/^error +options +sql\.cache_szie .*did you mean cache_size\?$/),
+    ]);
+  }
 });
 
 test('it reports a wrong password', async () => {

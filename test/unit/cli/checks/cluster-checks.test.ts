@@ -11,6 +11,8 @@ import type {
 } from '../../../../src/cli/checks/cluster-facts.js';
 import { clusterChecks } from '../../../../src/cli/checks/cluster-checks.js';
 import { runChecks } from '../../../../src/cli/checks/findings.js';
+import { optionChecks } from '../../../../src/cli/checks/option-checks.js';
+import { releaseChecks } from '../../../../src/cli/checks/release-checks.js';
 import { shardingChecks } from '../../../../src/cli/checks/sharding-checks.js';
 import { timingChecks } from '../../../../src/cli/checks/timing-checks.js';
 import { calledFunctions, nodeConfigChecks } from '../../../../src/cli/checks/node-config-checks.js';
@@ -33,11 +35,16 @@ const linkTo = (peer: string, changes: Partial<typeof follow> = {}): Replication
   downstream: follow,
 });
 
+const { hash } = cluster.declaration;
+const declaration = { hash, ageSeconds: 300, ofGateways: [], release: null, needsOutline: false };
+
 const statusOf = (name: string, changes: Partial<NodeStatus>): NodeStatus => ({
   name,
   instanceUuid: name,
   bootId: name,
   version: '3.3.5-0-g5fc82b85d6',
+  packageVersion: '0.5.0',
+  declaration,
   uptimeSeconds: 60,
   schemaVersion: 1,
   clocks: null,
@@ -132,7 +139,7 @@ const publicRights = [
   { privileges: 'read', object: 'function', name: 'LUA' },
 ];
 
-const all = { ...clusterChecks, ...nodeConfigChecks, ...shardingChecks, ...timingChecks };
+const all = { ...clusterChecks, ...nodeConfigChecks, ...shardingChecks, ...releaseChecks, ...timingChecks };
 
 const problemsOf = (tested: ClusterFacts): readonly string[] =>
   runChecks(all, tested).flatMap(({ item, level, text, fix }) =>
@@ -218,6 +225,60 @@ describe('the checks of sharding', () => {
     expect(problemsOf(facts({ [first]: holding('1-30') })).join()).toContain(
       'but no sharding in CLUSTER_CONFIG',
     );
+  });
+});
+
+const declaring = (changes: Partial<NonNullable<NodeStatus['declaration']>>) => ({
+  status: { declaration: { ...declaration, ...changes } },
+});
+
+describe('the check of the release', () => {
+  const older = { status: { packageVersion: undefined, declaration: undefined } };
+  const fix = 'put the same config.yaml on the hosts, and run employee-gateway release';
+
+  test('shows the version and the hash, and nothing for older nodes', () => {
+    expect(runChecks(releaseChecks, facts({ [third]: failure('TIMEOUT') }))).toMatchObject([
+      { level: 'ok', text: `package 0.5.0, declaration ${hash}` },
+    ]);
+    expect(runChecks(releaseChecks, facts({ [first]: older, [second]: older, [third]: older }))).toEqual([]);
+  });
+
+  test.each([
+    [299, 'warning', ' (a release can be in progress)'],
+    [300, 'error', ''],
+  ])('finds other declarations of nodes and gateways after %d s: %s', (ageSeconds, level, note) => {
+    expect(problemsOf(facts({ [third]: declaring({ hash: 'b', ageSeconds }) }))).toEqual([
+      `release: ${level}: the declarations differ: ${hash} on ${first}, ${second}; b on ${third}${note}: ${fix}`,
+    ]);
+    const called = {
+      [first]: declaring({ ofGateways: ['b'] }),
+      [third]: declaring({ ofGateways: ['b', 'c'], ageSeconds }),
+    };
+    expect(problemsOf(facts(called))).toEqual([
+      `release: ${level}: gateways have another declaration than their nodes: b, c${note}: ${fix}`,
+    ]);
+  });
+
+  test('only warns of another version of the package', () => {
+    expect(problemsOf(facts({ [first]: { status: { packageVersion: '0.5.1' } } }))).toEqual([
+      expect.stringMatching(/^release: warning: the packages differ: 0.5.1 on instance001; 0.5.0 on /),
+    ]);
+  });
+
+  test('finds a node without a declaration among others', () => {
+    expect(problemsOf(facts({ [third]: older }))).toEqual([
+      expect.stringMatching(/^release: warning: .*an older one on instance003/),
+      expect.stringMatching(/^release: error: .*none reported on instance003: upgrade /),
+    ]);
+  });
+
+  test('warns of a file that no node has', () => {
+    const other = declaring({ hash: 'b' });
+    expect(problemsOf(facts({ [first]: other, [second]: other, [third]: other }))).toEqual([
+      expect.stringMatching(
+        /^release: warning: no node has .*employee-gateway plan.*employee-gateway release$/,
+      ),
+    ]);
   });
 });
 
@@ -475,7 +536,7 @@ test('docs/operations.md lists the checks of the cluster', async () => {
   const section = /^## Diagnosis$[^]*?(?=^## )/m.exec(text)?.[0] ?? '';
   const rows = section.matchAll(/^\| `(?<item>[a-z-]+)` *\| (?<rule>[^|]*?) *\|$/gm);
   expect([...rows].map(({ groups }) => [groups?.['item'], groups?.['rule']])).toEqual(
-    Object.entries(all).map(([item, { rule }]) => [item, rule]),
+    Object.entries({ ...all, ...optionChecks }).map(([item, { rule }]) => [item, rule]),
   );
 });
 
