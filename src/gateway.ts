@@ -30,14 +30,16 @@ import { ImportedFiles } from './operations/imported-files.js';
 import { loadProject } from './operations/load.js';
 import { nodeOpenerOf } from './plain/plain-node.js';
 import { recordErrorCodesOf } from './records/model/errors.js';
+import { pollArgumentsOf } from './records/protocol/declaration.js';
+import { ReleaseFollower } from './release/follower.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import { clusterSourceOf } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
-import type { Shards } from './shards/shards.js';
+import { attachToShards, firstShard, type Shards } from './shards/shards.js';
 
 export interface Gateway {
   readonly shards: Shards<OpenReplicaSet>;
-  /** Checks the cluster configuration now; this also happens every second. Never rejects. */
+  /** Serves the files of the project as they are now. Its nodes are read every second anyway. Never rejects. */
   readConfigAgain(): Promise<void>;
   /**
    * Serves another declaration, and the operations and plugins as they are now. Calls `reloadNodes` once both are known to be valid. After
@@ -84,11 +86,12 @@ export async function createGateway(
     localNodes !== null && servesOnlyThisMachine(settings)
       ? new DevelopmentTokens({ settings, spaces: () => server.api.current.spaces, clock })
       : null;
-  const shards = new OpenShards({
+  const shards: OpenShards = new OpenShards({
     ...settings,
     ...login,
     cluster,
     createNodeOpener: () => nodeOpenerOf(cluster),
+    pollArguments: (node) => pollArgumentsOf(server.api.current.spaces, node),
     clock,
     log: logger,
   });
@@ -138,6 +141,19 @@ export async function createGateway(
     onNodes: ({ replicaSets }) => shards.change(replicaSets),
   });
 
+  const reload: Gateway['reload'] = async (next, reloadNodes) => {
+    await server.api.replace({ spaces: next.spaces, ...(await load(next)) }, reloadNodes);
+    metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
+  };
+  const follower = new ReleaseFollower({
+    watcher: configWatcher,
+    log: logger,
+    reload: async (next) => {
+      await reload(next, async () => {});
+      for (const warning of [...next.warnings, ...operationWarnings]) logger.warn(warning);
+    },
+  });
+
   async function serveMetrics(served: Metrics, address: Address): Promise<void> {
     const { MetricsServer } = await import('./observability/metrics-server.js');
     const metricsServer = new MetricsServer(served, address);
@@ -148,13 +164,10 @@ export async function createGateway(
 
   return {
     shards,
-    readConfigAgain: () => configWatcher.checkNow(),
+    readConfigAgain: () => follower.reload(),
     importedFiles,
     operationWarnings,
-    reload: async (next, reloadNodes) => {
-      await server.api.replace({ spaces: next.spaces, ...(await load(next)) }, reloadNodes);
-      metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
-    },
+    reload,
     start: async () => {
       for (const warning of [...accessWarnings, ...operationWarnings]) logger.warn(warning);
       if (tracing !== null) releases.push(() => tracing.stop());
@@ -162,6 +175,16 @@ export async function createGateway(
       shards.start();
       releases.push(() => configWatcher.stop());
       if (configuration.configText === undefined) configWatcher.start();
+      // `start` serves each save itself.
+      if (configuration.configText === undefined && localNodes === null)
+        releases.push(
+          attachToShards(shards, ({ replicaSet }) =>
+            replicaSet.onView(
+              (view) => void (replicaSet === firstShard(shards).replicaSet && follower.observe(view)),
+              { isBackground: true },
+            ),
+          ),
+        );
       releases.push(() => server.stop());
       try {
         if (metrics !== null && metricsAddress !== null) await serveMetrics(metrics, metricsAddress);

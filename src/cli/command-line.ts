@@ -20,6 +20,12 @@ const environmentOption = {
   '--environment-file': 'Take the settings from the file that follows, as a systemd service does',
 };
 
+const operatorOptions = {
+  '--user': 'Log in as the user that follows, who has the role super, instead of admin',
+  '--password-file': 'Read its password from the file that follows, instead of config.yaml',
+  ...environmentOption,
+};
+
 /** The commands of `employee-gateway`, in the order of `--help`. */
 export const commands = {
   init: {
@@ -65,6 +71,17 @@ export const commands = {
       ...environmentOption,
     },
     run: async (_, args) => (await import('./check.js')).check(args.options, args.environmentFile),
+  },
+  plan: {
+    summary:
+      'Show what a release of these files would do. Changes nothing. Exit code 1: something is in the way',
+    options: { '--positions': 'Show only the stored names and positions of the fields', ...operatorOptions },
+    run: async ({ signal }, args) => (await import('./release.js')).plan(signal, args),
+  },
+  release: {
+    summary: 'Have the nodes and the gateways serve the files on their hosts, without a restart',
+    options: operatorOptions,
+    run: async ({ signal }, args) => (await import('./release.js')).release(signal, args),
   },
   topology: {
     summary: 'Show the nodes, the leader and replication. Exit code 1: no writable leader',

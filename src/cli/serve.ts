@@ -36,7 +36,7 @@ async function run(
   const { signal } = shutdown;
   for (const warning of configuration.warnings) logger.warn(warning);
   const gateway = await createGateway(configuration, logger, { logOutput: output });
-  // At a terminal, SIGHUP means that it was closed: stop. Elsewhere it means: reload the configuration.
+  // At a terminal, SIGHUP means that it was closed: stop. Elsewhere it means: serve the files as they are now.
   if (!process.stdout.isTTY) shutdown.onHangUp = () => void gateway.readConfigAgain();
   try {
     const { url } = await gateway.start();

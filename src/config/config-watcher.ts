@@ -1,6 +1,5 @@
 import { stat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
 import { asError, ConfigError } from '../errors.js';
 import type { Log } from '../observability/log.js';
 import {
@@ -30,7 +29,7 @@ interface ConfigWatcherOptions {
 }
 
 /**
- * Watches config.yaml, so that shards and nodes can be added and removed without a restart; other changes need one. Polls, because editors,
+ * Watches config.yaml, so that shards and nodes can be added and removed without a restart. Polls, because editors,
  * container volumes and ConfigMaps each replace the file in a different way.
  *
  * A changed file can be half written, so it is used once two polls have read the same text. An invalid file is logged once and
@@ -52,6 +51,11 @@ export class ConfigWatcher {
   constructor(options: ConfigWatcherOptions) {
     this.#options = options;
     this.#cluster = options.cluster;
+  }
+
+  /** The last valid content of the file. */
+  get cluster(): ClusterDefinition {
+    return this.#cluster;
   }
 
   start(): void {
@@ -141,8 +145,10 @@ export class ConfigWatcher {
     });
     if (password !== login.password)
       log.warn({ user }, `The password of ${user} has changed; restart the gateway to use it`);
-    if (!reloadsSpaces && !isDeepStrictEqual(next.spaces, last.spaces))
-      log.warn({}, 'The declared spaces have changed; restart the gateway to use them');
+    if (!reloadsSpaces && next.declaration.hash !== last.declaration.hash) {
+      const fix = next.isPlain ? 'restart the gateway' : 'run employee-gateway release';
+      log.warn({}, `The declared spaces have changed; ${fix} to use them`);
+    }
     if (next.isPlain !== last.isPlain)
       log.warn({}, 'The roles have changed; restart the gateway when the nodes have them');
   }

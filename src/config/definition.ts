@@ -3,7 +3,7 @@ import type { Isolation } from '../operations/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { withServableRules } from '../records/declaration/declared-rules.js';
 import { hashOfDeclaration } from '../records/declaration/hash.js';
-import type { Space } from '../records/model/space.js';
+import { declaredOf, type Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
 import { checkRecordsSettings, hasRecordsRole, isolationOf, recordsSettingsOf } from './former-role.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
@@ -130,12 +130,15 @@ function defineRecords(
   const isPlain = !hasRole && (!elects || spaces.every(({ isExisting }) => isExisting));
   // Nodes without the role do not read the declaration.
   const ofTemplates = isPlain ? [] : warnOfTemplates(declared[0], 'spaces');
-  const served = spaces.map((space) => withServableRules(space, spaces, { isPlain }));
-  const closed = served.flatMap(({ name, ruleMistakes }) =>
+  const declaration = { given: declared[0], hash: hashOfDeclaration(declared[0]) };
+  const served = spaces.map((space) => ({
+    ...withServableRules(space, spaces, { isPlain }),
+    declarationHash: declaration.hash,
+  }));
+  const closed = declaredOf(served).flatMap(({ name, ruleMistakes }) =>
     ruleMistakes.map((mistake) => `${mistake}; ${name} is closed`),
   );
   const isolation = instances.map(({ options }) => isolationOf(options)).find((each) => each !== undefined);
-  const declaration = { given: declared[0], hash: hashOfDeclaration(declared[0]) };
   return {
     spaces: served,
     declaration,

@@ -24,6 +24,7 @@ import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
 import { entities, subgraphDirectivesOf } from '../records/api/entities.js';
 import { addFeatures } from '../records/api/feature.js';
+import { addFormerNames } from '../records/api/former-names.js';
 import { avoiding, topologiesQueryOf } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
 import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
@@ -77,7 +78,7 @@ export function buildGatewaySchema(
     orphanedTypes: rowTypesOf(spaces),
   });
   const withOperations = addOperations(addFeatures(schema, spaces, firstFeatures), operations);
-  const complete = addFeatures(withOperations, spaces, laterFeatures);
+  const complete = addFormerNames(addFeatures(withOperations, spaces, laterFeatures));
   if (!federation) return complete;
   const requires = introspection ? [] : [subgraphPermission];
   return addFeatures(complete, spaces, [

@@ -5,7 +5,7 @@ import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import type { OwnOperationContext } from '../operations/call.js';
-import { createRulePermissions } from '../records/model/permissions.js';
+import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import { createStores } from '../records/store/store.js';
@@ -46,13 +46,19 @@ export interface ContextOptions {
   readonly observers?: readonly OperationObserver[];
 }
 
-/** Makes the function that lets the permissions of an identity also answer for rules. It returns the same object each time. */
+/**
+ * Makes the function that lets the permissions of an identity also answer for rules, and for the former names of spaces. It returns the
+ * same object each time.
+ */
 export function createRuledIdentities(spaces: readonly Space[]): (identity: Identity) => Identity {
-  if (spaces.every(({ rules }) => rules.size === 0)) return (identity) => identity;
-  const [withRules, known] = [createRulePermissions(spaces), new WeakMap<Identity, Identity>()];
+  if (spaces.every(({ rules, renamedFrom }) => rules.size === 0 && renamedFrom === null))
+    return (identity) => identity;
+  const [withRules, withFormer] = [createRulePermissions(spaces), createFormerPermissions(spaces)];
+  const known = new WeakMap<Identity, Identity>();
+  const permissionsOf = ({ claims, permissions }: Identity) =>
+    claims === null ? withFormer(permissions) : withRules(withFormer(permissions));
   return (identity) => {
-    if (identity.claims === null) return identity;
-    const ruled = known.get(identity) ?? { ...identity, permissions: withRules(identity.permissions) };
+    const ruled = known.get(identity) ?? { ...identity, permissions: permissionsOf(identity) };
     known.set(identity, ruled);
     return ruled;
   };

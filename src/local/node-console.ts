@@ -1,37 +1,20 @@
 import { connect } from 'node:net';
-import { messageOf, OperatorError } from '../errors.js';
+import { messageOf } from '../errors.js';
 import { timeoutSignal } from '../clock.js';
+import type { Evaluate } from '../release/node-steps.js';
 import { consoleSocket, nodeDirectory } from './node-command.js';
 
-/** A step of records/reload.lua. */
-export type ReloadStep = 'check' | 'prepare' | 'reload' | 'wait_for_schema' | 'wait_for_position';
+/** A plan reads all rows of the spaces that change. */
+const timeoutMs = 120_000;
 
-interface StepCall {
-  readonly dataDir: string;
-  readonly step: ReloadStep;
-  readonly argument: unknown;
-  readonly signal: AbortSignal;
-}
-
-/** Longer than a step waits on the node. */
-const timeoutMs = 25_000;
-
-/** Runs a step on the console of a node: the gateway's user has no privilege for it. Rejects with OperatorError. */
-export async function runReloadStep(
-  name: string,
-  { dataDir, step, argument, signal }: StepCall,
-): Promise<unknown> {
-  const line = `require('records.reload')('${step}', '${Buffer.from(JSON.stringify(argument)).toString('hex')}')`;
-  const path = consoleSocket(nodeDirectory(dataDir, name));
-  const output = await evaluate(line, { path, signal: timeoutSignal(timeoutMs, signal) }).catch(messageOf);
-  const [, reply] = /^- reply_([\da-f]+)$/m.exec(output) ?? [];
-  if (reply === undefined) throw new OperatorError(`${name} does not answer on its control socket`, [output]);
-  const { result, refusal }: { result?: unknown; refusal?: string } = JSON.parse(
-    Buffer.from(reply, 'hex').toString(),
-  );
-  if (refusal === undefined) return result;
-  throw new OperatorError(`${name} refuses the configuration`, refusal.split(/(?<!:)\n\s*/));
-}
+/** Uses the consoles of the nodes, so that no password is needed. */
+export const evaluateIn =
+  (dataDir: string): Evaluate =>
+  (node, expression, signal) =>
+    evaluate(expression, {
+      path: consoleSocket(nodeDirectory(dataDir, node)),
+      signal: timeoutSignal(timeoutMs, signal),
+    }).catch(messageOf);
 
 /** A console replies to each line with a YAML document. */
 export async function evaluate(

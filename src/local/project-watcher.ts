@@ -78,7 +78,10 @@ export class ProjectWatcher {
       validateConfiguration(configuration.settings, cluster);
       // First, so that an editor can show the mistake in an operation.
       await writeSpaceTypes(cluster).catch((error: unknown) => this.#say('yellow', messageOf(error)));
-      await gateway.reload(cluster, () => this.#nodes.apply(cluster, text));
+      const warnings = await this.#nodes.apply(cluster, text, (reloadNodes) =>
+        gateway.reload(cluster, reloadNodes),
+      );
+      for (const warning of warnings) this.#say('yellow', warning);
       this.#refusal = null;
       this.#warn(cluster);
       this.#say('green', `Reloaded ${dirname(path)}`);

@@ -24,7 +24,11 @@ interface MonitorOptions {
   readonly intervalMs: () => number;
   /** A connected node that is silent for this long is unreachable. */
   readonly timeoutMs: number;
+  /** They tell a node which declaration this gateway has. */
+  readonly pollArguments?: PollArguments | undefined;
 }
+
+export type PollArguments = (node: { readonly needsOutline: boolean }) => readonly unknown[];
 
 /**
  * Polls all nodes, each over its own connection, so that a frozen node does not delay the status of others. Without a leader
@@ -34,10 +38,11 @@ export class Monitor {
   readonly #loops = new Map<string, PollLoop>();
   readonly #shared: Omit<PollLoopOptions, 'connect'>;
 
-  constructor({ nodes, clock, tracker, intervalMs, timeoutMs }: MonitorOptions) {
+  constructor({ nodes, clock, tracker, intervalMs, timeoutMs, pollArguments = () => [] }: MonitorOptions) {
     this.#shared = {
       clock,
       timeoutMs,
+      pollArguments,
       revision: () => tracker.revision,
       observe: tracker.observe.bind(tracker),
       intervalMs: () => (tracker.view.leader === null ? minIntervalMs : intervalMs()),
@@ -91,6 +96,7 @@ const timerTolerance = 0.25;
 
 interface PollLoopOptions extends Pick<MonitorOptions, 'clock' | 'intervalMs' | 'timeoutMs'> {
   readonly connect: MonitoredNode['connect'];
+  readonly pollArguments: PollArguments;
   /** The revision of the view, to detect stale observations. */
   readonly revision: () => number;
   readonly observe: (observation: Observation) => void;
@@ -193,10 +199,18 @@ class PollLoop {
   /** A node that replies with anything but its own status counts as unreachable. */
   async #poll(asOf: number): Promise<Observation> {
     const { name: node } = this.#connection;
-    const { clock, timeoutMs } = this.#options;
+    const { clock, timeoutMs, pollArguments } = this.#options;
+    const ask = async (needsOutline: boolean) =>
+      parseNodeStatus(
+        await this.#connection.call(
+          'replicaset.status',
+          pollArguments({ needsOutline }),
+          clock.now() + timeoutMs,
+        ),
+      );
     try {
-      const reply = await this.#connection.call('replicaset.status', [], clock.now() + timeoutMs);
-      const status = parseNodeStatus(reply);
+      let status = await ask(false);
+      if (status.declaration?.needsOutline) status = await ask(true);
       if (status.name === node) return { kind: 'answered', node, asOf, status };
       return { kind: 'unreachable', node, asOf, problem: `${node}: the node there is ${status.name}` };
     } catch (error) {

@@ -3,7 +3,7 @@ import type { Address } from '../address.js';
 import type { Clock } from '../clock.js';
 import { TarantoolNode, type NodePhase, type TarantoolNodeOptions } from '../tarantool/node.js';
 import { ActivityTracker } from './activity-tracker.js';
-import { Monitor, type MonitoredNode, type PollConnection } from './monitor.js';
+import { Monitor, type MonitoredNode, type PollArguments, type PollConnection } from './monitor.js';
 import type { ReplicaSetTracker } from './tracker.js';
 import type { Member, ReplicaSetView } from './view.js';
 
@@ -19,6 +19,7 @@ export interface NodeConnectionsOptions extends Pick<
   readonly clock: Clock;
   /** Between two polls of a node while there is a leader. */
   readonly pollIntervalMs: number;
+  readonly pollArguments?: PollArguments;
   /** Creates a connection without starting it. */
   readonly openNode?: (options: TarantoolNodeOptions) => NodeConnection;
 }
@@ -56,6 +57,7 @@ export class NodeConnections {
       tracker,
       intervalMs: () => (this.activity.isActive ? pollIntervalMs : Math.max(pollIntervalMs, idleIntervalMs)),
       timeoutMs: pollTimeoutMs,
+      pollArguments: options.pollArguments,
     });
     let last = tracker.view;
     tracker.onView((view) => {

@@ -52,7 +52,7 @@ export interface ReplicaSet {
    * the next, so the function must be idempotent.
    * Rejects with OutcomeUnknownError if it may have been applied, or may be later; else with ClusterUnavailableError,
    * OutOfMemoryError, OverloadedError, CancelledError or StoppingError, and then it was not and never will be applied.
-   * A node whose clock is known gets the deadline as one more argument, `{expires_at}`: seconds of its monotonic clock.
+   * A node whose clock is known gets the deadline as its second argument, `{expires_at}`: seconds of its monotonic clock.
    */
   write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply>;
 }

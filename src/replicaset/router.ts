@@ -233,7 +233,9 @@ export class Router implements ReplicaSet {
    */
   #withDeadline({ args, deadlineAt }: Request, node: string): readonly unknown[] {
     const ahead = this.#deps.tracker.view.nodes.find(({ name }) => name === node)?.clocksAhead;
-    return ahead == null ? args : [...args, { expires_at: (deadlineAt + ahead.monotonicMs) / 1000 }];
+    return ahead == null
+      ? args
+      : args.toSpliced(1, 1, { expires_at: (deadlineAt + ahead.monotonicMs) / 1000 });
   }
 
   #publishCall(

@@ -2,7 +2,8 @@ import { timeoutSignal } from '../clock.js';
 import { messageOf, OperatorError } from '../errors.js';
 import type { LocalNodes } from '../local/local-nodes.js';
 import { consoleSocket, nodeDirectory } from '../local/node-command.js';
-import { evaluate, runReloadStep } from '../local/node-console.js';
+import { evaluate, evaluateIn } from '../local/node-console.js';
+import { expressionOf, resultOf, type Step } from '../release/node-steps.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import { explainNotWritable, isSetUp, type ReplicaSetView } from '../replicaset/view.js';
 import { type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';
@@ -95,8 +96,10 @@ export class TestCluster {
     const line = `local ok, err = pcall(loadstring(('${hex}'):fromhex(), 'reset')) box.rollback() return ok and 'finished' or tostring(err)`;
     for (const { replicaSet } of this.shards.all) {
       const leader = await this.#waitForNodes(replicaSet);
-      const call = { dataDir: this.dataDir, argument: null, signal: timeoutSignal(timeoutMs) };
-      const waitForSchema = () => runReloadStep(leader, { ...call, step: 'wait_for_schema' });
+      const signal = timeoutSignal(timeoutMs);
+      const run = async (node: string, step: Step, argument?: unknown) =>
+        resultOf(node, await evaluateIn(this.dataDir)(node, expressionOf(step, argument), signal));
+      const waitForSchema = () => run(leader, 'wait_for_schema');
       await waitForSchema().catch(async (error: unknown) => {
         // A migration that fails is only in the log.
         throw new OperatorError(
@@ -105,14 +108,13 @@ export class TestCluster {
         );
       });
       const path = consoleSocket(nodeDirectory(this.dataDir, leader));
-      const output = await evaluate(line, { path, signal: call.signal });
+      const output = await evaluate(line, { path, signal });
       if (!/^- finished$/m.test(output))
         throw new OperatorError(`${leader} cannot reset its rows`, [
           output.replace(/^[^]*?---\n- |\n\.\.\.\n$/g, ''),
         ]);
       const position = await waitForSchema();
-      for (const { name } of replicaSet.view.nodes)
-        await runReloadStep(name, { ...call, step: 'wait_for_position', argument: position });
+      for (const { name } of replicaSet.view.nodes) await run(name, 'wait_for_position', position);
     }
   }
 

@@ -18,6 +18,7 @@ const order = [
   'src/adopt',
   'src/local',
   'src/gateway.ts',
+  'src/release',
   'src/config',
   'src/http',
   'src/graphql',

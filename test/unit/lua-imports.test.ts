@@ -17,6 +17,7 @@ const order = [
   'records/compat',
   'records/storage',
   'records/catalog',
+  'records/releases',
   'records/declaration',
   'records/values',
   'replicaset',

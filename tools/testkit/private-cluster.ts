@@ -246,7 +246,7 @@ export class PrivateCluster {
   }
 
   /** Adjusts the configuration of all nodes, each from its next start, and of the gateway. Only without proxies. */
-  async reconfigure(adjust: Adjust): Promise<void> {
+  async reconfigure(adjust = this.#deps.adjust): Promise<void> {
     await this.#rewrite(this.definition.nodes, adjust);
   }
 

@@ -148,8 +148,9 @@ class Execution {
 
   /** Calls the resolver, or reads the property of the source and calls it if it is a function. */
   #resolve(field: FieldPlan, source: unknown, parent: Path | undefined): unknown {
-    const { resolve, name } = field;
+    const { resolve, read, name } = field;
     if (resolve === null) {
+      if (read !== null && isRecord(source)) return read(source);
       const value: unknown = isRecord(source) ? source[name] : undefined;
       if (typeof value !== 'function') return value;
       return value.call(

@@ -3,6 +3,7 @@ import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
 import {
   changeableFieldsOf,
+  declaredOf,
   findSpace,
   orderNameOf,
   relationNameOf,
@@ -101,7 +102,7 @@ export function describeSpaces(described: Described, permissions: Permissions): 
     const member = findMember(described.schema, coordinate);
     return member !== undefined && (member.extensions.requires ?? []).every((each) => permissions.has(each));
   };
-  return described.spaces
+  return declaredOf(described.spaces)
     .filter(({ names }) => allows(`Query.${names.many}`))
     .map((space) => describeSpace(space, { ...described, allows }));
 }
@@ -114,7 +115,9 @@ function findMutation(wantedName: string, { schema, isReadOnly, allows }: View) 
   const type = getNamedType(mutation?.args[0]?.type);
   const [name, input] = [mutation?.name ?? '', type?.name ?? ''];
   const inputFields = isInputObjectType(type) ? Object.values(type.getFields()) : [];
-  const required = inputFields.filter(isRequiredInputField).map((field) => field.name);
+  const required = inputFields
+    .filter((field) => isRequiredInputField(field) || field.extensions['isRequired'] === true)
+    .map((field) => field.name);
   const isAllowed =
     !isReadOnly && allows(`Mutation.${name}`) && required.every((each) => allows(`${input}.${each}`));
   return {
@@ -218,7 +221,9 @@ function describeRelation(space: Space, field: SpaceField, view: View): Relation
 const describeReferrers = ({ names, referrers }: Space, view: View): readonly ReferrerDescription[] =>
   referrers.flatMap(({ space, field, graphqlName: name }) => {
     const other = findSpace(space, view.spaces);
-    return view.allows(`${names.type}.${name}`) && canFilter(other, field.graphqlName, view)
+    return other.renamedTo === null &&
+      view.allows(`${names.type}.${name}`) &&
+      canFilter(other, field.graphqlName, view)
       ? [{ name, many: other.names.many, field: field.graphqlName }]
       : [];
   });
@@ -228,6 +233,7 @@ function describeDependents(first: Space, { spaces }: View): SpaceDescription['d
   for (const { referrers } of visited) {
     for (const { space, field } of referrers.filter((each) => each.field.onRemove !== 'restrict')) {
       const other = findSpace(space, spaces);
+      if (other.renamedTo !== null) continue;
       (field.onRemove === 'cascade' ? removed : cleared).add(other.names.many);
       if (field.onRemove === 'cascade') visited.add(other);
     }

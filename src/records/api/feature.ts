@@ -10,7 +10,7 @@ import {
   type GraphQLResolveInfo,
 } from 'graphql';
 import { Names } from '../model/names.js';
-import type { Space } from '../model/space.js';
+import { formerOf, type Space, type SpaceField } from '../model/space.js';
 import type { GivenRow } from '../query/children.js';
 import type { Input } from '../query/inputs.js';
 import type { Step, Written } from '../query/write.js';
@@ -64,6 +64,12 @@ declare module 'graphql' {
     plan?: (args: Input) => PlannedMutation;
     /** The name before it gave way to another. */
     wantedName?: string;
+    /** Its name before a field was renamed: former-names.ts. */
+    formerName?: string;
+    /** Of the copy that has such a name. */
+    presentName?: string;
+    /** Why clients should no longer use it. */
+    deprecation?: string;
   }
 }
 
@@ -107,7 +113,32 @@ export type SchemaFeature = (api: Api) => Addition | readonly Addition[];
 export const forEachSpace =
   (...features: readonly Feature[]): SchemaFeature =>
   (api) =>
-    api.spaces.flatMap((space) => features.flatMap((feature) => feature(space, api)));
+    api.spaces.flatMap((space) => {
+      const additions = features.flatMap((feature) => feature(space, api));
+      return space.renamedTo === null
+        ? additions
+        : [...additions, ...additions.map((each) => deprecateRoots(each, space))];
+    });
+
+function deprecateRoots({ members }: Addition, space: Space): Addition {
+  const roots = Object.keys(members).filter((coordinate) =>
+    /^(Query|Mutation|Subscription)\./.test(coordinate),
+  );
+  return { typeDefs: '', members: membersOf(roots, (coordinate) => [coordinate, historyOfSpace(space)]) };
+}
+
+/** For a member that leads to the rows of a space. */
+export const historyOfSpace = ({ renamedTo }: Space): Member =>
+  renamedTo === null ? {} : { deprecation: `The space is now named ${renamedTo}.` };
+
+/** For a member that is named after a field, by `nameOf`. */
+export const historyOf = (
+  field: SpaceField,
+  nameOf = ({ graphqlName }: SpaceField) => graphqlName,
+): Member => ({
+  ...(field.renamedFrom !== null && { formerName: nameOf(formerOf(field)) }),
+  ...(field.deprecation !== null && { deprecation: field.deprecation }),
+});
 
 export function addFeatures(
   schema: GraphQLSchema,

@@ -3,8 +3,8 @@ import { findSpace, type Space, type SpaceField } from '../model/space.js';
 import { graphqlFilterKeysOf, hasIdType, idFieldOf, type FilterKey } from '../query/filter-keys.js';
 import { namedOperators, operatorsOf } from '../query/filter.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { membersOf, type Feature } from './feature.js';
-import { relationPermissionsOf } from './relations.js';
+import { historyOf, membersOf, type Feature, type Member } from './feature.js';
+import { historyOfRelation, relationPermissionsOf } from './relations.js';
 import { lines, text } from './sdl.js';
 
 const allMatch = 'All conditions must match. Null is ignored.';
@@ -17,13 +17,16 @@ export const filters: Feature = (space, { spaces }) => {
   return {
     shared: Object.fromEntries(fields.map((field) => [filterTypeOf(field), defineFilter(field)])),
     typeDefs: `${text(allMatch)} input ${type}Filter { ${lines(keys, (key) => defineKey(key, space, spaces))} }`,
-    members: membersOf(keys, (key) => [`${type}Filter.${key.name}`, { requires: permissionsOf(key) }]),
+    members: membersOf(keys, (key) => [`${type}Filter.${key.name}`, memberOf(key, spaces)]),
   };
 };
 
-function permissionsOf(key: FilterKey): readonly string[] {
-  if (key.kind === 'relation') return relationPermissionsOf(key);
-  return key.kind === 'field' ? privatePermissionsOf([key.field]) : [];
+function memberOf(key: FilterKey, spaces: readonly Space[]): Member {
+  if (key.kind === 'relation')
+    return { requires: relationPermissionsOf(key), ...historyOfRelation(key, spaces) };
+  return key.kind === 'field'
+    ? { requires: privatePermissionsOf([key.field]), ...historyOf(key.field) }
+    : { requires: [] };
 }
 
 const filterTypeOf = (field: SpaceField): string =>

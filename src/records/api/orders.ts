@@ -1,6 +1,7 @@
 import { privatePermissionsOf } from '../model/permissions.js';
+import { orderNameOf } from '../model/space.js';
 import { conditionOf, maxOrderFields, ordersOf, type Order } from '../query/order.js';
-import { membersOf, type Feature } from './feature.js';
+import { historyOf, membersOf, type Feature } from './feature.js';
 import { lines, text } from './sdl.js';
 
 const direction = /* GraphQL */ `
@@ -32,7 +33,10 @@ enum ${type}OrderField {
 }`,
     members: membersOf(all, ([name, variants]) => [
       `${type}OrderField.${name}`,
-      { requires: privatePermissionsOf(variants.flatMap(({ parts }) => parts)) },
+      {
+        requires: privatePermissionsOf(variants.flatMap(({ parts }) => parts)),
+        ...(name !== 'ID' && variants[0] && historyOf(variants[0].field, orderNameOf)),
+      },
     ]),
   };
 };

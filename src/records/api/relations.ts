@@ -1,10 +1,11 @@
 import type { RecordContext } from '../context.js';
+import { capitalize } from '../model/names.js';
 import { privatePermissionsOf, readOf, selectPermissionsOf } from '../model/permissions.js';
 import { Row } from '../model/row.js';
-import { alwaysHasTarget, findSpace, type Space } from '../model/space.js';
+import { alwaysHasTarget, findSpace, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 import { filterKeysOf, type RelationKey } from '../query/filter-keys.js';
 import { rowById } from '../query/read.js';
-import { membersOf, type Feature, type Member } from './feature.js';
+import { historyOf, historyOfSpace, membersOf, type Feature, type Member } from './feature.js';
 import { listCostOf, pageArguments } from './lists.js';
 import { parsePageRequest, readPage, type PageArgs } from './page.js';
 import { rootModeOf } from './read-options.js';
@@ -25,10 +26,25 @@ export const relations: Feature = (space, { spaces }) => {
     typeDefs: keys.length === 0 ? '' : `extend type ${type} { ${lines(keys, define)} }`,
     members: membersOf(keys, (key) => [
       `${type}.${key.name}`,
-      key.isList ? listOf(space, key, spaces) : targetOf(space, key, spaces),
+      { ...(key.isList ? listOf : targetOf)(space, key, spaces), ...historyOfRelation(key, spaces) },
     ]),
   };
 };
+
+const ending = (each: SpaceField) => `By${capitalize(relationNameOf(each))}`;
+
+/** The name of a list has that of its reference only if it is the second to the same space. */
+export function historyOfRelation(
+  { name, space, field, isList }: RelationKey,
+  spaces: readonly Space[],
+): Member {
+  if (!isList)
+    return historyOf(field, (each) => (each.graphqlName.endsWith('Id') ? relationNameOf(each) : name));
+  return {
+    ...historyOf(field, (each) => name.replace(new RegExp(`${ending(field)}$`), ending(each))),
+    ...historyOfSpace(findSpace(space, spaces)),
+  };
+}
 
 export const relationPermissionsOf = ({ space, field }: RelationKey): readonly string[] => [
   readOf(space),

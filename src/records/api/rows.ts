@@ -7,7 +7,7 @@ import { partsOf } from '../model/rule.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from '../model/space.js';
 import { rowById } from '../query/read.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { membersOf, type Feature, type Member } from './feature.js';
+import { historyOf, membersOf, type Feature, type Member } from './feature.js';
 import { readOptions, rootModeOf, startReading, type ReadArgs } from './read-options.js';
 import { lines, text, typed, weaknessesOf } from './sdl.js';
 
@@ -39,7 +39,11 @@ extend type Query {
       [`${type}.id`]: { resolve: ({ id }: Row) => id },
       ...membersOf(space.fields, (field) => [
         `${type}.${field.graphqlName}`,
-        { requires: selectPermissionsOf(field), ...whereShown(space, field, readerOf(field)) },
+        {
+          requires: selectPermissionsOf(field),
+          ...whereShown(space, field, readerOf(field)),
+          ...historyOf(field),
+        },
       ]),
       [`Query.${one}`]: {
         requires: [readOf(space.name)],

@@ -16,6 +16,7 @@ import { withRules } from './declared-rules.js';
 import { parseSpace } from './declared-space.js';
 import { nameEnums } from './declared-values.js';
 import { checkFirstRows } from './first-rows.js';
+import { checkFormerNames, withFormerSpaces } from './former-names.js';
 
 /*
  * The spaces that config.yaml declares. The nodes read the same declaration (declaration/declaration.lua) and report the same
@@ -63,10 +64,13 @@ export function parseDeclaration(given: unknown): Declaration {
   );
   const declared = parsed.map(({ space }) => space);
   const named = declared.map((space) => withFreeSingular(space, asObject(given[space.name]), declared));
-  const related = addReferrers(nameEnums(named), names, report);
-  const spaces = related.map((space) => withRules(space, asObject(given[space.name]), related));
+  const related = addReferrers(nameEnums(withFormerSpaces(named, given)), names, report);
+  const spaces = related.map((space) =>
+    withRules(space, asObject(given[space.renamedTo ?? space.name]), related),
+  );
   for (const { space, rows } of parsed) checkFirstRows(space, rows, report);
-  const warnings = spaces.flatMap(({ name, names: { one } }, at) =>
+  checkFormerNames(parsed, given, report);
+  const warnings = named.flatMap(({ name, names: { one } }, at) =>
     named[at] === declared[at] &&
     (one === camelCase(name) ||
       !hasDoubtfulSingular(snakeCase(name)) ||
@@ -95,7 +99,15 @@ const pathOf = (space: Space, field: SpaceField): string => `spaces.${space.name
  * Adds to each space the fields that refer to it, and reports conflicts of GraphQL names. A second reference to the same space
  * gets a longer name for its list, whether or not the first has an `inverse`. `names` has all spaces, including invalid ones.
  */
-function addReferrers(spaces: readonly Space[], names: readonly string[], report: Report): readonly Space[] {
+function addReferrers(
+  spaces: readonly Space[],
+  names: readonly string[],
+  reportAll: Report,
+): readonly Space[] {
+  // The former API of a space comes last, and gives way.
+  const former = spaces.flatMap(({ name, renamedTo }) => (renamedTo === null ? [] : `spaces.${name}.`));
+  const report: Report = (path, problem) =>
+    reportAll(path, !former.some((prefix) => `${path}.`.startsWith(prefix)) && problem);
   const referrers = new Map<string, Referrer[]>(names.map((name) => [name, []]));
   const reserved = names.flatMap((name) => reservedFields.map((field) => `${name}.${field}`));
   const builtIn = builtInNamesWith(spaces.flatMap(({ fields }) => fields));
@@ -132,11 +144,11 @@ function addReferrers(spaces: readonly Space[], names: readonly string[], report
         const derived = space.names.many + (seen.has(references) ? `By${capitalize(relation)}` : '');
         const many = inverse === null ? derived : camelCase(inverse);
         take(`${space.name}.${relation}`, path);
-        take(`${references}.${many}`, inverse === null ? path : `${path}.inverse`);
-        known.push({ space: space.name, field, graphqlName: many });
+        const isFree = take(`${references}.${many}`, inverse === null ? path : `${path}.inverse`);
+        if (isFree || space.renamedTo === null) known.push({ space: space.name, field, graphqlName: many });
       }
       seen.add(references);
     }
   }
-  return spaces.map((space) => ({ ...space, referrers: referrers.get(space.name) ?? [] }));
+  return spaces.map((space) => ({ ...space, referrers: referrers.get(space.renamedTo ?? space.name) ?? [] }));
 }

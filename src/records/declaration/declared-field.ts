@@ -23,6 +23,7 @@ import { problemsWithValues } from './declared-values.js';
 const fieldKeys = {
   collation: 'string',
   default: 'any',
+  deprecated: 'any',
   description: 'string',
   index: 'boolean',
   inverse: 'string',
@@ -36,6 +37,7 @@ const fieldKeys = {
   permission: 'string',
   read: 'any',
   references: 'string',
+  renamed_from: 'string',
   trim: 'boolean',
   type: 'any',
   unique: 'boolean',
@@ -43,12 +45,20 @@ const fieldKeys = {
   write: 'any',
 } as const;
 
-const serialKeys = { description: 'string', name: 'any', type: 'any' } as const;
+const serialKeys = {
+  description: 'string',
+  generated: 'boolean',
+  name: 'any',
+  renamed_from: 'string',
+  type: 'any',
+} as const;
 
 /** Without `permission` and rules: ids and cursors have the values of a key. */
 const primaryKeyKeys = {
   default: 'any',
+  deprecated: 'any',
   description: 'string',
+  generated: 'boolean',
   index: 'boolean',
   inverse: 'string',
   max: 'number',
@@ -56,6 +66,7 @@ const primaryKeyKeys = {
   name: 'any',
   on_remove: 'string',
   references: 'string',
+  renamed_from: 'string',
   type: 'any',
   unique: 'boolean',
   values: 'list',
@@ -79,7 +90,7 @@ export interface FieldPlace {
   readonly outlineOf: (space: string) => Outline;
 }
 
-type FieldKeys = Values<typeof fieldKeys>;
+type FieldKeys = Values<typeof fieldKeys & typeof primaryKeyKeys>;
 
 export function parseField(given: unknown, place: FieldPlace, report: Report): SpaceField | null {
   const { index, path, space } = place;
@@ -138,6 +149,10 @@ const keyChecks: Partial<Record<keyof FieldKeys, KeyCheck>> = {
       return 'must be now, and is for the type datetime only';
     return keys.default == null && !isNullable && 'needs default: now, or is_nullable: true';
   },
+  deprecated: (_, { deprecated }) =>
+    deprecated !== null && !['boolean', 'string'].includes(typeof deprecated) && 'must be true, or a text',
+  generated: (_, { generated }, { isSerial }) =>
+    generated === true && !isSerial && 'is for a key of one unsigned field, and not in an existing space',
 };
 
 function parseValues(keys: FieldKeys, field: SpaceField, path: string, report: Report): SpaceField['values'] {
@@ -156,6 +171,8 @@ function fieldOf(
   const isWholeKey = isKey && space.key.length === 1;
   return {
     name,
+    renamedFrom: keys.renamed_from ?? null,
+    deprecation: deprecationOf(keys),
     graphqlName: isKey && space.isSerial ? 'id' : avoiding(camelCase(name), isWholeKey ? [] : ['id']),
     index,
     type,
@@ -178,6 +195,11 @@ function fieldOf(
     default: null,
     ...actionsOf(keys),
   };
+}
+
+function deprecationOf({ deprecated }: FieldKeys): string | null {
+  if (typeof deprecated === 'string' && deprecated !== '') return deprecated;
+  return deprecated === true ? 'It will be removed.' : null;
 }
 
 const hasNow = (type: unknown): boolean => type === 'datetime' || type === 'date';

@@ -29,6 +29,8 @@ const spaceKeys = {
   read: 'any',
   read_only: 'boolean',
   remove: 'any',
+  removed: 'list',
+  renamed_from: 'string',
   rows: 'list',
   sharding_key: 'list',
   singular: 'string',
@@ -48,6 +50,7 @@ export interface ParsedSpace {
   readonly space: Space;
   /** Empty if a field is invalid. */
   readonly rows: FirstRows;
+  readonly removed: readonly unknown[];
 }
 
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
@@ -67,10 +70,13 @@ const fieldsAt = (positions: readonly number[], fields: readonly SpaceField[]): 
   positions.flatMap((position) => fields.find(({ index }) => index === position) ?? []);
 
 function outlineOf(given: Entry): Outline {
-  const key = positionsOf(given['key'], given) ?? [0];
-  const keyType = asObject(listOf(given['fields'])[key[0] ?? 0])['type'];
+  const fields = listOf(given['fields']).map(asObject);
+  const marked = fields.findIndex(({ generated }) => generated === true);
+  const key = positionsOf(given['key'], given) ?? [Math.max(0, marked)];
+  const { type: keyType, generated } = fields[key[0] ?? 0] ?? {};
   const isExisting = given['existing'] === true;
-  const isSerial = !isExisting && key.length === 1 && key[0] === 0 && keyType === 'unsigned';
+  const isGenerated = generated === true || (generated !== false && key[0] === 0);
+  const isSerial = !isExisting && key.length === 1 && keyType === 'unsigned' && isGenerated;
   return { isExisting, key, keyType, isSerial, isReadOnly: given['read_only'] === true };
 }
 
@@ -99,13 +105,15 @@ export function parseSpace(name: string, all: Entry, report: Report): ParsedSpac
   if (names === null) return null;
   const space = { name, names, description, isExisting, isReadOnly, isSync, fields, ...indexes };
   // declaration.ts completes these, which need the other spaces.
-  const later = { referrers: [], rules: new Map(), hasRules: false, ruleMistakes: [] };
+  const later = { renamedTo: null, referrers: [], rules: new Map(), hasRules: false, ruleMistakes: [] };
   const hasMutations = !isReadOnly && keys.mutations !== false;
   const incrementName = avoiding(
     'increment',
     fields.map(({ graphqlName }) => graphqlName),
   );
-  return { space: { ...space, ...sharding, ...later, hasMutations, incrementName }, rows: firstRows };
+  const { renamed_from: renamedFrom = null, removed = [] } = keys;
+  const complete = { ...space, ...sharding, ...later, renamedFrom, hasMutations, incrementName };
+  return { space: complete, rows: firstRows, removed };
 }
 
 function parseNames(
@@ -206,9 +214,15 @@ function parseRows(
   path: string,
   report: Report,
 ): FirstRows {
-  return rows.map((row, index) => {
+  const names = fields.map(({ name }) => name);
+  return rows.map((given, index) => {
+    const isByName = isEntry(given) && Object.keys(given).every((key) => names.includes(key));
+    const row = isByName ? names.map((name) => given[name]) : given;
     if (!Array.isArray(row) || row.length > fields.length) {
-      report(`${path}[${index}]`, `must be a list of up to ${fields.length} values`);
+      report(
+        `${path}[${index}]`,
+        `must be a list of up to ${fields.length} values, or a map with names of fields`,
+      );
       return null;
     }
     const values = fields.map((field) => row[field.index] ?? field.default);

@@ -41,7 +41,7 @@ function problemWithValue(value: unknown): string | null {
     : 'must have 1 to 60 ASCII letters and digits, with spaces or _-./: only between them: it becomes a name in GraphQL';
 }
 
-/** Gives each enum its name, such as `TaskStatus`. It gives way to other types, and so do its filters. */
+/** Gives each enum its name, such as `TaskStatus`. It gives way to other types, and so do its filters. A type cannot have two names, so a renamed field keeps the former. */
 export function nameEnums(spaces: readonly Space[]): readonly Space[] {
   const names = new Names([
     ...fixedNamesOf(spaces),
@@ -54,7 +54,9 @@ export function nameEnums(spaces: readonly Space[]): readonly Space[] {
   const take = (wanted: string) => names.allocate(wanted, { needs: (name) => namesOfScalar({ name }) });
   return spaces.map((space) =>
     mapFields(space, (field) =>
-      field.values === null ? field : { ...field, enumName: take(space.names.type + pascalCase(field.name)) },
+      field.values === null
+        ? field
+        : { ...field, enumName: take(space.names.type + pascalCase(field.renamedFrom ?? field.name)) },
     ),
   );
 }

@@ -18,7 +18,7 @@ export function checkFirstRows(space: Space, rows: FirstRows, report: Report): v
   let generated = 0;
   for (const [index, given] of rows.entries()) {
     if (given === null) continue;
-    const row = given[space.key[0].index] === null ? given.with(0, (generated += 1)) : given;
+    const row = given[space.key[0].index] === null ? given.with(space.key[0].index, (generated += 1)) : given;
     for (const { fields, keyOf, seen } of keys) {
       const key = keyOf(row);
       if (key === null) continue;

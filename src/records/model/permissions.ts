@@ -36,7 +36,21 @@ export function permissionsOfSpaces(spaces: readonly Space[]): readonly string[]
       .flatMap(partsOf)
       .flatMap((part) => (part.kind === 'permission' ? part.permission : [])),
   ]);
-  return [...new Set([...spaces.flatMap(({ name }) => [readOf(name), writeOf(name)]), ...named])];
+  const names = spaces.flatMap(({ name, renamedFrom }) =>
+    renamedFrom === null ? name : [name, renamedFrom],
+  );
+  return [...new Set([...names.flatMap((name) => [readOf(name), writeOf(name)]), ...named])];
+}
+
+/** Makes the function by which each name of a renamed space gives the permissions of the other. */
+export function createFormerPermissions(spaces: readonly Space[]): (given: Permissions) => Permissions {
+  const others = new Map<string, string>();
+  for (const { name, renamedFrom } of spaces) {
+    if (renamedFrom === null) continue;
+    for (const of of [readOf, writeOf]) others.set(of(name), of(renamedFrom)).set(of(renamedFrom), of(name));
+  }
+  return (given) =>
+    others.size === 0 ? given : { has: (name) => given.has(name) || given.has(others.get(name) ?? name) };
 }
 
 /** Makes the function that adds what stands for rules to the permissions of a caller. */

@@ -90,10 +90,16 @@ export function outputOf(row: Row, field: SpaceField): unknown {
 export const idOf = ({ key }: Space, row: Row): Id =>
   key.length === 1 ? Row.idPart(row, key[0]) : key.map((field) => Row.idPart(row, field));
 
-export function parseRows(space: Space, rows: unknown): readonly Row[] {
+/** Nodes send rows in their stored order. If that is not the declared one, they say where each field is, from 1; or 0 for nowhere. */
+export type Columns = readonly number[] | undefined;
+
+export function parseRows(space: Space, rows: unknown, columns?: Columns): readonly Row[] {
   if (!Array.isArray(rows)) throw new TypeError(`A reply without rows of ${space.name}`);
   const SpaceRow = rowClassOf(space);
-  return rows.map((values) => new SpaceRow(values));
+  if (columns === undefined) return rows.map((values) => new SpaceRow(values));
+  return rows.map(
+    (values) => new SpaceRow(Array.isArray(values) && columns.map((at): unknown => values[at - 1])),
+  );
 }
 
 const rowClasses = new WeakMap<Space, typeof Row>();
@@ -120,6 +126,7 @@ function createRowClass(space: Space): typeof Row {
   // Tells graphql-js the type of a row in an interface or a union.
   define('__typename', () => names.type);
   if (!hasSerialIds(space)) define('id', (row) => formatId(idOf(space, row)));
+  else if (space.key[0].index > 0) define('id', Row.readerOf(space.key[0]));
   for (const field of fields) if (!isId(field)) define(field.graphqlName, (row) => outputOf(row, field));
   return SpaceRow;
 }

@@ -1,11 +1,15 @@
 import { fieldTypes, type TypeName } from '../values/field-types.js';
 import type { Limits, StoredValue } from '../values/stored-value.js';
-import { avoiding, snakeCase, type SpaceNames } from './names.js';
+import { avoiding, camelCase, snakeCase, type SpaceNames } from './names.js';
 import type { Rule } from './rule.js';
 
 export interface SpaceField extends Required<Limits> {
-  /** In the declaration and in Tarantool. */
+  /** In the declaration, and in calls to the nodes. */
   readonly name: string;
+  /** The API has this name too, deprecated. */
+  readonly renamedFrom: string | null;
+  /** Why clients should no longer use it. */
+  readonly deprecation: string | null;
   /** In GraphQL; `id` only if the field is the whole primary key. */
   readonly graphqlName: string;
   /** The position in a row, from 0. */
@@ -55,6 +59,13 @@ export type Fields = readonly [SpaceField, ...SpaceField[]];
 export interface Space {
   readonly name: string;
   readonly names: SpaceNames;
+  readonly renamedFrom: string | null;
+  /** Set if this is not declared, but keeps the former API of a renamed space. The nodes take either name. */
+  readonly renamedTo: string | null;
+  /** For both of these: the `names.code` of the other. */
+  readonly otherCode?: string;
+  /** Of the declaration, by which the nodes serve its requests. Without it, they assume the stored order of the fields. */
+  readonly declarationHash?: string;
   readonly description: string | null;
   /** True if another program owns it: it is never created or altered. */
   readonly isExisting: boolean;
@@ -93,6 +104,16 @@ export interface Referrer {
   /** The name of the list on the type that is referred to: `employees` of `Department`. */
   readonly graphqlName: string;
 }
+
+/** Without those that only keep a former API. */
+export const declaredOf = (spaces: readonly Space[]): readonly Space[] =>
+  spaces.filter(({ renamedTo }) => renamedTo === null);
+
+/** The field with the names that it had before it was renamed; itself if it was not. */
+export const formerOf = (field: SpaceField): SpaceField =>
+  field.renamedFrom === null || isId(field)
+    ? field
+    : { ...field, name: field.renamedFrom, graphqlName: avoiding(camelCase(field.renamedFrom), ['id']) };
 
 /** @throws Error if no space has this name */
 export function findSpace(name: string, spaces: readonly Space[]): Space {

@@ -10,12 +10,13 @@ import {
 } from '../../replicaset/errors.js';
 import type { ReplicaSet, WriteOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
-import { rowClassOf, type Row } from '../model/row.js';
+import { parseRows, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import type { Conditions } from '../query/filter.js';
 import { parsePosition, type Position } from '../query/position.js';
+import { argumentsOf } from './declaration.js';
 import { targetOf, type Target } from './reads.js';
-import { list, parseFields } from './replies.js';
+import { columns, list, parseFields } from './replies.js';
 
 /* The change log of a space, which `records.get` also serves: read/changes.lua. */
 
@@ -68,6 +69,7 @@ const overheadBytes = 500;
 const segmentFields = z.object({
   start: list,
   entries: list,
+  columns,
   bytes: z.number(),
   buckets: z.string().optional(),
 });
@@ -85,7 +87,10 @@ export async function getEnd(
   options: WriteOptions,
 ): Promise<{ readonly position: Position; readonly buckets: string | undefined }> {
   const request: ChangesRequest = { ...targetOf(space), changes: {}, ...(buckets && { buckets }) };
-  const reply = await replicaSet.read('records.get', [request], { ...options, target: { kind: 'leader' } });
+  const reply = await replicaSet.read('records.get', argumentsOf(space, request), {
+    ...options,
+    target: { kind: 'leader' },
+  });
   const segment = parseSegment(space, reply);
   return { buckets: segment.buckets, position: segment.start };
 }
@@ -111,7 +116,7 @@ async function readLog(
   const request: ChangesRequest = { ...targetOf(space), changes, ...(isShard && { buckets: true }) };
   for (;;) {
     try {
-      return await replicaSet.read('records.get', [request], {
+      return await replicaSet.read('records.get', argumentsOf(space, request), {
         target: { kind: 'leader' },
         deadlineAt: clock.now() + callTimeoutMs,
         signal,
@@ -131,9 +136,14 @@ function parseSegment(space: Space, reply: Reply): Segment & { readonly buckets:
       ? notRecorded(space)
       : new Error(`A read of changes was rejected: ${reply.code}`);
   }
-  const { start, entries, buckets, bytes: allBytes } = parseFields(segmentFields, reply, 'records.get');
-  const SpaceRow = rowClassOf(space);
-  const rowOf = (values: unknown) => (values == null ? null : new SpaceRow(values));
+  const {
+    start,
+    entries,
+    buckets,
+    bytes: allBytes,
+    columns: order,
+  } = parseFields(segmentFields, reply, 'records.get');
+  const rowOf = (values: unknown) => (values == null ? null : (parseRows(space, [values], order)[0] ?? null));
   const bytes = Math.ceil(allBytes / entries.length) + overheadBytes;
   const entryOf = (fields: unknown): Entry => {
     const entry: readonly unknown[] = Array.isArray(fields) ? fields : [];

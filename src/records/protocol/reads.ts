@@ -13,7 +13,8 @@ import type { Key } from '../query/order.js';
 import { parsePosition, type Position } from '../query/position.js';
 import type { Assurance, ReadMode } from '../query/read-mode.js';
 import { asPage, type Read, type ReadKind, type Results, type SeenRead } from '../query/read.js';
-import { list, parseFields } from './replies.js';
+import { argumentsOf } from './declaration.js';
+import { columns, list, parseFields } from './replies.js';
 
 /*
  * The functions of a node that read: docs/architecture.md#functions-of-a-node. Each call rejects like `ReplicaSet.read`, with the
@@ -78,7 +79,7 @@ const buckets = z.string().optional();
 const bytes = z.number().default(0);
 /** One for each row, if the read has asked for them. */
 const digests = z.array(z.string()).optional();
-const rowsFields = z.compile(z.object({ buckets, bytes, digests, rows: list }));
+const rowsFields = z.compile(z.object({ buckets, bytes, columns, digests, rows: list }));
 const listFields = z.object({
   buckets,
   examined: z.number().default(0),
@@ -97,6 +98,7 @@ const listFields = z.object({
 const countFields = listFields.extend({ count: z.number().optional() });
 const pageFields = listFields.extend({
   bytes,
+  columns,
   digests,
   rows: list.optional(),
   /** True if only a node can compare the keys of this page. */
@@ -194,8 +196,11 @@ const withoutBigInt = (_key: string, value: unknown): unknown =>
 
 const digestsByRow = new WeakMap<Row, string>();
 
-function rowsIn(space: Space, reply: Pick<z.output<typeof pageFields>, 'rows' | 'digests'>): readonly Row[] {
-  const rows = parseRows(space, reply.rows);
+function rowsIn(
+  space: Space,
+  reply: Pick<z.output<typeof pageFields>, 'rows' | 'digests' | 'columns'>,
+): readonly Row[] {
+  const rows = parseRows(space, reply.rows, reply.columns);
   reply.digests?.forEach((digest, at) => rows[at] && digestsByRow.set(rows[at], digest));
   return rows;
 }
@@ -220,7 +225,7 @@ export async function getRows(
   wanted: Wanted<RowsRequest>,
   call: ReadCall,
 ): Promise<RowsReply> {
-  const { fields } = await send(replicaSet, ['records.get', wanted.request, rowsFields], call);
+  const { fields } = await send(replicaSet, ['records.get', wanted, rowsFields], call);
   return Object.assign(fields, { rows: rowsIn(wanted.space, fields) });
 }
 
@@ -230,8 +235,8 @@ export async function getPages(
   wanted: readonly Wanted<PageRequest>[],
   call: ReadCall,
 ): Promise<readonly (PageReply | FilterTooExpensiveError)[]> {
-  const requests = wanted.map(({ request }) => request);
-  const { fields, answeredBy } = await send(replicaSet, ['records.pages', requests, pagesFields], call);
+  const all = { space: wanted[0]?.space, request: wanted.map(({ request }) => request) };
+  const { fields, answeredBy } = await send(replicaSet, ['records.pages', all, pagesFields], call);
   return fields.pages.map((page, at) => {
     const space = wanted[at]?.space;
     if (space === undefined) throw new TypeError('A reply with more pages than its request');
@@ -249,10 +254,10 @@ export async function getPages(
 
 export async function getCount(
   replicaSet: ReplicaSet,
-  request: ListRequest,
+  wanted: Wanted<ListRequest>,
   call: ReadCall,
 ): Promise<CountReply> {
-  const { fields, answeredBy } = await send(replicaSet, ['records.count', request, countFields], call);
+  const { fields, answeredBy } = await send(replicaSet, ['records.count', wanted, countFields], call);
   if (fields.too_expensive != null) throw new FilterTooExpensiveError(fields.too_expensive);
   if (fields.count === undefined) throw new TypeError('A reply without a count');
   return { ...fields, count: fields.count, answeredBy };
@@ -260,7 +265,11 @@ export async function getCount(
 
 async function send<Fields>(
   replicaSet: ReplicaSet,
-  [fn, request, fields]: readonly [keyof Replies, object, z.ZodType<Fields>],
+  [fn, { space, request }, fields]: readonly [
+    keyof Replies,
+    { space: Space | undefined; request: object },
+    z.ZodType<Fields>,
+  ],
   { mode: { target, assurance: consistency, bookmark, hasDigests }, deadlineAt, signal = null }: ReadCall,
 ): Promise<{ readonly fields: Fields; readonly answeredBy: string }> {
   const freshness: Freshness =
@@ -271,7 +280,12 @@ async function send<Fields>(
       : { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
   let answeredBy = '';
   const onAnsweredBy = (node: string) => (answeredBy = node);
-  const reply = await replicaSet.read(fn, [request, freshness], { target, deadlineAt, signal, onAnsweredBy });
+  const reply = await replicaSet.read(fn, argumentsOf(space, request, freshness), {
+    target,
+    deadlineAt,
+    signal,
+    onAnsweredBy,
+  });
   if (reply.status === 'ok') return { fields: parseFields(fields, reply, fn), answeredBy };
   if (reply.code === 'BOOKMARK_UNKNOWN')
     throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');

@@ -68,9 +68,33 @@ const limitErrors: Readonly<Record<string, (max: number) => Error>> = {
   DEPENDENTS_TOO_LARGE: (max) => new TooManyDependentsError('dependentBytes', max),
 };
 
+/** A node names a renamed space by its present name; a rejection that it has stored before has the former names. */
+function inNamesOf<T extends Rejection>({ spaces }: Write, rejection: T): T {
+  const suffix = Object.keys(recordErrorMessages).find((each) => rejection.code.endsWith(each));
+  const isOwn = spaces.some(({ names }) => rejection.code === names.code + suffix);
+  const renamed = isOwn
+    ? undefined
+    : spaces.find(({ otherCode }) => rejection.code === `${otherCode}${suffix}`);
+  const fields = spaces.flatMap((space) => space.fields);
+  const nameOf = (name: string) =>
+    fields.some((field) => field.name === name)
+      ? name
+      : (fields.find(({ renamedFrom }) => renamedFrom === name)?.name ?? name);
+  return {
+    ...rejection,
+    code: renamed ? renamed.names.code + suffix : rejection.code,
+    field: rejection.field.map(nameOf),
+  };
+}
+
 /** The error of a write that a node has rejected. For a step of a transaction, it is a RejectedMutationError. */
 export function errorOf(reply: Reply, write: RejectedWrite): Error {
-  const rejection = parseRejection(reply);
+  const given = parseRejection(reply);
+  const others = given.others.map((each) => inNamesOf(write, each));
+  return errorOfFirst({ ...inNamesOf(write, given), others }, write);
+}
+
+function errorOfFirst(rejection: ReturnType<typeof parseRejection>, write: RejectedWrite): Error {
   const { origin } = write;
   const changed = rejection.code === 'READS_CHANGED' ? write.reads?.[rejection.place ?? 0] : undefined;
   if (changed !== undefined) return new ReadsChangedError(changed.read);

@@ -1,14 +1,15 @@
-import { hash } from 'node:crypto';
 import { z } from 'zod';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Permissions } from '../model/permissions.js';
-import { parseRows, type Row } from '../model/row.js';
+import { parseRows, type Columns, type Row } from '../model/row.js';
+import type { Space } from '../model/space.js';
 import { encodeBookmark } from '../query/bookmark.js';
 import type { RowFilter } from '../query/filter.js';
 import { isComputed, newRowOf, type Step, type StepKind, type Write, type Written } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
+import { argumentsOf } from './declaration.js';
 import { repetitionOf } from './reads.js';
-import { list, parseFields } from './replies.js';
+import { columns, list, parseFields } from './replies.js';
 
 /*
  * `records.write`: docs/architecture.md#functions-of-a-node. A retry can reach a gateway or a node of another version, and the
@@ -62,6 +63,9 @@ export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attemp
   );
 }
 
+export const writeArgumentsOf = ({ spaces, reads }: Write, request: WriteRequest): readonly unknown[] =>
+  argumentsOf(spaces[0] ?? reads?.[0]?.read.space, request);
+
 /** Equal rules of steps are sent once. `rows` has the number of each step's rule, from 1; for an upsert, a list of two. */
 function encodeAccess({ read, write }: NonNullable<Write['access']>) {
   const distinct = new Map<string, { rule: RowFilter; number: number }>();
@@ -75,13 +79,13 @@ function encodeAccess({ read, write }: NonNullable<Write['access']>) {
   return { read, write: [...distinct.values()].map(({ rule }) => rule), rows };
 }
 
-/** Presets come from the token, and a retry can have another. Null without any, so that the arguments identify the retry. */
-function identityOfGiven(write: Write): string | null {
+/** Presets come from the token, and a retry can have another. So the write without them identifies it. */
+function withoutPresets(write: Write): { readonly given: Operation } | null {
   if (!write.steps.some((step) => 'given' in step)) return null;
   const steps = write.steps.map((step) =>
     'values' in step ? { ...step, values: step.given ?? step.values } : step,
   );
-  return hash('sha256', JSON.stringify(encodeGiven({ ...write, steps })), 'base64');
+  return { given: encodeGiven({ ...write, steps }) };
 }
 
 const itemOfUpsert = ({ values, changes }: Step<'upsert'>) => ({
@@ -143,7 +147,8 @@ function encodeGiven({ origin, steps }: Write): Operation {
 /** `identity` identifies a retry instead of `arguments`, if these were computed. */
 function encodeWrite(write: Write): Operation & { readonly identity: string | null } {
   const { origin, spaces, steps } = write;
-  if (!isComputed(origin)) return Object.assign(encodeGiven(write), { identity: identityOfGiven(write) });
+  if (!isComputed(origin))
+    return Object.assign(encodeGiven(write), { identity: null }, withoutPresets(write));
   const names = spaces.map(({ name }) => name);
   const identity = JSON.stringify([
     origin.name,
@@ -169,6 +174,8 @@ const writtenFields = z.compile(
     applied_at: z.number(),
     shard: z.string().optional(),
     added: z.array(z.number()).optional(),
+    /** By the names of the spaces. */
+    columns: z.record(z.string(), columns).optional(),
   }),
 );
 
@@ -179,20 +186,30 @@ export function parseWritten(reply: Reply, write: Write, requestId: string): Wri
     applied_at: appliedAt,
     shard,
     added = [],
+    columns: orders,
   } = parseFields(writtenFields, reply, 'records.write');
-  return { rows: rowsOf(rows, write), added, bookmark: encodeBookmark({ requestId, appliedAt, shard }) };
+  return {
+    rows: rowsOf(rows, write, orders),
+    added,
+    bookmark: encodeBookmark({ requestId, appliedAt, shard }),
+  };
 }
 
-function rowsOf(given: readonly unknown[], { origin, spaces, steps }: Write): readonly Row[] | null {
+function rowsOf(
+  given: readonly unknown[],
+  { origin, spaces, steps }: Write,
+  orders?: Readonly<Record<string, Columns>>,
+): readonly Row[] | null {
+  const parse = (space: Space, rows: unknown) => parseRows(space, rows, orders?.[space.name]);
   if (origin.kind === 'operation') {
     if (!given.every(Array.isArray)) throw new TypeError('A reply to a batch without a list for each step');
     if (given[0]?.length === 0) return null;
-    return given.flatMap((places) => spaces.flatMap((space, at) => parseRows(space, places[at])));
+    return given.flatMap((places) => spaces.flatMap((space, at) => parse(space, places[at])));
   }
   const roots = origin.kind === 'sequence' ? steps.filter(({ parent }) => parent === undefined) : steps;
   if (origin.kind !== 'resolver' && given.length !== roots.length)
     throw new TypeError('A reply without one row for each step');
-  if (origin.kind === 'sequence') return roots.flatMap(({ space }, at) => parseRows(space, [given[at]]));
+  if (origin.kind === 'sequence') return roots.flatMap(({ space }, at) => parse(space, [given[at]]));
   const rows = origin.kind === 'resolver' ? given.flat() : given;
-  return spaces[0] === undefined ? [] : parseRows(spaces[0], rows);
+  return spaces[0] === undefined ? [] : parse(spaces[0], rows);
 }

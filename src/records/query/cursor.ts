@@ -19,9 +19,13 @@ export function fingerprintOf(filter: object): string {
   return createHash('sha256').update(JSON.stringify(filter)).digest('base64url').slice(0, 8);
 }
 
-/** Such as `position,-salary`. */
-const labelOf = ({ field, thenBy }: Order): string =>
-  field.name + (thenBy?.map((next) => `,${next.isReversed ? '-' : ''}${next.field.name}`).join('') ?? '');
+/** Such as `position,-salary`. The former name of a field is the one that the gateways before and after a release know. */
+function labelOf(
+  { field, thenBy = [] }: Order,
+  nameOf = (of: Order['field']) => of.renamedFrom ?? of.name,
+): string {
+  return [nameOf(field), ...thenBy.map((next) => (next.isReversed ? '-' : '') + nameOf(next.field))].join();
+}
 
 export function encodeCursor(key: Key, { order, filterFingerprint }: CursorScope): string {
   return encodeList([labelOf(order), filterFingerprint, ...key]);
@@ -33,7 +37,8 @@ export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' 
   if (typeof order !== 'string' || typeof filterFingerprint !== 'string') {
     throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   }
-  if (order !== labelOf(scope.order)) throw new BadInputError(field, 'must be a cursor from the same order');
+  if (order !== labelOf(scope.order) && order !== labelOf(scope.order, ({ name }) => name))
+    throw new BadInputError(field, 'must be a cursor from the same order');
   const key = parseKey(parts, scope.order);
   if (key === null) throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   if (filterFingerprint !== scope.filterFingerprint) {

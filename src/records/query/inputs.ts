@@ -1,5 +1,5 @@
 import { GraphQLID } from 'graphql';
-import { BadInputError, parseBoth, parseEach } from '../../errors.js';
+import { BadInputError, parseBoth, parseEach, requiredInput } from '../../errors.js';
 import { asObject } from '../../json.js';
 import { keyOfId, parseId } from '../model/ids.js';
 import {
@@ -36,7 +36,11 @@ function fillRow(space: Space, input: Input, { values, path, reference }: NewRow
       field === space.bucketField || field.isUpdateTime ? null : (input[field.graphqlName] ?? null);
     // The node chooses the id and the bucket, and stores the default.
     const isOmitted = field === reference || (value === null && !isRequired(space, field));
-    values[index] = isOmitted ? null : parseValue(value, field, `${path}.${field.graphqlName}`);
+    const place = `${path}.${field.graphqlName}`;
+    // GraphQL cannot require an input that has two names.
+    if (!isOmitted && value === null && field.renamedFrom !== null)
+      throw new BadInputError(place, 'is required', [requiredInput(place)]);
+    values[index] = isOmitted ? null : parseValue(value, field, place);
   });
   return { kind: 'add', space, path, values };
 }

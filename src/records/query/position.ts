@@ -39,10 +39,13 @@ export function encodeChangesCursor({ name }: Space, position: Position | Positi
 }
 
 /** @throws BadInputError, or CursorExpiredError for several positions without their shards */
-export function decodeChangesCursor({ name, names }: Space, cursor: string): Position | Positions {
+export function decodeChangesCursor(
+  { name, names, renamedFrom, renamedTo }: Space,
+  cursor: string,
+): Position | Positions {
   const [space, ...values] = decodeList(cursor);
   const position = parsePosition(values[0]) ?? parsePositions(values);
-  if (space !== name || position === null) {
+  if ((space !== name && space !== (renamedFrom ?? renamedTo ?? name)) || position === null) {
     const reason = `must be the changesCursor of a list of ${names.many}, or the cursor of one of their changes`;
     throw new BadInputError('after', reason);
   }

@@ -46,7 +46,7 @@ export class ShardReader<Found> {
       count: new Batcher(replicaSet, (reads, call) =>
         Promise.all(
           reads.map(({ item, resolve, reject }) =>
-            protocol.getCount(replicaSet, item.request, call).then(resolve, reject),
+            protocol.getCount(replicaSet, item, call).then(resolve, reject),
           ),
         ),
       ),

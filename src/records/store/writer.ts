@@ -3,7 +3,7 @@ import type { WriteOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { MutationOutcomeUnknownError } from '../model/errors.js';
 import { errorOf } from '../protocol/rejection.js';
-import { parseWritten, requestOf, type Attempt } from '../protocol/writes.js';
+import { parseWritten, requestOf, writeArgumentsOf, type Attempt } from '../protocol/writes.js';
 import type { Write, Written } from '../query/write.js';
 import type { Cluster } from './reader.js';
 import type { ShardedWrites } from './sharded/sharded-writes.js';
@@ -22,7 +22,7 @@ export function createWriter(
     let reply: Reply;
     try {
       reply = await (sharded?.send(request, write, options) ??
-        home.write('records.write', [request], options));
+        home.write('records.write', writeArgumentsOf(write, request), options));
     } catch (error) {
       if (!(error instanceof OutcomeUnknownError)) throw error;
       throw new MutationOutcomeUnknownError(attempt.idempotencyKey, { cause: error });

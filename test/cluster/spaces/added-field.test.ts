@@ -116,9 +116,9 @@ test('the first leader that knows the fields adds them: they are stored, filtere
   expect(await employees({ orderBy: { field: 'EMAIL', direction: 'DESC' } })).toEqual([changed, john]);
 });
 
-test('a node that does not know the fields keeps them when it leads again', async () => {
+test('a leader with the old file serves the new gateway by the stored declaration, and keeps the fields for the old', async () => {
   await transferTo(third);
-  await expect(update({ id: 2, email: null })).rejects.toMatchObject(outdated);
+  expect(await update({ id: 2, email })).toMatchObject({ updateEmployee: { employee: { email } } });
   const removed = old.ask('mutation { removeDepartment(input: {id: 1}) { department { id } } }');
   await expect(removed).rejects.toMatchObject({ codes: ['DEPARTMENT_IN_USE'] });
   await old.ask('mutation { updateEmployee(input: {id: 2, name: "Jane Roe"}) { employee { id } } }');

@@ -43,23 +43,21 @@ const createByHand = `
   box.space.badges:format({{name = 'id', type = 'unsigned'}, {name = 'department_id', type = 'unsigned'}})
   create('desks', {name = 'height', type = 'string'})
   create('rooms', {name = 'name', type = 'string'})
-  create('teams', {name = 'title', type = 'string'})
   create('tools', {name = 'title', type = 'string'}, {parts = {'title'}})
   create('visits', {name = 'title', type = 'string'})
 `;
 
 const differences = [
   'spaces.badges.fields[1]: department_id of row 1 refers to no row of departments',
-  'spaces.desks.fields[1]: declared as (height, unsigned), but the space has (height, string)',
-  'spaces.rooms.fields[1]: declared as (title, string), but the space has (name, string)',
-  'spaces.teams.fields[1]: declared as (title, string, nullable), but the space has (title, string)',
+  'spaces.desks.fields[1]: declared as unsigned, but it is stored as string; add another field',
+  'spaces.rooms.fields[1]: the space has rows without title; make it nullable, or give it a default, or its former name as renamed_from',
   'spaces.tools.fields[1]: needs a unique tree index of the fields 2, 1, but title is a TREE index of 2',
-  'spaces.visits.fields[2]: the space has rows without at; make it nullable, or give it a default',
+  'spaces.visits.fields[2]: the space has rows without at; make it nullable, or give it a default, or its former name as renamed_from',
 ];
 
 const definitions = `
   local found = {}
-  for _, name in ipairs({'desks', 'rooms', 'teams', 'tools', 'visits'}) do
+  for _, name in ipairs({'desks', 'rooms', 'tools', 'visits'}) do
       local space = box.space[name]
       found[name] = {space:format(), space:select(), box.space._index:select({space.id})}
   end
@@ -77,7 +75,6 @@ beforeAll(async () => {
     spaces.badges = { fields: [id, { name: 'department_id', type: 'unsigned', references: 'departments' }] };
     spaces.desks = { fields: [id, { name: 'height', type: 'unsigned' }] };
     spaces.rooms = { fields: [id, title] };
-    spaces.teams = { fields: [id, { ...title, is_nullable: true }] };
     spaces.tools = { fields: [id, { ...title, index: true }] };
     spaces.visits = { fields: [id, title, { name: 'at', type: 'unsigned' }] };
     for (const name of Object.keys(spaces)) spaces[name].existing = false;
@@ -144,7 +141,7 @@ test('it is neither altered nor served; clients get a clear error', async () => 
 test('every node says in its reply what keeps a space from being served', async () => {
   const request = { space: 'desks', filter: {} };
   for (const name of cluster().names) {
-    const differs = 'declared as (height, unsigned), but the space has (height, string)';
+    const differs = 'declared as unsigned, but it is stored as string; add another field';
     await expect(cluster().call(name, 'records.count', request)).rejects.toMatchObject({
       code: 'UNSUPPORTED',
       message: `spaces.desks.fields[1]: ${differs}`,

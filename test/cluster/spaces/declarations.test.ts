@@ -46,6 +46,24 @@ function spacesWithFields(spaces: number, fields: number): string {
 /** Each as YAML, with all of its problems. */
 const declarations: readonly Story[] = [
   ['nothing', '', ['spaces: must be a map with at least one space']],
+  [
+    'former names that are taken, and a generated text',
+    `
+  rooms:
+    renamed_from: halls
+    removed: [title]
+    fields: [${id}, ${title}, {name: label, type: string, renamed_from: id}]
+  halls:
+    fields: [{name: code, type: string, generated: true}, {name: size, type: unsigned, deprecated: 1}]
+  `,
+    [
+      'spaces.halls.fields[0].generated: is for a key of one unsigned field, and not in an existing space',
+      'spaces.halls.fields[1].deprecated: must be true, or a text',
+      'spaces.rooms.renamed_from: must be a name that no declared space has or had',
+      'spaces.rooms.fields[2].renamed_from: must be a name that no field of the space has or had',
+      'spaces.rooms.removed[0]: must be a name that no field of the space has or had',
+    ],
+  ],
   ['a list of spaces', '[employees]', ['spaces: must be a map with at least one space']],
   [
     'names that were free in version 0.3.0',
@@ -105,7 +123,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use add, description, existing, fields, indexes, is_sync, key, mutations, plural, read, read_only, remove, rows, sharding_key, singular, unique, update, write',
+      'spaces.bs.colour: is unknown; use add, description, existing, fields, indexes, is_sync, key, mutations, plural, read, read_only, remove, removed, renamed_from, rows, sharding_key, singular, unique, update, write',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
       'spaces.cs.fields: must be a list of 1 to 100 fields',
@@ -129,7 +147,7 @@ const declarations: readonly Story[] = [
       'spaces.desks.indexes[0]: must be a list of 2 or more different fields of the space',
       'spaces.desks.unique[0]: a field of type array cannot be in a key or an index',
       'spaces.logs.rows: is not for an existing space',
-      'spaces.logs.fields[0].permission: is unknown; use default, description, index, inverse, max, min, name, on_remove, references, type, unique, values',
+      'spaces.logs.fields[0].permission: is unknown; use default, deprecated, description, generated, index, inverse, max, min, name, on_remove, references, renamed_from, type, unique, values',
       'spaces.maps.fields[0]: a field of type map cannot be in a key or an index',
       'spaces.maps.fields[1].type: must be string, as the primary key that it refers to',
       'spaces.uses.fields[1].references: the key of pairs must be a single field',
@@ -227,13 +245,13 @@ const declarations: readonly Story[] = [
         - {name: key, type: string, permission: secret}
     `,
     [
-      'spaces.rooms.fields[0].index: is unknown; use description, name, type',
-      'spaces.rooms.fields[0].min: is unknown; use description, name, type',
+      'spaces.rooms.fields[0].index: is unknown; use description, generated, name, renamed_from, type',
+      'spaces.rooms.fields[0].min: is unknown; use description, generated, name, renamed_from, type',
       `spaces.rooms.fields[1].type: must be one of ${type}`,
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, description, index, inverse, is_nullable, max, min, multiline, name, on_remove, on_update, permission, read, references, trim, type, unique, values, write',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, index, inverse, is_nullable, max, min, multiline, name, on_remove, on_update, permission, read, references, renamed_from, trim, type, unique, values, write',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
     ],
   ],
@@ -351,8 +369,8 @@ const declarations: readonly Story[] = [
       'spaces.rooms.rows[1][2]: is outside its limits',
       'spaces.rooms.rows[1][3]: must be of type boolean',
       'spaces.rooms.rows[2][2]: must not be null: add a value for floor, or give that field a default or is_nullable',
-      'spaces.rooms.rows[3]: must be a list of up to 4 values',
-      'spaces.rooms.rows[4]: must be a list of up to 4 values',
+      'spaces.rooms.rows[3]: must be a list of up to 4 values, or a map with names of fields',
+      'spaces.rooms.rows[4]: must be a list of up to 4 values, or a map with names of fields',
     ],
   ],
   [
@@ -463,7 +481,7 @@ const declarations: readonly Story[] = [
     [
       'spaces.rooms.fields[1].default: must be 1 to 200 characters long',
       'spaces.rooms.fields[3].default: must be of type unsigned',
-      'spaces.rooms.rows[0]: must be a list of up to 5 values',
+      'spaces.rooms.rows[0]: must be a list of up to 5 values, or a map with names of fields',
       'spaces.rooms.rows[2][1]: must be 1 to 200 characters long',
       'spaces.rooms.rows[2][4]: must be of type decimal, such as "12.50"',
     ],

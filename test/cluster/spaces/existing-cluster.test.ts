@@ -86,14 +86,14 @@ async function adoptShop(adjust?: Adjust) {
   return { ...shop, expectUnchanged };
 }
 
-test('nothing that exists is changed, also by a reload under `start`; what is missing is reported', async () => {
+test('nothing that exists is changed, nor planned for a release; what is missing is reported', async () => {
   const { add, expectUnchanged, problems, run } = await adoptShop();
   expect(await add('users', [1, 'Ann'])).toMatchObject({ status: 'ok' });
   expect(await add('notes', [null])).toMatchObject({ rows: [[1]] });
-  const saved = JSON.stringify([{ name: 'users', format: fieldsOf('id:unsigned name:string'), unique: [] }]);
+  const saved = JSON.stringify({ users: { fields: fieldsOf('id:unsigned title:string') } });
   expect(
-    await run(`return require('records.reload')('prepare', (...):hex()):sub(7):fromhex()`, saved),
-  ).toContain('result');
+    await run(`return require('records.release')('plan', (...):hex()):sub(7):fromhex()`, saved),
+  ).toContain('"steps":[]');
   await expectUnchanged();
   expect(await run('return {box.space.users:len(), box.space.requests:len(), employees:get(1)}')).toEqual([
     1,

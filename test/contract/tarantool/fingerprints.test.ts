@@ -47,14 +47,15 @@ const released: readonly (readonly [fingerprint: string, request: object])[] = [
 
 async function fingerprintsOf(requests: readonly object[]): Promise<readonly string[]> {
   const script = `
-    local fields = {{name = 'id', is_key = true}, {name = 'name'}, {name = 'note', is_nullable = true}}
-    package.loaded['records.catalog.spaces'] = {FIRST = 'employees', find = function(name) return name and {fields = fields} end}
+    local fields = {{stored_name = 'id', is_key = true}, {stored_name = 'name'}, {stored_name = 'note', is_nullable = true}}
+    local catalog = {served = {employees = {fields = fields}, tasks = {fields = fields}}}
+    package.loaded['records.catalog.spaces'] = {FIRST = 'employees'}
     for _, request in ipairs(require('json').decode([=[${JSON.stringify(requests)}]=])) do
-        print(require('records.write.fingerprints')(request))
+        print(require('records.write.fingerprints')(request, catalog))
     end
     os.exit(0)`;
   const cwd = `${packageRoot}cluster/instances.enabled/employees`;
-  const { stdout } = await promisify(execFile)(path, ['-e', script], { cwd });
+  const { stdout } = await promisify(execFile)(path, ['-e', script], { cwd, timeout: 10_000 });
   return stdout.trim().split('\n');
 }
 

@@ -21,7 +21,7 @@ async function declare(isUnique: boolean, type: string): Promise<void> {
 const isUp = /Ctrl-C stops everything/;
 const equalNames = 'spaces.employees.fields[1]: name is unique, but rows 1 and 3 have equal values';
 const otherType =
-  'spaces.offices.fields[1]: declared as (title, unsigned, nullable), but the space has (title, string, nullable)';
+  'spaces.offices.fields[1]: declared as unsigned, but it is stored as string; add another field';
 
 beforeAll(async () => {
   place = await Place.create();
@@ -31,6 +31,7 @@ beforeAll(async () => {
   await place.query(
     'mutation { addEmployee(input: { name: "John Doe", position: "Engineer", salary: 1 }) { bookmark } }',
   );
+  await place.query('mutation { addOffice(input: { title: "North" }) { bookmark } }');
   first.signal('SIGTERM');
   await first.exit();
   await declare(true, 'unsigned');

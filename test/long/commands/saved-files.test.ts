@@ -99,12 +99,14 @@ test('a new space can be changed until it has values, and these are never lost',
   await accept(() => declareShelves(room, label, optionalText('note')));
   await place.query('mutation { addShelf(input: { id: 1, room: "A", label: "B", note: "C" }) { bookmark } }');
 
-  expect(await outputAfter(launched, () => declareShelves(room))).toContain('label is required');
-  const renamed = await outputAfter(launched, () => declareShelves(room, label, optionalText('remark')));
-  expect(renamed).toContain('spaces.shelves.fields[3]: declared as (remark, string, nullable)');
-  await accept(() => declareShelves(room, label));
-  await accept(() => declareShelves(room, label, optionalText('note')));
-  expect(await place.query('{ shelf(id: 1) { note } }')).toEqual({ shelf: { note: 'C' } });
+  const asNumber = await outputAfter(launched, () => declareShelves(room, { ...label, type: 'unsigned' }));
+  expect(asNumber).toMatch(/first clear it in row 1[^]*Not reloaded/);
+  const hidden = await outputAfter(launched, () => declareShelves(room, label, optionalText('remark')));
+  expect(hidden).toContain('note is no longer declared, and keeps its values');
+  await accept(() => declareShelves({ ...optionalText('comment'), renamed_from: 'note' }, room));
+  expect(await place.query('{ shelf(id: 1) { comment note } }')).toEqual({
+    shelf: { comment: 'C', note: 'C' },
+  });
 });
 
 const declareOrders = (keys: object) =>

@@ -77,7 +77,7 @@ afterAll(() => cluster.nodes.stop());
 test('a replica set with rows takes all buckets, and stores them in its rows without logging a change', async () => {
   const log = await stored('b1', 'records.changes');
   await restart(configuration({ orders }));
-  expect(await bucketsOn('b1')).toMatchObject({ readable: '1-30', active: 30, preparing: null });
+  await eventually(() => bucketsOn('b1')).toMatchObject({ readable: '1-30', active: 30, preparing: null });
   expect(await stored('b1')).toEqual([
     [1, 2, 2],
     [2, 1, 3],
@@ -112,7 +112,7 @@ test('a new shard creates neither buckets nor first rows, and stores later field
   await eventually(() => bucketsOn('a1')).toMatchObject({ preparing: null });
   expect(await bucketsOn('a1')).toMatchObject({ readable: '', target: 15 });
   expect([await stored('a1'), await stored('a1', 'notes')]).toEqual([[], []]);
-  await nodes.reconfigure(configuration({ orders: extended }));
+  await reload(configuration({ orders: extended }), ['b1']);
   await nodes.kill('a1');
   await nodes.wipe('a1');
   await nodes.restart('a1');
@@ -122,8 +122,6 @@ test('a new shard creates neither buckets nor first rows, and stores later field
 });
 
 test('a later field is written, read and sorted on all shards', async () => {
-  await reload(configuration({ orders: extended }), ['b1']);
-  await waitForSchema('b1');
   await ask(`mutation {
     addOrder(input: {id: 32, state: paid}) { order { id } }
     updateOrder(input: {id: 1, state: paid}) { order { id } }
@@ -167,7 +165,6 @@ test.each([
 test('the first rows of a later space are inserted on their shards', async () => {
   const items = { fields: [id], sharding_key: ['id'], rows: [[null], [null]] };
   await reload(configuration({ orders: extended, items }), ['a1']);
-  await waitForSchema('a1');
   // It waits for the home shard.
   expect(await problemsOn('a1')).toEqual([]);
   await reload(configuration({ orders: extended, items }), ['b1']);
@@ -195,7 +192,7 @@ test('no bucket leaves while a space of another program has the index of vshard,
   const conflict = 'the rows of tiles by the index bucket_id, but the space has no sharding_key';
   expect(await cluster.trySending(2, 'shard-a')).toContain(conflict);
   const tiles = { existing: true, fields: [id, { name: 'bucket_id', type: 'unsigned' }] };
-  await reload(configuration({ ...sharded, blobs, tiles }), ['b1']);
+  await reload(configuration({ ...sharded, blobs, tiles }));
   expect(await cluster.trySending(2, 'shard-a')).toContain(conflict);
   await onHome("box.space.tiles.index.bucket_id:rename('by_bucket')");
   await eventually(() => preparingOn('b1')).toBeNull();

@@ -114,20 +114,22 @@ const nameField = (name: string) =>
 const setNote = (id: number, note: string) =>
   place.query(`mutation { updateBook(input: { id: ${id}, note: ${note} }) { bookmark } }`);
 
-test('a field can be renamed until a row of any shard has a value in it', async () => {
-  for (const name of ['noet', 'note']) expect(await nameField(name)).toMatch(/^Reloaded/);
+test('a field keeps its values on all shards while it is not declared', async () => {
+  expect(await nameField('note')).toMatch(/^Reloaded/);
   // In bucket 2, the first that moves, and in bucket 1, which stays.
-  for (const id of [1, 30]) {
-    await setNote(id, '"signed"');
-    expect(await nameField(`remark${id}`)).toMatch(/^\w+ refuses.*fields\[3\].*stored with \(note/);
-    await setNote(id, 'null');
-  }
-  expect(await nameField('remark')).toMatch(/^Reloaded/);
+  for (const id of [1, 30]) await setNote(id, '"signed"');
+  expect(await nameField('remark')).toContain('note is no longer declared, and keeps its values');
+  await nameField('note');
+  expect(await place.query('{ books(filter: { note: { eq: "signed" } }) { totalCount } }')).toEqual({
+    books: { totalCount: 2 },
+  });
 });
 
 test('a save without the sharding key is refused before a node applies it', async () => {
   const path = [...spacesPath, 'books', 'sharding_key'];
-  expect(await save((config) => config.deleteIn(path))).toMatch(/^a\d refuses.*spread over the shards/);
+  expect(await save((config) => config.deleteIn(path))).toMatch(
+    /cannot be released.*spread over the shards/s,
+  );
   expect(await save((config) => config.setIn(path, ['id']))).toMatch(/^Reloaded/);
 });
 

@@ -26,7 +26,7 @@ export const createVisits = `
   local visits = box.schema.space.create('visits', {engine = 'vinyl', is_sync = is_sync})
   visits:create_index('id')
   visits:create_index('bucket_id', {parts = {{2, 'unsigned'}}, unique = false})
-  require('records.write.vinyl_writes').ensure(require('records.catalog.spaces').declared)
+  require('records.write.vinyl_writes').ensure(require('records.catalog.spaces').declared())
 `;
 
 export const operations = `

@@ -107,12 +107,14 @@ describe('the watcher of config.yaml', () => {
     expect(log.lines).toEqual(['warn The password of gateway has changed; restart the gateway to use it']);
   });
 
-  test('logs once that other spaces need a restart', async () => {
+  test('logs once that other spaces need a release', async () => {
     const { watcher, log } = await watch();
     await write(['a', 'b', 'c'], addSpace);
     await watcher.checkNow();
     await watcher.checkNow();
-    expect(log.lines).toEqual(['warn The declared spaces have changed; restart the gateway to use them']);
+    expect(log.lines).toEqual([
+      'warn The declared spaces have changed; run employee-gateway release to use them',
+    ]);
   });
 
   test('reports added and removed shards, but none with another bucket count', async () => {

@@ -32,7 +32,7 @@ end
 local function durable_spaces()
     local list = {}
     local names = {ownership.requests_name()}
-    for name, space in pairs(spaces.declared) do
+    for name, space in pairs(spaces.declared()) do
         -- For an existing space, the problems of the schema say what it lacks.
         names[#names + 1] = not ownership.is_existing(space) and name or nil
     end

@@ -1,8 +1,10 @@
 -- replicaset.status(): the state of this node and of its replication. The gateway polls it on every node.
 local clock = require('clock')
 local fiber = require('fiber')
+local gateways = require('records.releases.gateways')
 local own_file = require('records.releases.own_file')
 local shard = require('records.sharding.shard')
+local stored = require('records.releases.stored')
 local uuid = require('uuid')
 local fibers = require('replicaset.fibers')
 local grants = require('replicaset.grants')
@@ -62,7 +64,19 @@ local function declaration_problems()
     return #first > 0 and setmetatable(first, {__serialize = 'seq'}) or nil
 end
 
-local function status()
+local function declaration(caller)
+    local needs_outline = gateways.note_poll(caller)
+    return {
+        hash = own_file.hash,
+        age = fiber.clock() - own_file.loaded_at,
+        needs_outline = needs_outline,
+        of_gateways = gateways.others(),
+        release = stored.announced(),
+    }
+end
+
+-- A gateway says which declaration it has: releases/gateways.lua.
+local function status(caller)
     local leader = leadership.info()
     local memory = box.slab.info()
     return {
@@ -82,7 +96,7 @@ local function status()
         schema_version = schema.stored_version(),
         awaits_grants = grants.are_pending(leader.term),
         package_version = version,
-        declaration = {hash = own_file.hash, age = fiber.clock() - own_file.loaded_at},
+        declaration = declaration(caller),
         declaration_problems = declaration_problems(),
         buckets = shard.status(),
         fiber_failures = fibers.failures(),

@@ -15,6 +15,8 @@ local peers = require('replicaset.peers')
 
 -- Seconds. A peer that has answered starts no election for half of an election timeout.
 local INTERVAL = 0.05
+-- A reload of the configuration opens the connections to the peers again.
+local RECONNECT_TIME = 0.25
 
 local busy_followers = {}
 
@@ -82,9 +84,13 @@ end
 -- Returns a function that commits the open transaction, and returns when a majority has applied it. To be called before that transaction,
 -- which must not wait after a change of the schema. Raises an error if no majority answers this node.
 function busy_followers.prepare_commit()
+    local deadline = clock.monotonic() + RECONNECT_TIME
     -- Changes nothing there, and needs the same privilege: if the leader stops before the commit, another is elected at once.
-    if not ask_majority('replicaset.is_leader_down', members.self(), function() return true end) then
-        error('it would keep the followers busy, and no majority of the nodes answers calls of the leader', 0)
+    while not ask_majority('replicaset.is_leader_down', members.self(), function() return true end) do
+        if clock.monotonic() > deadline then
+            error('it would keep the followers busy, and no majority of the nodes answers calls of the leader', 0)
+        end
+        fiber.sleep(INTERVAL / 10)
     end
     return commit
 end

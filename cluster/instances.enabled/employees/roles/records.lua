@@ -1,4 +1,6 @@
 -- The declared spaces: their schema, which the leader creates, and the functions that the gateway and the peers call.
+local agreement = require('records.schema.agreement')
+local attempts = require('records.schema.attempts')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
@@ -16,7 +18,7 @@ local problems = require('records.declaration.problems')
 local process = require('replicaset.process')
 local query = require('records.read.query')
 local read_changes = require('records.read.changes')
-local recorder = require('records.changes.recorder')
+local recorded_spaces = require('records.changes.recorded_spaces')
 local retention = require('records.changes.retention')
 local samples = require('records.catalog.samples')
 local schema = require('records.schema.schema')
@@ -33,8 +35,8 @@ local vinyl_writes = require('records.write.vinyl_writes')
 local write = require('records.write.write')
 
 -- The change log has no function of its own, because an existing config.yaml would not grant it.
-local function get(request, options)
-    return (type(request) == 'table' and request.changes ~= nil and read_changes or query.get)(request, options)
+local function get(request, ...)
+    return (type(request) == 'table' and request.changes ~= nil and read_changes or query.get)(request, ...)
 end
 
 -- config.yaml grants them by name.
@@ -69,7 +71,13 @@ end
 local SETTINGS = {changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, spaces = true}
 local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
-local SWEEPERS = {outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes}
+local SWEEPERS = {
+    outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes, agreement = agreement,
+    declarations = {idle_pause = 0.1, sweep = function()
+        agreement.publish()
+        recorded_spaces.update()
+    end},
+}
 
 local role = {}
 local running = {}
@@ -119,20 +127,22 @@ local function configure(config)
     local declared, mistakes = declaration.parse(config.spaces, layout.has_text_times())
     local published, unpublished = publish(declared)
     running.mistakes, running.functions = validation.set(problems.texts(mistakes)), entries.sorted_keys(published)
-    own_file.configure(config.spaces)
-    shard.configure({is_ensured = schema.is_ensured, ensure_again = function() running.ensure_again() end})
+    shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = function() running.ensure_again() end})
     samples.take(declared)
     outcomes.configure(config)
+    own_file.configure(config.spaces)
     spaces.configure(declared, problems.sorted(mistakes, unpublished))
+    attempts.forget()
     older_leaders.start()
     retention.configure(config.changes)
-    recorder.configure(config.changes ~= false and declared or {})
+    recorded_spaces.configure(config.changes ~= false)
     grants.configure(published, version_0_2.renamed)
 end
 
 local function ensure_schema()
     local term = leadership.info().term
-    local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed)
+    recorded_spaces.update()
+    local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed, function() running.ensure_again() end)
     if done and result ~= nil then
         grants.mark_granted(term)
     elseif not done then
@@ -173,7 +183,7 @@ function role.stop()
     for _, stop in ipairs(running.stops) do
         stop()
     end
-    recorder.configure({})
+    recorded_spaces.configure(false)
     running = {}
 end
 

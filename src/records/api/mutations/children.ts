@@ -3,8 +3,8 @@ import { inSomeRows, privatePermissionsOf } from '../../model/permissions.js';
 import { inputFieldsOf, relationNameOf, type Space } from '../../model/space.js';
 import { childrenOf, type Children } from '../../query/children.js';
 import { newField, newRowsOf, newValuePermissionsOf } from './add.js';
-import type { Addition, Api, Feature } from '../feature.js';
-import { itemTypeOf, requirementsOf, valueRequirementsOf } from './mutation.js';
+import { historyOfSpace, membersOf, type Addition, type Api, type Feature } from '../feature.js';
+import { itemTypeOf, requirementsOf, valueMembersOf } from './mutation.js';
 import { removalOf } from './remove.js';
 import { lines } from '../sdl.js';
 import { canUpdate, updateOf } from './update.js';
@@ -40,7 +40,7 @@ const requirementsOfNew = ({ space, field }: Children): readonly string[] => [
 
 const addNewTo = (input: string, of: Children, api: Api): Addition => ({
   typeDefs: `extend input ${input} { "Up to 100 are added with it, in the same transaction." ${of.name}: [${typeOf(of, api)}!] }`,
-  members: { [`${input}.${of.name}`]: { requires: requirementsOfNew(of) } },
+  members: { [`${input}.${of.name}`]: { requires: requirementsOfNew(of), ...historyOfSpace(of.space) } },
 });
 
 function defineNew(of: Children, api: Api): readonly Addition[] {
@@ -49,7 +49,7 @@ function defineNew(of: Children, api: Api): readonly Addition[] {
   return [
     {
       typeDefs: `input ${input} { ${lines(fields, (field) => newField(space, field))} }`,
-      members: valueRequirementsOf(input, fields, newRowsOf(space)),
+      members: valueMembersOf(input, fields, newRowsOf(space)),
     },
     ...offeredBy(space, api).map((each) => addNewTo(input, each, api)),
   ];
@@ -70,6 +70,7 @@ input ${type} {
 }
 ${lines(inputs, (input) => `extend input ${input} { "Changed in the same transaction." ${name}: ${type} }`)}`,
     members: {
+      ...membersOf(inputs, (input) => [`${input}.${name}`, historyOfSpace(space)]),
       [`${type}.add`]: { requires: requirementsOfNew(of) },
       [`${type}.remove`]: { requires: [...requirementsOf(space, removalOf(space)), ...ofStored] },
       ...(canUpdate(space) && {

@@ -4,7 +4,13 @@ import { asObject } from '../../../json.js';
 import type { RecordContext } from '../../context.js';
 import { avoiding, capitalize, Names } from '../../model/names.js';
 import { inSomeRows, writeOf } from '../../model/permissions.js';
-import { changeableFieldsOf, rulePathOf, type Space, type SpaceField } from '../../model/space.js';
+import {
+  changeableFieldsOf,
+  inputFieldsOf,
+  rulePathOf,
+  type Space,
+  type SpaceField,
+} from '../../model/space.js';
 import { parseTree, treeOf, type GivenRow } from '../../query/children.js';
 import { parseIdempotencyKey } from '../../query/idempotency-keys.js';
 import { parseItems, type Input, type ParseStep } from '../../query/inputs.js';
@@ -21,6 +27,7 @@ import { fieldTypeOf } from '../../values/field-types.js';
 import {
   callCost,
   fixed,
+  historyOf,
   membersOf,
   type Addition,
   type Api,
@@ -131,7 +138,11 @@ type ${payload} { ${payloadFieldsOf(space, mutation)} ${bookmarkField} }`,
       [`Mutation.${name}`]: { ...fieldOf(space, mutation, spaces), wantedName },
       ...(items && { [`${payload}.${space.names.many}`]: listCost }),
       ...(items && mutation.kind === 'upsert' && { [`${payload}.${wasAddedOf(space)}`]: listCost }),
-      ...valueRequirementsOf(item ?? input, changeableFieldsOf(space), mutation),
+      ...valueMembersOf(
+        item ?? input,
+        (mutation.kind === 'update' ? changeableFieldsOf : inputFieldsOf)(space),
+        mutation,
+      ),
     },
   };
 }
@@ -154,17 +165,18 @@ export const requirementsOf = (
   ...requires,
 ];
 
-/** The permissions for the values that an input type has for these fields. */
-export const valueRequirementsOf = (
+/** The members of an input type that has values for these fields. */
+export const valueMembersOf = (
   input: string,
   fields: readonly SpaceField[],
   { kind, requiresFor }: Pick<Mutation, 'kind' | 'requiresFor'>,
 ): Members =>
-  membersOf(requiresFor ? fields.filter(({ isKey }) => !isKey) : [], (field) => [
+  membersOf(requiresFor ? fields : [], (field) => [
     `${input}.${field.graphqlName}`,
     {
-      requires: [...(requiresFor?.(field) ?? []), ...inSomeRows(field.writeRule)],
+      requires: field.isKey ? [] : [...(requiresFor?.(field) ?? []), ...inSomeRows(field.writeRule)],
       nullRequires: kind === 'add' ? [] : inSomeRows(field.writeRule),
+      ...historyOf(field),
     },
   ]);
 

@@ -8,7 +8,7 @@ import {
 } from '../../model/space.js';
 import { parseUpdate } from '../../query/inputs.js';
 import { newValuePermissionsOf } from './add.js';
-import { membersOf, type Addition, type Feature } from '../feature.js';
+import { historyOf, membersOf, type Addition, type Feature } from '../feature.js';
 import { defineMutation, limitsOf, manyOf, withFixedNames, type Mutation } from './mutation.js';
 import { lines, text, typed } from '../sdl.js';
 
@@ -49,6 +49,7 @@ function defineIncrement(space: Space, type: string): Addition {
           ...changePermissionsOf(space, field),
           ...inSomeRows(field.writeRule),
         ],
+        ...historyOf(field),
       },
     ]),
   };
@@ -84,7 +85,10 @@ function defineExpected(space: Space): Addition {
 input ${input} { ${lines(fields, expectedField)} }`,
     members: membersOf(fields, (field) => {
       const requires = privatePermissionsOf([field]);
-      return [`${input}.${field.graphqlName}`, { requires, nullRequires: field.isNullable ? requires : [] }];
+      return [
+        `${input}.${field.graphqlName}`,
+        { requires, nullRequires: field.isNullable ? requires : [], ...historyOf(field) },
+      ];
     }),
   };
 }

@@ -1,6 +1,6 @@
 import { privatePermissionsOf, readOf } from '../../model/permissions.js';
 import { avoiding, Names } from '../../model/names.js';
-import { orderNameOf, type Fields, type Space } from '../../model/space.js';
+import { formerOf, orderNameOf, type Fields, type Space, type SpaceField } from '../../model/space.js';
 import { parseNewRow, parseNewRows } from '../../query/inputs.js';
 import { parseUpserts, upsertKeysOf } from '../../query/upserts.js';
 import { newRowsOf } from './add.js';
@@ -8,11 +8,14 @@ import { membersOf, type Feature } from '../feature.js';
 import { defineMutation, type Mutation } from './mutation.js';
 import { changePermissionsOf } from './update.js';
 
+const nameOf = (key: readonly SpaceField[]): string => key.map(orderNameOf).join('_AND_');
+
 /** The keys by their names in the enum, such as `ID` and `TENANT_AND_EMAIL`. */
 function keysOf(space: Space): ReadonlyMap<string, Fields> {
   const names = new Names([]);
-  const nameOf = (key: Fields) => (key === space.key ? 'ID' : key.map(orderNameOf).join('_AND_'));
-  return new Map(upsertKeysOf(space).map((key) => [names.allocate(nameOf(key)), key]));
+  return new Map(
+    upsertKeysOf(space).map((key) => [names.allocate(key === space.key ? 'ID' : nameOf(key)), key]),
+  );
 }
 
 /** `upsertEmployee` and `upsertEmployees`. */
@@ -58,7 +61,11 @@ export const upsert: Feature = (space, api) => {
       typeDefs: `"The unique keys of ${many}. ID is the primary key." enum ${keyType} { ${[...keys.keys()].join(' ')} }`,
       members: membersOf([...keys], ([name, key]) => [
         `${keyType}.${name}`,
-        { requires: privatePermissionsOf(key) },
+        {
+          requires: privatePermissionsOf(key),
+          ...(key !== space.key &&
+            key.some(({ renamedFrom }) => renamedFrom !== null) && { formerName: nameOf(key.map(formerOf)) }),
+        },
       ]),
     },
   ];

@@ -31,9 +31,9 @@ const crossesShards = (space: Space, other: string | null, spaces: readonly Spac
 
 /** The node finds the rows of a cascade, which are in the bucket of the removed one. */
 function mustAsk(space: Space, { space: name, field }: Referrer, spaces: readonly Space[]): boolean {
-  const isCascade =
-    field.onRemove !== 'restrict' && sharesBuckets([findSpace(name, spaces), field], [space, space.key[0]]);
-  return !isCascade && crossesShards(space, name, spaces);
+  const other = findSpace(name, spaces);
+  const isCascade = field.onRemove !== 'restrict' && sharesBuckets([other, field], [space, space.key[0]]);
+  return other.renamedTo === null && !isCascade && crossesShards(space, name, spaces);
 }
 
 export function needsFindings({ space, kind }: Step, spaces: readonly Space[]): boolean {
@@ -98,7 +98,7 @@ async function isUsedBy(
   const space = findSpace(name, spaces);
   const written = new Set(
     steps
-      .filter((step) => step.space.name === name && 'id' in step)
+      .filter((step) => (step.space.renamedTo ?? step.space.name) === name && 'id' in step)
       .map((step) => keyOfId(space, idOfStep(step))),
   );
   const filter = withEqual(everyRow, field, [id].flat()[0] ?? null);

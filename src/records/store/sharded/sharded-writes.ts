@@ -8,7 +8,7 @@ import type { Id } from '../../model/ids.js';
 import type { Space } from '../../model/space.js';
 import { repetitionOf } from '../../protocol/reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
-import type { WriteRequest } from '../../protocol/writes.js';
+import { writeArgumentsOf, type WriteRequest } from '../../protocol/writes.js';
 import type { Readable, SeenRead } from '../../query/read.js';
 import { isComputed, type Write } from '../../query/write.js';
 import type { Operation } from '../operation.js';
@@ -100,15 +100,18 @@ export class ShardedWrites {
   /** WRONG_BUCKET does not settle an earlier attempt: its outcome can have left with the bucket. */
   async #call(
     request: WriteRequest & { readonly bucket: number },
-    { spaces }: Write,
+    write: Write,
     options: WriteOptions,
   ): Promise<Reply> {
     const attempts: FailedAttempts[] = [];
     const onRetried = (failed: readonly FailedAttempts[]) => void attempts.push(...failed);
     try {
       return await this.#buckets.withBucket(request.bucket, options, (shard) => {
-        for (const space of spaces) assertSameSharding(space, shard, this.#buckets.bucketCount);
-        return shard.replicaSet.write('records.write', [request], { ...options, onRetried });
+        for (const space of write.spaces) assertSameSharding(space, shard, this.#buckets.bucketCount);
+        return shard.replicaSet.write('records.write', writeArgumentsOf(write, request), {
+          ...options,
+          onRetried,
+        });
       });
     } catch (error) {
       throw unknownOutcomeOf(attempts, error) ?? error;

@@ -2,7 +2,7 @@ import { NotAvailableError } from '../../../replicaset/errors.js';
 import { bucketStatusOf } from '../../../replicaset/view.js';
 import type { Shard } from '../../../shards/shards.js';
 import type { BucketStatus } from '../../../tarantool/node-status.js';
-import { isShardedById, type Space } from '../../model/space.js';
+import { isShardedById, type Space, type SpaceField } from '../../model/space.js';
 
 /* A gateway whose config.yaml spreads a space differently than that of the nodes would look for its rows on the wrong shards. */
 
@@ -12,16 +12,21 @@ export const sameConfigAdvice =
 const noKey = 'no sharding_key';
 
 /** The same text as in sharding/shard.lua. */
-const describeKey = ({ shardingKey: key }: Space): string =>
+const describeKey = ({ shardingKey: key }: Space, nameOf: (field: SpaceField) => string): string =>
   key === null
     ? noKey
-    : `sharding_key [${key.map(({ name }) => name).join(', ')}]${isShardedById(key) ? ' (a generated id)' : ''}`;
+    : `sharding_key [${key.map(nameOf).join(', ')}]${isShardedById(key) ? ' (a generated id)' : ''}`;
 
-/** Null if the keys are equal, or the nodes have no declaration. */
+/** Null if the keys are equal, by present or former names, or the nodes have no declaration. */
 export function findKeyConflict(space: Space, { keys }: BucketStatus): string | null {
-  if (keys === undefined) return null;
-  const [own, ofNodes] = [describeKey(space), keys.find((key) => key.space === space.name)?.text ?? noKey];
-  return own === ofNodes ? null : `${space.name} has ${ofNodes} on the nodes, but ${own} in CLUSTER_CONFIG`;
+  if (keys === undefined || space.renamedTo !== null) return null;
+  const own = describeKey(space, ({ name }) => name);
+  const [ofNodes = noKey, ...others] = keys.flatMap((key) => (key.space === space.name ? key.text : []));
+  const isSame =
+    own === ofNodes ||
+    others.includes(own) ||
+    describeKey(space, (field) => field.renamedFrom ?? field.name) === ofNodes;
+  return isSame ? null : `${space.name} has ${ofNodes} on the nodes, but ${own} in CLUSTER_CONFIG`;
 }
 
 /**

@@ -2,19 +2,15 @@
 -- sharded; fields that are declared later follow it. Its entry in the format has the rule for its values, so a node
 -- whose config.yaml has no `sharding` yet hides and writes it, too.
 local buckets = require('records.catalog.buckets')
-local declared_space = require('records.declaration.declared_space')
 local indexes = require('records.catalog.indexes')
-local types = require('records.values.types')
 local vshard = require('records.catalog.vshard')
 
 local bucket_field = {}
 
--- {declared space -> result of placed()}. catalog/collated_fields.lua remembers fields by their identity.
-local copies = setmetatable({}, {__mode = 'k'})
-
 -- Nullable for the older rows. Its index is not, so no program can add a row without a bucket.
 function bucket_field.entry_for(space)
-    local rule = {key = indexes.names_of(space.sharding_key, ', '), is_by_id = space.is_sharded_by_id == true, count = buckets.count()}
+    local key = indexes.stored_names_of(space.sharding_key, ', ')
+    local rule = {key = key, is_by_id = space.is_sharded_by_id == true, count = buckets.count()}
     return {name = 'bucket_id', type = 'unsigned', is_nullable = true, sharding = rule}
 end
 
@@ -42,36 +38,24 @@ function bucket_field.index_of(name)
     return indexes.beginning_with(existing, {{number = number, type_name = 'unsigned'}})
 end
 
-local function with_field_at(declared, number)
-    local by_name = {}
-    local space = declared_space.copy(declared, function(copy, field)
-        copy.number, copy.declared_number = field.number < number and field.number or field.number + 1, field.number
-        by_name[field.name] = copy
-    end)
-    if number <= #declared.fields then
-        local hidden = {name = 'bucket_id', number = number, type_name = 'unsigned', type = types.unsigned, is_nullable = true, is_hidden = true}
-        table.insert(space.fields, number, hidden)
-    end
-    return space, by_name
-end
-
--- Returns a declared space whose fields are numbered as they are stored, with `bucket_number` and `bucket_rule` if it has the field.
-function bucket_field.placed(declared)
-    local number, rule = bucket_field.find(declared.name)
+-- Completes a space of catalog/binding.lua with `bucket_number` and `bucket_rule`, if it has the field.
+function bucket_field.add_to(space)
+    local number, rule = bucket_field.find(space.name)
     if number == nil then
-        return declared
-    elseif (copies[declared] or {}).bucket_number ~= number then
-        local space, by_name = with_field_at(declared, number)
-        rule.fields = {}
-        for i, name in ipairs(rule.key:split(', ')) do
-            rule.fields[i] = by_name[name]
-        end
-        space.bucket_number, space.bucket_rule, copies[declared] = number, rule, space
+        return
     end
-    return copies[declared]
+    local by_name = {}
+    for _, field in ipairs(space.fields) do
+        by_name[field.stored_name] = field
+    end
+    rule.fields = {}
+    for i, name in ipairs(rule.key:split(', ')) do
+        rule.fields[i] = by_name[name]
+    end
+    space.bucket_number, space.bucket_rule = number, rule
 end
 
--- Why a placed space cannot be served, or nil: requests would look for rows on the wrong shards.
+-- Why a bound space cannot be served, or nil: requests would look for rows on the wrong shards.
 function bucket_field.conflict(space)
     local stored, wanted = space.bucket_rule, buckets.is_on() and space.sharding_key and bucket_field.entry_for(space).sharding
     if stored == nil then

@@ -2,7 +2,7 @@
 -- pass a `collation` on to new indexes. The leader sets it when the indexes are complete (schema/space_schema.lua). So all
 -- nodes change their order at the same point of the log, whatever each of them declares.
 --
--- Each function takes a declared space, and returns a copy whose fields have those collations, and types that sort by them.
+-- Each function takes a bound space, and returns a copy whose fields have those collations, and types that sort by them.
 local collation = require('records.values.collation')
 local declared_space = require('records.declaration.declared_space')
 
@@ -30,16 +30,16 @@ function collated_fields.as_stored(declared)
         if stored == nil then
             return field.collation
         end
-        was_applied[field] = was_applied[field] or stored.compared_by == field.collation
+        was_applied[field.origin] = was_applied[field.origin] or stored.compared_by == field.collation
         return stored.compared_by
     end)
 end
 
 -- What this node stores as the leader. It does not undo the change of another leader, whose declaration is newer: during
--- a rolling restart, the order would change with each election.
+-- a release, the order would change with each election.
 function collated_fields.as_wanted(declared)
     local stored = collated_fields.as_stored(declared)
-    return copy_of(declared, function(field) return (was_applied[field] and stored.fields[field.number] or field).collation end)
+    return copy_of(declared, function(field) return (was_applied[field.origin] and stored.fields[field.number] or field).collation end)
 end
 
 return collated_fields

@@ -91,7 +91,7 @@ end
 
 local function column_of(space, handle, part)
     local field = space.fields[part.fieldno]
-    if field == nil or part.sort_order == 'desc' or not serves(handle, part, field) then
+    if field == nil or field.is_hidden or part.sort_order == 'desc' or not serves(handle, part, field) then
         return nil
     elseif field.default ~= nil and part.is_nullable and not space.is_filled[field] then
         -- Its nulls are shown as the default, but not sorted as such.
@@ -174,12 +174,20 @@ function indexes.definition_of(handle, count)
     return key_def.new(parts)
 end
 
-function indexes.names_of(fields, separator)
+local function join(fields, key, separator)
     local names = {}
     for i, field in ipairs(fields) do
-        names[i] = field.name
+        names[i] = field[key]
     end
     return table.concat(names, separator)
+end
+
+function indexes.names_of(fields, separator)
+    return join(fields, 'name', separator)
+end
+
+function indexes.stored_names_of(fields, separator)
+    return join(fields, 'stored_name', separator)
 end
 
 -- Returns a function that returns the next row, or nil at the end. In vinyl, it yields.

@@ -5,23 +5,20 @@ local problems = require('records.declaration.problems')
 
 local layout = {}
 
--- A field with a default is nullable, because rows that are older than the field lack it. `holds` is the declared type of a text.
-function layout.format_of(space)
-    local format = {}
-    for number, field in ipairs(space.fields) do
-        format[number] = {
-            name = field.name, type = indexes.stored_type(field), holds = field.type.stored_as and field.type_name,
-            is_nullable = field.is_nullable or field.has_default or nil, references = field.references, compared_by = field.collation,
-        }
-    end
-    return format
+-- The entry of a new field in the format (catalog/binding.lua). One with a default is nullable, because older rows lack it.
+function layout.entry_of(field)
+    return {
+        name = field.name, type = indexes.stored_type(field), holds = field.type.stored_as and field.type_name,
+        is_nullable = field.is_nullable or field.has_default or nil, compared_by = field.collation, implied = field.given_default,
+        names = field.renamed_from and {field.renamed_from},
+    }
 end
 
 -- True if Tarantool 2.6 has created a field of times here. All later ones are texts too, so that they can refer to each other.
 function layout.has_text_times()
     for _, space in box.space._space:pairs() do
         for _, field in ipairs(space.format) do
-            if field.holds == 'datetime' then
+            if field.holds == 'datetime' and field.first_type == nil then
                 return true
             end
         end
@@ -33,7 +30,7 @@ end
 local function name_of(fields)
     local names = {}
     for i, field in ipairs(fields) do
-        names[i] = field.name .. (field.collation and indexes.COLLATED or '')
+        names[i] = field.stored_name .. (field.collation and indexes.COLLATED or '')
     end
     return table.concat(names, '__')
 end
@@ -60,11 +57,11 @@ function layout.unique_index(fields)
     return {name = name_of(fields) .. '_unique', numbers = numbers, is_unique = true}
 end
 
--- The inverse of unique_index(): the {name, number, collation} of its fields, or nil for any other index of Tarantool.
+-- The inverse of unique_index(): the {stored_name, number, collation} of its fields, or nil for any other index of Tarantool.
 function layout.unique_fields_of(handle, format)
     local fields = {}
     for i, part in ipairs(handle.parts) do
-        fields[i] = {name = (format[part.fieldno] or {}).name or '', number = part.fieldno, collation = part.collation}
+        fields[i] = {stored_name = (format[part.fieldno] or {}).name or '', number = part.fieldno, collation = part.collation}
     end
     return handle.name == layout.unique_index(fields).name and fields or nil
 end
@@ -74,9 +71,16 @@ function layout.find_index(existing, wanted)
     return existing.index[wanted.is_primary and 0 or wanted.name]
 end
 
--- A field of a format. Two fields conflict if these texts differ.
-function layout.describe(field)
-    return ('%s, %s%s'):format(field.name, field.holds or field.type, field.is_nullable and ', nullable' or '')
+-- The indexes that a space needs.
+function layout.indexes_of(space)
+    local all = {layout.sort_index(space, space.key)}
+    for _, fields in ipairs(space.sorted_by) do
+        table.insert(all, layout.sort_index(space, fields))
+    end
+    for _, fields in ipairs(space.unique) do
+        table.insert(all, layout.unique_index(fields))
+    end
+    return all
 end
 
 local function difference_in_index(existing, wanted)
@@ -92,30 +96,49 @@ local function difference_in_index(existing, wanted)
         and ('needs a unique tree index of the fields %s, but %s is a %s index of %s'):format(declared, index.name, index.type, found)
 end
 
--- Ignores other keys of the format.
-local function difference_in_field(existing, format, number, wanted)
-    local found = format[number]
-    if found ~= nil and layout.describe(found) ~= layout.describe(wanted) then
-        return ('declared as (%s), but the space has (%s)'):format(layout.describe(wanted), layout.describe(found))
+-- Why the key of a bound space is not the stored one, or nil.
+function layout.key_conflict(space, existing)
+    local primary, first = existing.index[0], space.key[1]
+    if primary == nil or #existing:format() == 0 then
+        return nil
     end
-    return found == nil and #format > 0 and not wanted.is_nullable and existing:len() > 0
-        and ('the space has rows without %s; make it nullable, or give it a default'):format(wanted.name)
+    local stored, is_same = {}, #primary.parts == #space.key
+    for i, part in ipairs(primary.parts) do
+        stored[i] = space.fields[part.fieldno] or {name = 'field ' .. part.fieldno}
+        is_same = is_same and stored[i] == space.key[i] and not stored[i].is_incompatible and stored[i].type.convert == nil
+    end
+    if is_same then
+        return first.is_serial and first.number > 1
+            and ('the ids in %s are not generated; declare generated: false'):format(first.name) or nil
+    end
+    local names, was_serial = indexes.names_of(stored, ', '), #stored == 1 and stored[1].number == 1 and stored[1].entry.type == 'unsigned'
+    return ('its rows are stored with the key [%s], whose fields and types cannot change; %s'):format(names, was_serial
+        and ('if %s is not the first field, give it generated: true'):format(names) or ('declare key: [%s]'):format(names))
 end
 
--- The problems that keep a space from being served, at most one per field.
-function layout.conflicts(space, existing)
-    local format, of_indexes, found = existing:format(), {}, {}
-    local function check(wanted)
+function layout.type_conflict(field)
+    local text = 'declared as %s, but it is stored as %s; add another field'
+    return field.is_incompatible and text:format(field.type_name, field.entry.holds or field.entry.type)
+end
+
+local function lacks_values(existing, field)
+    return field.entry == nil and not layout.entry_of(field).is_nullable and #existing:format() > 0 and existing:len() > 0
+        and ('the space has rows without %s; make it nullable, or give it a default, or its former name as renamed_from'):format(field.name)
+end
+
+-- The problems that keep a bound space from being served, at most one per field. With `ignores_types`, without those of type_conflict().
+function layout.conflicts(space, existing, ignores_types)
+    local of_key = layout.key_conflict(space, existing)
+    if of_key ~= nil then
+        return {problems.new(space, nil, of_key)}
+    end
+    local of_indexes, found = {}, {}
+    for _, wanted in ipairs(layout.indexes_of(space)) do
         of_indexes[wanted.numbers[1]] = of_indexes[wanted.numbers[1]] or difference_in_index(existing, wanted)
     end
-    for _, fields in ipairs({space.key, unpack(space.sorted_by)}) do
-        check(layout.sort_index(space, fields))
-    end
-    for _, fields in ipairs(space.unique) do
-        check(layout.unique_index(fields))
-    end
-    for number, wanted in ipairs(layout.format_of(space)) do
-        local message = difference_in_field(existing, format, number, wanted) or of_indexes[number]
+    for number, field in ipairs(space.fields) do
+        local message = not field.is_hidden
+            and (not ignores_types and layout.type_conflict(field) or lacks_values(existing, field) or of_indexes[number])
         found[#found + 1] = message and problems.new(space, number, message) or nil
     end
     return found

@@ -10,7 +10,9 @@ local FIRST_USER_SPACE = 512
 local SEQUENCE_MAX = 2 ^ 53 - 1
 -- Of a key in _schema.
 local CLAIM_PREFIX = 'records_owns_'
-local IS_INTERNAL = {election_terms = true, _bucket = true, ['records.changes'] = true, ['records.handovers'] = true}
+local IS_INTERNAL = {
+    election_terms = true, _bucket = true, ['records.changes'] = true, ['records.handovers'] = true, ['records.node'] = true,
+}
 
 function ownership.is_own_sequence(sequence)
     return sequence.name:match('_ids$') ~= nil and sequence.max == SEQUENCE_MAX

@@ -43,7 +43,7 @@ local function add_from(existing, format, served, actions)
     for number, given in ipairs(space and space.is_existing and space.fields or format) do
         local target = served[given.references]
         if target ~= nil then
-            local key, on_remove = target.key[1], space and actions[existing.name][given.name]
+            local key, on_remove = target.key[1], space and actions[existing.name][number]
             local field = {name = given.name, number = number, type = key.type, type_name = key.type_name, is_nullable = given.is_nullable}
             table.insert(target.referrers, {
                 space = existing, field = field, handle = indexes.beginning_with(existing, {field}), served = space, on_remove = on_remove,
@@ -62,7 +62,7 @@ function referrers.add(served, declared)
             if obstacles[field] then
                 table.insert(found, problems.new(space, number, 'on_remove acts as restrict: ' .. obstacles[field]))
             else
-                actions[name][field.name] = field.on_remove
+                actions[name][number] = field.on_remove
             end
         end
     end

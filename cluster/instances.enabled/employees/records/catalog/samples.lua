@@ -21,13 +21,13 @@ local function fits(space)
     return #rows > 0 or nil
 end
 
--- Tests the declared spaces that have not passed yet. Returns true if a conflict has begun or ended. Yields for vinyl.
+-- Tests the declared or bound spaces that have not passed yet. Returns true if a conflict has begun or ended. Yields for vinyl.
 function samples.take(declared)
     local has_changed = false
     for _, space in pairs(buckets.is_on() and declared or {}) do
-        if space.bucket_field ~= nil and not results[space] then
+        if space.bucket_field ~= nil and not results[space.origin or space] then
             local before = samples.conflict(space)
-            results[space] = fits(space)
+            results[space.origin or space] = fits(space)
             has_changed = has_changed or samples.conflict(space) ~= before
         end
     end
@@ -35,7 +35,7 @@ function samples.take(declared)
 end
 
 function samples.conflict(space)
-    return results[space] == false
+    return results[space.origin or space] == false
         and 'it has rows whose bucket_id is not the strcrc32 of the sharding_key; employee-gateway adopt prints its declaration'
 end
 

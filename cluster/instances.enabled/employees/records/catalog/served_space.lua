@@ -1,6 +1,7 @@
--- A served space is a declared one (declaration/declared_space.lua), with what the database has of it:
+-- A served space is a bound one (catalog/binding.lua), with what the database has of it:
 --
---   fields, by_name     in a space of this project, only those that the leader has added
+--   fields, by_name     in a space of this project, only those that the leader has added; `by_name` has none that is hidden
+--   catalog, columns    see catalog/catalog.lua
 --   indexes, orders     for reads: catalog/indexes.lua, and the cache of read/plans.lua
 --   unique_keys         a list of {handle, fields, name}; for an index that is not declared, with its `definition`
 --   referrers           catalog/referrers.lua; `has_dependents` is true if any of them has `on_remove`
@@ -10,13 +11,13 @@
 --   write_obstacle, add_obstacle   messages, if such writes are refused
 --   sharding_key        only on a node with `sharding`
 --   bucket_number, bucket_index    the field that has the bucket of a row, and its index of Tarantool, once they exist
+local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
-local types = require('records.values.types')
 
 local served_space = {}
 
@@ -49,10 +50,10 @@ local function unique_keys_of(space, existing)
     for _, fields in ipairs(space.unique) do
         local handle = indexes.beginning_with(existing, fields)
         keys[#keys + 1] = handle and unique_key(handle, fields)
-        is_declared[indexes.names_of(fields, ' ')] = not space.is_existing
+        is_declared[indexes.stored_names_of(fields, ' ')] = not space.is_existing
     end
     for _, handle in ipairs(indexes.handles(existing)) do
-        local is_covered = is_declared[indexes.names_of(layout.unique_fields_of(handle, format) or {}, ' ')]
+        local is_covered = is_declared[indexes.stored_names_of(layout.unique_fields_of(handle, format) or {}, ' ')]
         keys[#keys + 1] = handle.id > 0 and handle.unique and not is_covered and undeclared_key(space, handle) or nil
     end
     return keys
@@ -60,13 +61,17 @@ end
 
 -- Completes a copy of catalog/collated_fields.lua.
 local function new(space, existing, count)
-    space.timed_fields = {}
-    for _, field in ipairs(space.fields) do
+    space.fields, space.by_name, space.timed_fields = {unpack(space.fields, 1, count)}, {}, {}
+    for number, field in ipairs(space.fields) do
+        if field.is_incompatible then
+            field = binding.hidden_field(number, field.entry)
+        end
+        field.is_hidden = field.is_hidden or (field.entry or {}).is_pending
+        space.fields[number] = field
         space.timed_fields[#space.timed_fields + 1] = (field.defaults_to_now or field.is_update_time) and field or nil
-    end
-    space.fields, space.by_name = {unpack(space.fields, 1, count)}, {}
-    for _, field in ipairs(space.fields) do
-        space.by_name[field.name] = not field.is_hidden and field or nil
+        for _, name in ipairs(field.is_hidden and {} or {field.name, field.renamed_from}) do
+            space.by_name[name] = field
+        end
     end
     space.sharding_key = buckets.is_on() and space.sharding_key or nil
     space.bucket_index = space.sharding_key and bucket_field.index_of(space.name)
@@ -92,26 +97,22 @@ end
 
 -- Nil until the leader has added the key; and, where rows must be told apart by their buckets, the index of those.
 function served_space.of_this_project(declared, existing)
-    local format = existing:format()
     for _, field in ipairs(declared.key) do
-        if format[field.number] == nil or existing.index[0] == nil then
+        if field.entry == nil or field.entry.is_pending or existing.index[0] == nil then
             return nil
         end
     end
-    local space = new(collated_fields.as_stored(declared), existing, math.min(#format, #declared.fields))
+    local space = new(collated_fields.as_stored(declared), existing, #existing:format())
     if space.sharding_key ~= nil and space.bucket_index == nil and not buckets.has_all() then
         return nil
-    end
-    for number, part in ipairs(format) do
-        local field_type = part.holds == 'datetime' and types.datetime.as_text or types[part.type]
-        space.text_types[number] = field_type and field_type.text and field_type
     end
     for _, fields in ipairs(space.sorted_by) do
         for _, field in ipairs(fields) do
             space.is_filled[field] = true
         end
     end
-    for _, field in ipairs(space.fields) do
+    for number, field in ipairs(space.fields) do
+        space.text_types[number] = field.type.text and field.type
         space.is_filled[field] = space.is_filled[field] or field.defaults_to_now or nil
     end
     space.is_sent_as_stored, space.has_serial_ids = next(space.text_types) == nil and space.bucket_number == nil, space.key[1].is_serial

@@ -1,123 +1,110 @@
--- The declared spaces, compared with the database. The database decides what is served: while config.yaml is changed node
--- by node, a node's declaration can be older or newer than the spaces that the leader has created (schema/schema.lua).
-local bucket_field = require('records.catalog.bucket_field')
+-- The catalogs of this node (catalog/catalog.lua): that of its config.yaml, and those of the gateways that call it. The database
+-- decides what is served: a declaration can be older or newer than the spaces that the leader has created (schema/schema.lua).
+local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
+local catalog = require('records.catalog.catalog')
+local declaration = require('records.declaration.declaration')
+local gateways = require('records.releases.gateways')
 local layout = require('records.catalog.layout')
-local needs = require('records.catalog.needs')
-local ownership = require('records.catalog.ownership')
-local problems = require('records.declaration.problems')
-local readiness = require('replicaset.readiness')
-local referrers = require('records.catalog.referrers')
-local served_space = require('records.catalog.served_space')
-local validation = require('records.values.validation')
+local own_file = require('records.releases.own_file')
+local stored = require('records.releases.stored')
 
 local spaces = {
-    -- {name -> space}, as declaration/declared_space.lua describes them.
-    declared = {},
-    -- True if any has rules by row.
-    have_rules = false,
+    -- {name -> space} of config.yaml, as declaration/declared_space.lua describes them.
+    parsed = {},
     -- The only space of version 0.2.
     FIRST = 'employees',
 }
 
+local UNKNOWN = {status = 'not_applied', code = 'TRY_AGAIN', message = 'This node does not know the declaration of the gateway yet'}
+
 -- The problems of the configuration itself.
 local mistakes = {}
--- {name -> space}, as catalog/served_space.lua describes them.
-local served = {}
--- {name -> list of problems} of the spaces that conflict with their declaration, and are not served.
-local differences = {}
--- The mistakes, the differences, and what served spaces lack, as one sorted list.
-local all_problems = {}
--- At the last comparison. `share` says which buckets this shard had.
+-- {own, without_hash, by_hash, by_outline}, each made on first use.
+local catalogs
+-- At their comparison. `share` says which buckets this shard had.
 local schema_version, share
+-- {hash -> parsed spaces} of stored declarations.
+local parsed_by_hash = {}
 
-function spaces.configure(declared, found)
-    spaces.declared, mistakes, schema_version, spaces.have_rules = declared, found, nil, false
-    for _, space in pairs(declared) do
-        spaces.have_rules = spaces.have_rules or space.has_rules
-    end
+function spaces.configure(parsed, found)
+    spaces.parsed, mistakes, schema_version = parsed, found, nil
 end
 
--- Returns the served space or nil, and its problems.
-local function compare(space, existing)
-    if existing == nil and space.sharding_key == nil and not buckets.is_home() then
-        return nil, {}
-    elseif ownership.is_existing(space) then
-        local conflicts = needs.conflicts(space, existing)
-        local found = #conflicts == 0 and served_space.of_other_program(space, existing) or nil
-        return found, found and needs.of_served(found, existing) or conflicts
-    end
-    space = bucket_field.placed(space)
-    local of_sharding = existing and bucket_field.conflict(space)
-    local conflicts = of_sharding and {problems.new(space, nil, of_sharding)} or existing and layout.conflicts(space, existing) or {}
-    return existing and #conflicts == 0 and served_space.of_this_project(space, existing) or nil, conflicts
-end
-
-local function refresh()
-    served, differences, all_problems = {}, {}, mistakes
-    for name, space in pairs(spaces.declared) do
-        -- Other programs can define unsupported spaces. That must not stop the other spaces, nor the status.
-        local done, result, found = pcall(compare, space, box.space[name])
-        served[name], found = done and result or nil, found or {problems.new(space, nil, tostring(result))}
-        differences[name] = served[name] == nil and #found > 0 and found or nil
-        all_problems = problems.sorted(all_problems, found)
-    end
-    all_problems = problems.sorted(all_problems, referrers.add(served, spaces.declared))
-end
-
--- Tarantool 2.6 has no box.info.schema_version.
-function spaces.schema_version()
-    return box.info.schema_version or box.internal.schema_version()
-end
-
-local function refresh_if_changed()
-    local version = spaces.schema_version()
-    local current = buckets.is_on() and (buckets.has_all() and 'all' or buckets.is_home() and 'home' or 'others')
-    if version ~= schema_version or current ~= share then
-        refresh()
-        schema_version, share = version, current
-    end
-end
-
--- Discards the cached comparison: removing rows can resolve a conflict without a schema change.
+-- Discards the cached comparisons: removing rows can resolve a conflict without a schema change.
 function spaces.invalidate()
     schema_version = nil
 end
 
-local function refuse_if_declared(name)
-    local space = spaces.declared[name]
-    if space ~= nil then
-        local need = differences[name] == nil and readiness.problem()
-        local problem = (differences[name] or {})[1] or problems.new(space, nil, need or 'the leader has not created it yet')
-        local refuse = (need or ownership.is_existing(space)) and validation.lack or validation.explain
-        refuse(problems.text(problem))
+local function current()
+    local version = binding.schema_version()
+    local part = buckets.is_on() and (buckets.has_all() and 'all' or buckets.is_home() and 'home' or 'others')
+    if version ~= schema_version or part ~= share then
+        catalogs, schema_version, share = {by_hash = {}, by_outline = {}}, version, part
     end
-    for _, mistake in ipairs(mistakes) do
-        if mistake.space == name then
-            validation.explain(problems.text(mistake))
+    return catalogs
+end
+
+local function own()
+    current().own = catalogs.own or catalog.new({declared = spaces.parsed, mistakes = mistakes})
+    return catalogs.own
+end
+
+local function parse_stored(hash)
+    if parsed_by_hash[hash] == nil then
+        for other in pairs(parsed_by_hash) do
+            parsed_by_hash[other] = stored.has(other) and parsed_by_hash[other] or nil
         end
+        parsed_by_hash[hash] = declaration.parse(stored.read(hash), layout.has_text_times())
     end
+    return parsed_by_hash[hash]
 end
 
--- Returns a served space, or nil if it is not declared. Refuses the request if the space is declared but not served.
-function spaces.find(name)
-    refresh_if_changed()
-    if served[name] == nil then
-        refuse_if_declared(name)
-    end
-    return served[name]
+local function of_stored(hash)
+    local all = current().by_hash
+    all[hash] = all[hash]
+        or catalog.new({declared = parse_stored(hash), mistakes = mistakes, own = own(), is_older = stored.is_older(hash)})
+    return all[hash]
 end
 
--- {name -> list of problems} of the spaces that conflict with their declaration.
+-- The catalog for a call with the hash of a declaration, or without. Raises a reply if this node does not know it yet.
+function spaces.catalog(hash)
+    if hash == nil then
+        current().without_hash = catalogs.without_hash
+            or catalog.new({declared = spaces.parsed, mistakes = mistakes, is_in_stored_order = true})
+        return catalogs.without_hash
+    elseif hash == own_file.hash then
+        return own()
+    end
+    local outline = gateways.note_call(hash)
+    if stored.has(hash) then
+        return of_stored(hash)
+    end
+    local all = current().by_outline
+    all[hash] = all[hash] or catalog.new({declared = spaces.parsed, mistakes = mistakes, outline = outline or error(UNKNOWN, 0)})
+    return all[hash]
+end
+
+-- The catalogs of the stored declarations that are not that of this node.
+function spaces.other_catalogs()
+    local found = {}
+    for _, entry in ipairs(stored.list()) do
+        found[#found + 1] = entry.hash ~= own_file.hash and of_stored(entry.hash) or nil
+    end
+    return found
+end
+
+-- These three are those of the catalog of config.yaml.
+function spaces.declared()
+    return own().declared
+end
+
 function spaces.differences()
-    refresh_if_changed()
-    return differences
+    return own().differences
 end
 
--- The problems that every node knows, sorted.
 function spaces.problems()
-    refresh_if_changed()
-    return all_problems
+    return own().problems
 end
 
 -- Returns a tuple with the changes, {field number -> value}. Pads a short row: before Tarantool 2.8.1, an update cannot skip fields.
@@ -129,7 +116,9 @@ function spaces.change(row, changes)
             table.insert(operations, {'=', number, value == nil and box.NULL or value})
         end
     end
-    return row:update(operations)
+    -- A tuple keeps the format that it was stored with, which can be stricter than that of its space. A copy has none.
+    local fits, changed = pcall(row.update, row, operations)
+    return fits and changed or box.tuple.new(row):update(operations)
 end
 
 return spaces

@@ -119,7 +119,8 @@ end
 
 local function keeps_fields(previous, format)
     for number, field in ipairs(previous) do
-        if (format[number] or {}).type ~= field.type then
+        -- A type that values/conversions.lua has widened has the earlier values, too.
+        if (format[number] or {}).type ~= field.type and (format[number] or {}).first_type == nil then
             return false
         end
     end

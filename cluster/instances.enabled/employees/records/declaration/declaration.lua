@@ -3,6 +3,7 @@
 local declared_space = require('records.declaration.declared_space')
 local entries = require('records.declaration.entries')
 local first_rows = require('records.declaration.first_rows')
+local former_names = require('records.declaration.former_names')
 local names = require('records.declaration.names')
 local problems = require('records.declaration.problems')
 
@@ -29,6 +30,7 @@ local function parse_spaces(given, report, has_text_times)
     names.free_singulars(spaces, given)
     names.check(spaces, given, report)
     first_rows.check(spaces, report)
+    former_names.check(spaces, given, report)
     return spaces
 end
 

@@ -1,6 +1,6 @@
 -- One field of a declaration (declaration/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
 -- is_indexed, is_unique, is_multiline, min, max, collation, values, references, inverse, on_remove, default, defaults_to_now,
--- has_default, is_update_time}. `type` is an entry of values/types.lua.
+-- has_default, given_default, is_update_time, renamed_from}. `type` is an entry of values/types.lua.
 -- A serial field has the ids of write/ids.lua. `has_value` is the set of `values`.
 -- `is_indexed` and `is_unique` ask for more than the primary index.
 local declared_values = require('records.declaration.declared_values')
@@ -12,17 +12,20 @@ local values = require('records.values.values')
 local declared_field = {}
 
 local FIELD_KEYS = {
-    collation = 'string', default = 'any', description = 'string', index = 'boolean', inverse = 'string', is_nullable = 'boolean',
-    max = 'number', min = 'number', multiline = 'boolean', name = 'any', on_remove = 'string', on_update = 'any', permission = 'string',
-    read = 'any', references = 'string', trim = 'boolean', type = 'any', unique = 'boolean', values = 'list', write = 'any',
+    collation = 'string', default = 'any', deprecated = 'any', description = 'string', index = 'boolean', inverse = 'string',
+    is_nullable = 'boolean', max = 'number', min = 'number', multiline = 'boolean', name = 'any', on_remove = 'string', on_update = 'any',
+    permission = 'string', read = 'any', references = 'string', renamed_from = 'string', trim = 'boolean', type = 'any',
+    unique = 'boolean', values = 'list', write = 'any',
 }
-local SERIAL_KEYS = {description = 'string', name = 'any', type = 'any'}
+local SERIAL_KEYS = {description = 'string', generated = 'boolean', name = 'any', renamed_from = 'string', type = 'any'}
 local PRIMARY_KEY_KEYS = {
-    default = 'any', description = 'string', index = 'boolean', inverse = 'string', max = 'number', min = 'number', name = 'any',
-    on_remove = 'string', references = 'string', type = 'any', unique = 'boolean', values = 'list',
+    default = 'any', deprecated = 'any', description = 'string', generated = 'boolean', index = 'boolean', inverse = 'string',
+    max = 'number', min = 'number', name = 'any', on_remove = 'string', references = 'string', renamed_from = 'string', type = 'any',
+    unique = 'boolean', values = 'list',
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1
+local IS_REASON = {boolean = true, string = true}
 
 -- Returns why a field cannot have its type, or nil. `wanted` is the type of the key that it refers to.
 local function problem_with_type(type_name, wanted, space)
@@ -120,6 +123,7 @@ local function field_of(given, place)
         collation = given.collation,
         defaults_to_now = given.default == 'now' and field_type.at ~= nil,
         is_update_time = given.on_update == 'now',
+        renamed_from = given.renamed_from,
     }
 end
 
@@ -165,9 +169,15 @@ function declared_field.parse(given, place, report)
     report(path .. '.inverse', given.inverse and problem_with_inverse(field))
     report(path .. '.on_remove', given.on_remove and problem_with_on_remove(field, space))
     report(path .. '.on_update', type(given.on_update) ~= 'nil' and problem_with_on_update(given))
+    report(path .. '.deprecated', given.deprecated ~= nil and not IS_REASON[type(given.deprecated)] and 'must be true, or a text')
+    report(path .. '.generated', given.generated and not space.is_serial
+        and 'is for a key of one unsigned field, and not in an existing space')
     report(path, (field.is_key or field.is_indexed) and declared_field.problem_with_index_on(field))
     field.default = parse_default(given.default, field, path .. '.default', report)
     field.has_default = field.default ~= nil or field.defaults_to_now
+    if field.default ~= nil then
+        field.given_default = given.default
+    end
     return entries.is_name(given.name) and field or nil
 end
 

@@ -1,6 +1,6 @@
 -- One space of a declaration (declaration/declaration.lua): {name, singular, plural, existing, is_read_only, is_sync, fields, key,
--- sorted_by, unique, rows, has_rules}. `key` is a list of fields. `sorted_by` has such a list for each secondary index, `unique` for
--- each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
+-- sorted_by, unique, rows, has_rules, renamed_from, removed}. `key` is a list of fields. `sorted_by` has such a list for each secondary
+-- index, `unique` for each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
 -- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
 -- one; and `bucket_field` if it is an existing one.
 local declared_field = require('records.declaration.declared_field')
@@ -14,8 +14,8 @@ local declared_space = {}
 
 local SPACE_KEYS = {
     add = 'any', description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
-    mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean', remove = 'any', rows = 'list',
-    sharding_key = 'list', singular = 'string', unique = 'list', update = 'any', write = 'any',
+    mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean', remove = 'any', removed = 'list',
+    renamed_from = 'string', rows = 'list', sharding_key = 'list', singular = 'string', unique = 'list', update = 'any', write = 'any',
 }
 -- Used by permissions, JavaScript objects, and an internal space.
 local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})
@@ -52,15 +52,35 @@ local function fields_at(numbers, fields)
     return found
 end
 
+local function default_key(fields)
+    for number, field in ipairs(fields) do
+        if entries.table_of(field).generated == true then
+            return {number}
+        end
+    end
+    return {1}
+end
+
 -- What fields need to know about their space, and about those that they refer to, before these are checked.
 local function outline_of(given)
-    local key, is_existing = numbers_of(given.key, given) or {1}, given.existing == true
-    local key_type = entries.table_of(entries.table_of(given.fields)[key[1]]).type
-    local is_serial = not is_existing and #key == 1 and key[1] == 1 and key_type == 'unsigned'
+    local fields, is_existing = entries.table_of(given.fields), given.existing == true
+    local key = numbers_of(given.key, given) or default_key(fields)
+    local first = entries.table_of(fields[key[1]])
+    local key_type, is_generated = first.type, first.generated == true or (first.generated ~= false and key[1] == 1)
+    local is_serial = not is_existing and #key == 1 and key_type == 'unsigned' and is_generated
     return {
         key = key, is_key = validation.set(key), key_type = key_type, is_existing = is_existing, is_serial = is_serial,
         is_read_only = given.read_only == true,
     }
+end
+
+-- The values of a row that is a map. Nil if it has a name that is no field.
+local function list_of(fields, map)
+    local list, rest = {}, table.copy(map)
+    for number, field in ipairs(fields) do
+        list[number], rest[field.name] = map[field.name] == nil and box.NULL or map[field.name], nil
+    end
+    return next(rest) == nil and list or nil
 end
 
 -- Returns the rows, with false in place of each invalid one.
@@ -69,8 +89,11 @@ local function parse_rows(fields, given, path, report)
     for i, row_values in ipairs(given) do
         local row_path = ('%s[%d]'):format(path, i - 1)
         rows[i] = false
-        if type(row_values) ~= 'table' or entries.is_map(row_values) or #row_values > #fields then
-            report(row_path, ('must be a list of up to %d values'):format(#fields))
+        if entries.is_map(row_values) then
+            row_values = list_of(fields, row_values)
+        end
+        if type(row_values) ~= 'table' or #row_values > #fields then
+            report(row_path, ('must be a list of up to %d values, or a map with names of fields'):format(#fields))
         else
             local row, row_problems = values.parse_row(fields, row_values, values.check_declared)
             for number = 1, #fields do
@@ -198,7 +221,7 @@ function declared_space.parse(name, all, report, has_text_times)
     if #space.fields == 0 then
         return nil
     end
-    space.has_rules = has_rules(given)
+    space.has_rules, space.renamed_from, space.removed = has_rules(given), given.renamed_from, given.removed or {}
     add_indexes(space, given, path, report)
     local is_complete = #space.fields == #given.fields
     if is_complete and given.sharding_key ~= nil then
@@ -222,7 +245,7 @@ function declared_space.copy(declared, change)
         end
         return copy
     end
-    for _, key in ipairs({'fields', 'key', 'sorted_by', 'unique', 'sharding_key'}) do
+    for _, key in ipairs({'fields', 'listed', 'key', 'sorted_by', 'unique', 'sharding_key'}) do
         space[key] = declared[key] and copy_of(declared[key])
     end
     return space

@@ -34,7 +34,8 @@ local function check_duplicates(space, report)
     for i, row in ipairs(space.rows) do
         if row and row[space.key[1].number] == nil then
             generated = generated + 1
-            row = {generated, unpack(row, 2)}
+            row = table.copy(row)
+            row[space.key[1].number] = generated
         end
         for _, fields in ipairs(row and {space.key, unpack(space.unique)} or {}) do
             check(i, row, fields)

@@ -18,11 +18,10 @@ function problems.at(path, message)
     return {space = path:match('^spaces%.([^.]+)') or '', path = path, message = shorten(message, MAX_MESSAGE_BYTES)}
 end
 
--- A problem of the field `number`, or of the whole space if that is nil.
+-- A problem of the field that a space of catalog/binding.lua stores at `number`, or of the whole space if that is nil.
 function problems.new(space, number, message)
-    -- The declaration lacks the field of catalog/bucket_field.lua.
-    number = number and space.bucket_rule and number > space.bucket_number and number - 1 or number
-    return problems.at('spaces.' .. space.name .. (number and ('.fields[%d]'):format(number - 1) or ''), message)
+    local place = number and space.fields[number].place
+    return problems.at('spaces.' .. space.declared_name .. (place and ('.fields[%d]'):format(place - 1) or ''), message)
 end
 
 -- The space in a Lua statement that a message proposes.

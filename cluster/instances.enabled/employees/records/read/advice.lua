@@ -64,7 +64,8 @@ function gaps_of(compiled, is_small)
     for _, one in ipairs(is_small and {} or compiled.fields) do
         local field, has_bounds = one.field, next(one.bounds) ~= nil
         if not one.is_rule and (not has_index(compiled, field) or (one.searches_text and not has_bounds)) then
-            table.insert(gaps, {space = compiled.space.name, name = field.name, can_index = has_bounds and not field.type.is_unordered})
+            local can_index = has_bounds and not field.type.is_unordered
+            table.insert(gaps, {space = compiled.space.declared_name, name = field.name, can_index = can_index})
         end
     end
     for _, clause in ipairs(compiled.clauses or {}) do
@@ -92,7 +93,7 @@ function advice.for_order(search)
     for _, part in ipairs(search.parts) do
         names[#names + 1] = part.slot <= #search.order.fields and part.field.name or nil
     end
-    return search.depth < #names and {space = search.space.name, fields = names, can_index = true, is_order = true} or nil
+    return search.depth < #names and {space = search.space.declared_name, fields = names, can_index = true, is_order = true} or nil
 end
 
 return advice

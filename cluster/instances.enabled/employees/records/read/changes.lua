@@ -28,15 +28,17 @@ local MAX_WAIT = 5
 local REQUEST = validation.set({'space', 'changes', 'buckets', 'access'})
 local CHANGES = validation.set({'from', 'wait', 'tests'})
 
-local function parse(request)
+local function parse(request, hash)
     validation.check_keys(request, REQUEST, 'a read')
     validation.check_keys(request.changes, CHANGES, 'a read of changes')
-    filter.require_access(spaces.declared[request.space] or {}, request.access)
-    if spaces.declared[request.space] ~= nil and box.space[request.space] == nil then
+    local catalog = spaces.catalog(hash)
+    local declared = catalog.declared[catalog.stored_names[request.space]]
+    filter.require_access(declared or {}, request.access)
+    if declared ~= nil and box.space[declared.name] == nil then
         -- Dropped: its subscribers must get the reset.
-        return {name = request.space, is_sent_as_stored = true}
+        return {name = declared.name, is_sent_as_stored = true}
     end
-    local space = spaces.find(request.space) or validation.refuse('the space %s', request.space)
+    local space = catalog:find(request.space) or validation.refuse('the space %s', request.space)
     coverage.parse(space, request.buckets)
     return space
 end
@@ -53,8 +55,8 @@ local function to_wire(space, entries)
     return entries
 end
 
-local function read_entries(request)
-    local space, refusal = validation.parse(parse, request)
+local function read_entries(request, hash)
+    local space, refusal = validation.parse(parse, request, hash)
     if space == nil then
         return refusal
     elseif not recorder.is_recorded(space.name) or readiness.problem() then
@@ -68,12 +70,15 @@ local function read_entries(request)
     local entries, bytes = log.read(space.name, start.number, LIMITS)
     garbage.collect_after(#entries)
     local readable = request.buckets and from == nil and buckets.readable().text or nil
-    return {status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), bytes = bytes, buckets = readable}
+    return {
+        status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), columns = space.columns, bytes = bytes,
+        buckets = readable,
+    }
 end
 
 -- The ICU of a gateway can differ from that of the nodes, so only they know what a list would have.
-local function match_texts(request)
-    local space, matches = parse(request), {}
+local function match_texts(request, hash)
+    local space, matches = parse(request, hash), {}
     for i, test in ipairs(request.changes.tests) do
         local field = (space.by_name or {})[test[1]] or validation.refuse('%s in a filter', test[1])
         matches[i] = conditions.matches(conditions.compile(space, field, test[2]), test[3])
@@ -82,16 +87,17 @@ local function match_texts(request)
     return {status = 'ok', matches = matches}
 end
 
-local function read(request)
+local function read(request, _, hash)
     if request.changes.tests ~= nil then
-        local reply, refusal = validation.parse(match_texts, request)
+        local reply, refusal = validation.parse(match_texts, request, hash)
         return reply or refusal
     end
-    local newest, changes = recorder.position(request.space), request.changes
+    local space, changes = validation.parse(parse, request, hash), request.changes
+    local newest = space and recorder.position(space.name)
     if newest ~= nil and newest[1] == changes.from and changes.wait ~= nil and leadership.may_write() then
-        recorder.wait(request.space, math.min(changes.wait, MAX_WAIT))
+        recorder.wait(space.name, math.min(changes.wait, MAX_WAIT))
     end
-    return consistency.read(function() return read_entries(request) end, {consistency = 'leader'})
+    return consistency.read(function() return read_entries(request, hash) end, {consistency = 'leader'})
 end
 
 return read

@@ -167,7 +167,7 @@ end
 -- Compiles the conditions of one field. Null operands are ignored. `searches_text` is for read/advice.lua.
 function conditions.compile(space, field, given)
     local compiled = {field = field, conditions = {}, bounds = {}, matches_null = true, matches_other = true}
-    compiled.is_untyped = space.is_existing
+    compiled.is_untyped = space.is_existing or field.type.convert ~= nil
     for name, operand in pairs(given) do
         local operator = OPERATORS[name]
         if operator == nil or (operator.group ~= nil and not field.type.operators[operator.group]) then

@@ -139,7 +139,8 @@ end
 -- An older gateway knows no rules, and would show all rows.
 function filter.require_access(space, access)
     if space.has_rules and access == nil then
-        validation.explain(('%s has rules by row, which this gateway lacks: restart it with this config.yaml'):format(space.name))
+        local text = '%s has rules by row, which this gateway lacks: give it this config.yaml, and send it SIGHUP'
+        validation.explain(text:format(space.declared_name))
     end
 end
 

@@ -1,9 +1,9 @@
 -- A meter limits the work of one search (read/search.lua) in one call. `steps` counts the rows read and the index lookups,
 -- `charged` the part of the budget that is spent. At a limit it raises {too_expensive}, {exceeded}, or a reply.
+local binding = require('records.catalog.binding')
 local clock = require('clock')
 local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
-local spaces = require('records.catalog.spaces')
 
 local meters = {}
 
@@ -59,14 +59,14 @@ end
 
 -- The iterator of a dropped index ends without an error, and a former leader can have read rows that are not confirmed.
 local function yield(meter)
-    local version, was_read_only = spaces.schema_version(), box.info.ro
+    local version, was_read_only = binding.schema_version(), box.info.ro
     garbage.collect_after(meter.steps - meter.collected)
     meter.slices = meter.slices + 1
     if meter.slices == SHORT_SLICES then
         wait_for_turn(meter)
     end
     fiber.sleep(0)
-    if box.info.ro ~= was_read_only or spaces.schema_version() ~= version then
+    if box.info.ro ~= was_read_only or binding.schema_version() ~= version then
         try_again('The leader or the schema has changed during the read')
     end
     meter.collected, meter.yield_at = meter.steps, clock.monotonic() + SLICE
@@ -79,7 +79,7 @@ function Meter:check()
             error({exceeded = 'rows'}, 0)
         end
     elseif self.steps > MAX_STEPS then
-        error({too_expensive = {space = self.search.space.name, fields = {}, can_index = false}}, 0)
+        error({too_expensive = {space = self.search.space.declared_name, fields = {}, can_index = false}}, 0)
     elseif clock.monotonic() >= self.yield_at then
         yield(self)
     end

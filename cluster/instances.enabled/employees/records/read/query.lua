@@ -43,15 +43,15 @@ local PAGE = validation.set({
 })
 local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access'})
 
-local function parse_space(request, known)
+local function parse_space(request, known, catalog)
     validation.check_keys(request, known, 'a read')
-    local space = spaces.find(request.space) or validation.refuse('the space %s', request.space)
+    local space = catalog:find(request.space) or validation.refuse('the space %s', request.space)
     consistency.check_space(space)
     return space
 end
 
-local function parse_ids(request)
-    local space = parse_space(request, GET)
+local function parse_ids(request, catalog)
+    local space = parse_space(request, GET, catalog)
     filter.require_access(space, request.access)
     if #request.ids > MAX_IDS then
         validation.refuse('a read of %d ids: %d are the most', #request.ids, MAX_IDS)
@@ -73,6 +73,7 @@ local function new_scan(collector, compiled, order, request)
         filter = compiled,
         limit = request.limit,
         logs = request.logs,
+        name = request.space,
         coverage = coverage.parse(space, request.buckets),
     }
     compiled.coverage = scan.coverage
@@ -83,8 +84,8 @@ local function new_scan(collector, compiled, order, request)
     return scan
 end
 
-local function parse_page(request)
-    local space = parse_space(request, PAGE)
+local function parse_page(request, catalog)
+    local space = parse_space(request, PAGE, catalog)
     local following = request.then_by ~= nil and sorting.parse_names(request) or request['then']
     local order = plans.order_by(space, request.order, following)
     local scan = new_scan(collectors.page, filter.compile(space, request.filter, request.access), order, request)
@@ -94,16 +95,16 @@ local function parse_page(request)
     return scan
 end
 
-local function parse_pages(requests)
+local function parse_pages(requests, catalog)
     local pages = {}
     for i, request in ipairs(requests) do
-        pages[i] = parse_page(request)
+        pages[i] = parse_page(request, catalog)
     end
     return pages
 end
 
-local function parse_count(request)
-    local space = parse_space(request, COUNT)
+local function parse_count(request, catalog)
+    local space = parse_space(request, COUNT, catalog)
     local compiled = filter.compile(space, request.filter, request.access)
     return new_scan(collectors.count, compiled, plans.order_to_count(space, compiled), request)
 end
@@ -176,7 +177,8 @@ local function get(request)
         end
     end
     found = request.coverage and request.coverage:finish_rows(found) or found
-    return {rows = wire.rows(request.space, found), bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil}, #request.ids, nil
+    local reported_bytes = bytes >= MIN_REPORTED_BYTES and bytes or nil
+    return {rows = wire.rows(request.space, found), columns = request.space.columns, bytes = reported_bytes}, #request.ids, nil
 end
 
 -- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.
@@ -187,16 +189,16 @@ local function read_pages(scans, limits, is_linearizable)
         if i > 1 and (bytes >= limits.bytes or clock.thread() >= deadline) then
             return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
-        positions[scan.space.name] = positions[scan.space.name] or recorder.position(scan.space.name)
+        positions[scan.name] = positions[scan.name] or recorder.position(scan.space.name)
         for j = 1, scan.logs and #scan.logs or 0 do
-            positions[scan.logs[j]] = positions[scan.logs[j]] or recorder.position(scan.logs[j])
+            positions[scan.logs[j]] = positions[scan.logs[j]] or recorder.position(scan.space.catalog.stored_names[scan.logs[j]] or '')
         end
         scan.max_bytes = limits.bytes - bytes
         local page, of_page = coverage.read(collect, scan, limits, deadline, is_linearizable)
         if page.status ~= nil or page.exceeded ~= nil then
             return page, examined + of_page, page.exceeded
         end
-        page.is_collated = scan.is_collated
+        page.is_collated, page.columns = scan.is_collated, scan.space.columns
         local page_bytes = page.bytes or 0
         page.bytes = page_bytes >= MIN_REPORTED_BYTES and page_bytes or nil
         pages[i], examined, bytes = page, examined + of_page, bytes + page_bytes
@@ -240,14 +242,14 @@ end
 -- {exceeded limit -> code}. A linearizable read cannot be continued: a second call would see another snapshot.
 local REFUSALS = {rows = 'TOO_MANY_EXAMINED', bytes = 'REPLY_TOO_LARGE'}
 
--- Builds a stored function. `parse` validates the request.
+-- Builds a stored function. `parse` validates the request. `hash` is that of the gateway's declaration.
 local function stored_function(parse, read)
-    local function parse_call(request, options)
+    local function parse_call(request, options, hash)
         consistency.check(options)
-        return parse(request)
+        return parse(request, spaces.catalog(hash))
     end
-    return function(request, options)
-        local parsed, refusal = validation.parse(parse_call, request, options)
+    return function(request, options, hash)
+        local parsed, refusal = validation.parse(parse_call, request, options, hash)
         if refusal ~= nil then
             return refusal
         end
@@ -282,9 +284,9 @@ local REPEATABLE = {row = {parse_ids, get}, page = {parse_page, read_page}, coun
 
 -- Repeats a read in the open transaction, without a yield in memtx. Returns the count or the joined digests, the number of examined
 -- rows, and why it cannot be repeated, if so: 'shard', 'engine' or 'scan'. Raises the reply if another node can serve it.
-local function again(kind, request, max_rows, is_vinyl)
+local function again(kind, request, catalog, max_rows, is_vinyl)
     local parse, read = unpack(REPEATABLE[kind])
-    local parsed, refusal = validation.parse(parse, request)
+    local parsed, refusal = validation.parse(parse, request, catalog)
     if refusal ~= nil then
         return nil, 0, refusal.status == 'rejected' and 'shard' or error(refusal, 0)
     elseif parsed.space.is_vinyl ~= is_vinyl or (parsed.filter ~= nil and rules.reads_engine(parsed.filter, not is_vinyl)) then

@@ -6,7 +6,6 @@ local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
 local indexes = require('records.catalog.indexes')
 local needs = require('records.catalog.needs')
-local spaces = require('records.catalog.spaces')
 local validation = require('records.values.validation')
 
 local relations = {}
@@ -15,7 +14,7 @@ local KEYS = validation.set({'space', 'by', 'is_list', 'filter', 'access'})
 
 function relations.parse(space, given)
     validation.check_keys(given, KEYS, 'a relation')
-    local other = spaces.find(given.space) or validation.refuse('the space %s', given.space)
+    local other = space.catalog:find(given.space) or validation.refuse('the space %s', given.space)
     consistency.check_space(other)
     local referrer, target = space, other
     if given.is_list then

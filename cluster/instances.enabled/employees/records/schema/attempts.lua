@@ -46,4 +46,9 @@ function attempts.run(found, space, number, name, step)
     return message == nil
 end
 
+-- Lets all steps run again at once: an operator may have corrected their rows.
+function attempts.forget()
+    failed = {}
+end
+
 return attempts

@@ -6,6 +6,7 @@ local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
+local utf8 = require('utf8')
 local values = require('records.values.values')
 
 local contradictions = {}
@@ -40,12 +41,11 @@ local function find_by_index(index, field, is_wrong)
     return wrong, count
 end
 
--- The same without an index.
-local function find_by_scan(primary, field, is_wrong)
+-- The same for is_wrong(row), without an index.
+local function find_by_scan(primary, is_wrong)
     local wrong, count, pace = {}, 0, garbage.pacer()
     for _, row in primary:pairs() do
-        local value = row[field.number]
-        if value ~= nil and is_wrong(value) then
+        if is_wrong(row) then
             count = count + 1
             wrong[math.min(count, problems.MAX_IDS + 1)] = row
         end
@@ -54,38 +54,52 @@ local function find_by_scan(primary, field, is_wrong)
     return wrong, count
 end
 
+-- Reads all rows of a space. Returns a text that names those for which is_wrong(row) holds, or nil.
+function contradictions.find_rows(space, is_wrong)
+    local wrong, count = find_by_scan(box.space[space.name].index[0], is_wrong)
+    return count > 0 and name_rows(space, wrong, count) or nil
+end
+
+-- Like find_by_index(), with an index if there is one that can serve. Never scans vinyl, which is on disk.
+local function find_values(space, field, is_wrong)
+    local existing = box.space[space.name]
+    local index = indexes.beginning_with(existing, {field})
+    if index ~= nil and index.type == 'TREE' and index.parts[1].collation == nil then
+        return find_by_index(index, field, is_wrong)
+    elseif existing.engine == 'vinyl' then
+        return {}, 0
+    end
+    return find_by_scan(existing.index[0], function(row)
+        local value = row[field.number]
+        return value ~= nil and is_wrong(value, binary.pack({values.for_index(field, value)}))
+    end)
+end
+
 -- True if the row with this id would be on this shard.
 local function belongs_here(name, id)
-    if not buckets.is_on() or spaces.declared[name] == nil then
+    if not buckets.is_on() or spaces.declared()[name] == nil then
         return buckets.is_home()
     end
-    local bucket = buckets.of_key(spaces.declared[name], {id})
+    local bucket = buckets.of_key(spaces.declared()[name], {id})
     return bucket == nil and buckets.has_all() or buckets.readable().has[bucket]
 end
 
 -- Returns a message if rows refer to a row that is missing on this shard, or nil.
 function contradictions.in_reference(space, field)
-    local index, target = indexes.beginning_with(box.space[space.name], {field}), box.space[field.references]
+    local target = box.space[field.references]
     if target == nil then
         return buckets.is_home() and ('%s refers to %s, which does not exist yet'):format(field.name, field.references) or nil
     end
-    local dangling, count = find_by_index(index, field, function(id, key)
+    local dangling, count = find_values(space, field, function(id, key)
         return indexes.get(target.name, key) == nil and belongs_here(target.name, id)
     end)
     return count > 0
         and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
 end
 
--- Returns a message if rows have a value for which is_wrong(value) holds, or nil. Never scans vinyl, which is on disk.
-function contradictions.in_values(space, field, is_wrong)
-    local existing = box.space[space.name]
-    local index = indexes.beginning_with(existing, {field})
-    local wrong, count = {}, 0
-    if index ~= nil and index.type == 'TREE' and index.parts[1].collation == nil then
-        wrong, count = find_by_index(index, field, is_wrong)
-    elseif existing.engine ~= 'vinyl' then
-        wrong, count = find_by_scan(existing.index[0], field, is_wrong)
-    end
+-- Returns a message if rows have a value that the enum of a field lacks, or nil.
+function contradictions.in_values(space, field)
+    local wrong, count = find_values(space, field, function(value) return not field.has_value[value] end)
     return count > 0
         and ('%s of %s is not among its values; list the value, or change the rows'):format(field.name, name_rows(space, wrong, count)) or nil
 end
@@ -114,6 +128,19 @@ function contradictions.in_unique(space, fields, index)
     end_group()
     named[1] = named[1] and ('%s is unique, but %s have equal values'):format(indexes.names_of(fields, ' with '), named[1])
     return named[1] and table.concat(named, '; so do ') .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
+end
+
+-- The same before there is such an index. It names each row whose values an earlier one has; texts with a collation in lower case.
+function contradictions.in_unique_by_scan(space, fields)
+    local is_seen = {}
+    local rows = contradictions.find_rows(space, function(row)
+        local key = values.key_of(fields, row)
+        key = key and fields[1].collation and utf8.lower(key) or key or ''
+        local is_repeated = key ~= '' and is_seen[key]
+        is_seen[key] = true
+        return is_repeated
+    end)
+    return rows and ('%s is unique, but earlier rows have the values of %s'):format(indexes.names_of(fields, ' with '), rows)
 end
 
 return contradictions

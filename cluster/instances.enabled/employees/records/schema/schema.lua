@@ -1,10 +1,16 @@
 -- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
 -- start at once, a leader can fail between two steps, and a later version can add an index.
+local agreement = require('records.schema.agreement')
+local alter = require('records.schema.alteration_runs')
+local attempts = require('records.schema.attempts')
+local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
+local catalog = require('records.catalog.catalog')
 local earlier_outcomes = require('records.sharding.earlier_outcomes')
 local enums = require('records.schema.enums')
 local fiber = require('fiber')
 local globals = require('records.schema.globals')
+local home_format = require('records.schema.home_format')
 local leadership = require('replicaset.leadership')
 local log = require('log')
 local members = require('replicaset.members')
@@ -18,6 +24,7 @@ local recorder = require('records.changes.recorder')
 local shard = require('records.sharding.shard')
 local space_schema = require('records.schema.space_schema')
 local spaces = require('records.catalog.spaces')
+local stored = require('records.releases.stored')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 local write_pause = require('records.storage.write_pause')
@@ -32,10 +39,8 @@ local FIRST_JOINS_TIMEOUT = 10
 
 -- The problems that ensure() found last; {text -> true} of those in the log; the cached result of problems().
 local failures, logged, cached = {}, {}, {}
--- The declaration that ensure() last went through.
-local ensured
--- {declared, ends_at} of pause_until_reload().
-local pause = {}
+-- The declaration that ensure() last went through, and the steps of schema/alterations.lua that it has left.
+local ensured, remaining = nil, {}
 
 local function create_function(name)
     box.schema.func.create(name, {setuid = true, if_not_exists = true})
@@ -140,21 +145,80 @@ local function wait_for_first_joins()
     end
 end
 
--- Runs `step` for each space of this project that does not conflict with its declaration. `step` adds its problems to `found`.
-local function for_each_space(declared, step, found)
-    for name, space in pairs(declared) do
-        if spaces.differences()[name] == nil and not ownership.is_existing(space) then
-            step(space, found)
+local function bind(declared)
+    return binding.bind(declared, spaces.parsed)
+end
+
+-- The declared spaces of this project that no other one is in the way of.
+local function own_spaces()
+    local list = {}
+    for _, space in pairs(spaces.declared()) do
+        list[#list + 1] = not ownership.is_existing(space) and space.origin or nil
+    end
+    return list
+end
+
+-- Returns false while the space waits for the home shard.
+local function add_to(declared, found)
+    local space = bind(declared)
+    if home_format.is_needed(space) then
+        attempts.run(found, space, nil, 'home', function() home_format.copy(space) end)
+        if home_format.is_needed(bind(declared)) then
+            return false
         end
     end
+    -- A file with which the space cannot be served leaves it alone.
+    if #catalog.conflicts(bind(declared)) == 0 then
+        alter(declared, agreement.AT_ONCE, {})
+        space_schema.ensure(bind(declared), found)
+    end
+    return true
+end
+
+-- Runs the steps that restrict or remove, as far as they may run now. Returns those that remain, that stage, and true if any has run.
+local function restrict(own, found)
+    local left, stage, version = {}, agreement.stage(), binding.schema_version()
+    for _, declared in ipairs(own) do
+        local space = bind(declared)
+        local is_served = #catalog.conflicts(space) == 0
+        -- A step can resolve a conflict of a type or of the key. If it cannot, that conflict is reported already.
+        local is_fit = is_served or #catalog.conflicts(space, true) == 0 or catalog.has_other_key(space)
+        for _, step in ipairs(is_fit and alter(declared, stage, is_served and found or {}) or {}) do
+            table.insert(left, {stage = step.stage, text = ('%s: %s'):format(declared.name, step.text), has_failed = step.has_failed})
+        end
+    end
+    return left, stage, binding.schema_version() ~= version
+end
+
+-- Returns true if all spaces have what they can get now; and true if a step has restricted or removed something.
+local function ensure_spaces(on_served, found, ensure_again)
+    local own, is_complete = own_spaces(), true
+    vinyl_writes.ensure(spaces.declared())
+    for _, declared in ipairs(own) do
+        is_complete = add_to(declared, found) and is_complete
+    end
+    -- After the initial rows: otherwise a waiting client could write first, and take their ids.
+    on_served()
+    local parsed, left, stage, has_changed = spaces.parsed, restrict(own, found)
+    for _, declared in ipairs(own) do
+        if #catalog.conflicts(bind(declared)) == 0 then
+            space_schema.check_rows(bind(declared), found)
+        end
+    end
+    if is_complete and stage == agreement.ALL_AGREE and #stored.list() > 1 and parsed == spaces.parsed and not has_changed then
+        stored.remove_others()
+        enums.check_again()
+    end
+    enums.check_rows(spaces.declared(), found)
+    remaining = left
+    agreement.watch(schema.is_changing() and ensure_again or nil, stage)
+    return is_complete and not has_changed, has_changed
 end
 
 -- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
 -- problem; the other spaces are still served. Returns nil while a new shard waits for the others, with its grants pending.
-function schema.ensure(function_names, renamed)
-    if pause.declared == spaces.declared and fiber.clock() < pause.ends_at then
-        return false
-    elseif readiness.problem() then
+function schema.ensure(function_names, renamed, ensure_again)
+    if readiness.problem() then
         -- Enough for reads.
         ensure_functions(function_names, renamed)
         report({})
@@ -166,37 +230,47 @@ function schema.ensure(function_names, renamed)
         ensure_functions({'replicaset.status'}, {})
         return nil
     end
-    public_role.revoke_public_privileges(spaces.declared)
+    public_role.revoke_public_privileges(spaces.parsed)
     recorder.ensure()
     outcomes.ensure()
     spaces.invalidate()
     -- A reload can replace the declaration meanwhile.
-    local declared, found = spaces.declared, {}
+    local parsed, found = spaces.parsed, {}
+    stored.add_own()
     -- Before the steps: an owner can create a space between them.
     local has_differences = next(spaces.differences()) ~= nil
-    vinyl_writes.ensure(declared)
-    for_each_space(declared, space_schema.ensure, found)
-    -- After the initial rows: otherwise a waiting client could write first, and take their ids.
-    ensure_functions(function_names, renamed)
-    for_each_space(declared, space_schema.check_rows, found)
-    enums.check_rows(declared, found)
+    local is_complete, has_changed = ensure_spaces(function() ensure_functions(function_names, renamed) end, found, ensure_again)
     report(found)
     migrate()
-    if not earlier_outcomes.copy_for_existing(declared) then
+    if has_changed then
+        -- A step can make room for others.
+        ensure_again()
+    end
+    if not earlier_outcomes.copy_for_existing(spaces.declared()) or not is_complete then
         return false
     end
-    ensured = declared
-    return #found == 0 and not has_differences and next(spaces.differences()) == nil and shard.is_prepared()
-end
-
--- ensure() repeats while a space has a problem, and would restore what records/reload.lua drops for the next declaration.
-function schema.pause_until_reload(timeout)
-    pause = {declared = spaces.declared, ends_at = fiber.clock() + timeout}
+    ensured = parsed
+    return #found == 0 and not has_differences and next(spaces.differences()) == nil and (schema.is_changing() or shard.is_prepared())
 end
 
 -- True if ensure() has gone through the current declaration, with or without problems.
 function schema.is_ensured()
-    return ensured == spaces.declared
+    return ensured == spaces.parsed
+end
+
+-- The steps that wait or have failed, on the leader: {stage, text, has_failed}.
+function schema.remaining()
+    return remaining
+end
+
+-- True from the first step of a release to the last.
+function schema.is_changing()
+    return #stored.list() > 1 or #remaining > 0
+end
+
+-- True while another shard can have other positions or values. A gateway with another declaration alone does not matter for that.
+function schema.can_differ()
+    return #remaining > 0 or (#stored.list() > 1 and agreement.stage() == agreement.AT_ONCE)
 end
 
 return schema

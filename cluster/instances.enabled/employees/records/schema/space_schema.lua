@@ -1,13 +1,13 @@
--- Applies the declaration of a space, on the leader: creates the space, or adds what it lacks. Each step is idempotent,
--- because a leader can fail between two steps. A failed step is reported, and the other steps still run.
+-- Applies the declaration of a bound space, on the leader: creates the space, or adds what it lacks. Each step is
+-- idempotent, because a leader can fail between two steps. A failed step is reported, and the other steps still run.
 local attempts = require('records.schema.attempts')
 local backfill = require('records.storage.backfill')
 local binary = require('records.values.binary')
+local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
 local contradictions = require('records.schema.contradictions')
-local earlier_outcomes = require('records.sharding.earlier_outcomes')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
 local internal_spaces = require('records.storage.internal_spaces')
@@ -17,22 +17,25 @@ local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
-local survey = require('records.sharding.survey')
 local vshard = require('records.catalog.vshard')
-local wire = require('records.values.wire')
 local write_pause = require('records.storage.write_pause')
 
 local space_schema = {}
 
+-- The space as it is stored now.
+local function rebound(space)
+    return binding.bind(space.origin, spaces.parsed)
+end
+
 -- `wanted` is an index of catalog/layout.lua.
 local function ensure_index(space, wanted)
-    local existing, format = box.space[space.name], layout.format_of(space)
+    local existing = box.space[space.name]
     if layout.find_index(existing, wanted) ~= nil then
         return
     end
-    local parts = {}
+    local parts, format = {}, existing:format()
     for i, number in ipairs(wanted.numbers) do
-        parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable, collation = format[number].compared_by}
+        parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable, collation = space.fields[number].collation}
     end
     local options = {parts = parts}
     if parts[1][2] == 'datetime' then
@@ -47,7 +50,7 @@ local function fill_default(space, field)
     local index = field.is_indexed and layout.find_index(box.space[space.name], layout.sort_index(space, {field}))
     if index then
         backfill.default(space, field, index)
-    elseif field.defaults_to_now and box.space[space.name]:format()[field.number] == nil then
+    elseif field.defaults_to_now and box.space[space.name]:format()[field.number].is_pending then
         backfill.default(space, field)
     end
 end
@@ -56,20 +59,18 @@ end
 local searched = setmetatable({}, {__mode = 'k'})
 
 -- For the rows that another program or a leader with an older declaration has added.
-local function fill_times(declared)
-    local space = bucket_field.placed(declared)
+local function fill_times(space)
     for _, field in ipairs(space.fields) do
-        if field.defaults_to_now and not field.is_indexed and searched[field] ~= leadership.term() then
+        if field.defaults_to_now and not field.is_indexed and searched[field.origin] ~= leadership.term() then
             backfill.default(space, field)
-            searched[field] = leadership.term()
+            searched[field.origin] = leadership.term()
         end
     end
 end
 
--- Follows the format, with which every new row has its defaults.
 local function ensure_composite_index(space, fields)
     local existing, wanted = box.space[space.name], layout.sort_index(space, fields)
-    if #fields == 1 or layout.find_index(existing, wanted) ~= nil or #existing:format() < #space.fields then
+    if #fields == 1 or layout.find_index(existing, wanted) ~= nil then
         return
     end
     for _, field in ipairs(fields) do
@@ -91,8 +92,13 @@ local function ensure_first_rows(space)
     box.begin()
     box.space._schema:insert({mark})
     if box.space[space.name]:len() == 0 then
-        for _, row in ipairs(space.rows) do
-            row = stamps.complete(table.copy(wire.parse_row(space, row)), space.fields)
+        for _, given in ipairs(space.rows) do
+            local row = {}
+            for number, field in ipairs(space.fields) do
+                row[number] = field.place and given[field.place]
+                row[number] = row[number] == nil and box.NULL or row[number]
+            end
+            row = stamps.complete(row, space.fields)
             row[1] = row[1] == nil and space.fields[1].is_serial and ids.next(space) or row[1]
             if not buckets.is_on() or buckets.readable().has[buckets.of_values(space, row)] then
                 box.space[space.name]:insert(binary.pack(buckets.complete(space, row)))
@@ -102,31 +108,52 @@ local function ensure_first_rows(space)
     leadership.commit()
 end
 
--- Extends the format last, because nodes serve a field as soon as it is in the format. Stops at a new field that is not ready.
-local function add_fields(space, found)
-    local format = {}
-    for number, field in ipairs(layout.format_of(space)) do
-        local is_ready = attempts.run(found, space, number, 'field', function()
-            local declared = space.fields[number]
-            if declared.is_indexed then
-                ensure_index(space, layout.sort_index(space, {declared}))
+-- Takes the positions of the new fields.
+local function extend_format(space, existing)
+    local format = existing:format()
+    local count = #format
+    for number = count + 1, #space.fields do
+        local field = space.fields[number]
+        format[number] = layout.entry_of(field)
+        format[number].is_pending = count == 0 or field.is_indexed or field.defaults_to_now or nil
+    end
+    if #format > count then
+        write_pause.alter(space.name, function() existing:format(format) end)
+    end
+end
+
+-- Lets the nodes serve these fields, and check their references.
+local function publish(space, ready)
+    local existing = box.space[space.name]
+    local format, is_changed = existing:format(), false
+    for _, field in ipairs(ready) do
+        local entry = format[field.number]
+        if entry.references == nil and field.references ~= nil then
+            -- Set until check_rows() finds no dangling reference. Stored in the format, so that the next leader sees it.
+            entry.references, entry.has_unchecked_rows, is_changed = field.references, true, true
+        end
+        entry.is_pending, is_changed = nil, is_changed or entry.is_pending
+    end
+    if is_changed then
+        write_pause.alter(space.name, function() existing:format(format) end)
+    end
+end
+
+local function complete_fields(space, found)
+    local ready = {}
+    for _, field in ipairs(space.listed) do
+        ready[#ready + 1] = attempts.run(found, space, field.number, 'field', function()
+            if field.is_indexed then
+                ensure_index(space, layout.sort_index(space, {field}))
             end
-            fill_default(space, declared)
-        end)
-        if not is_ready and box.space[space.name]:format()[number] == nil then
-            break
-        end
-        format[number] = field
-        if not is_ready then
-            -- A reference can only be checked with its index.
-            field.references = nil
-        end
+            fill_default(space, field)
+        end) and field or nil
     end
     return attempts.run(found, space, nil, 'format', function()
-        internal_spaces.extend_format(box.space[space.name], format)
-        for number in ipairs(format) do
+        publish(space, ready)
+        for _, field in ipairs(ready) do
             -- Again, for rows that were added since the first pass.
-            fill_default(space, space.fields[number])
+            fill_default(space, field)
         end
     end)
 end
@@ -194,35 +221,9 @@ end
 local function report_other_collations(declared, space, found)
     for number, field in ipairs(declared.fields) do
         if field.collation ~= space.fields[number].collation then
-            table.insert(found, problems.new(space, number, 'another leader has changed its collation; restart this node with the current config.yaml'))
+            table.insert(found, problems.new(space, number, 'another leader has changed its collation; release the current config.yaml'))
         end
     end
-end
-
--- vshard moves rows as they are stored, so the home shard decides where the field is. Returns the format up to that
--- field, from any shard that has completed the space; or nil.
-local function format_elsewhere(name)
-    local by_shard = survey.ask(function(connection)
-        return connection.space[name].index[vshard.index_name()] and connection.space._space.index.name:get(name)[7]
-    end)
-    for _, shard in pairs(by_shard) do
-        local number = bucket_field.find_in(shard.results[1] or {})
-        if number ~= nil then
-            return {unpack(shard.results[1], 1, number)}
-        end
-    end
-    return nil
-end
-
--- Returns false while the home shard has not completed the space.
-local function copy_format_of_home(space)
-    local format = earlier_outcomes.copy(space.name) and format_elsewhere(space.name) or nil
-    if format ~= nil then
-        ownership.claim(space.name)
-        local existing = internal_spaces.create(space.name)
-        write_pause.alter(space.name, function() existing:format(format) end)
-    end
-    return format ~= nil and spaces.differences()[space.name] == nil
 end
 
 -- Adds the field of catalog/bucket_field.lua, and the index by which vshard finds the rows of a bucket.
@@ -234,7 +235,7 @@ local function make_movable(declared)
         write_pause.alter(declared.name, function() existing:format(format) end)
     end
     if existing.index[vshard.index_name()] == nil then
-        local space = bucket_field.placed(declared)
+        local space = rebound(declared)
         backfill.buckets(space)
         local parts = {{field = space.bucket_number, type = 'unsigned', is_nullable = false}}
         write_pause.alter(space.name, function() existing:create_index(vshard.index_name(), {unique = false, parts = parts}) end)
@@ -244,26 +245,23 @@ end
 -- Creates the space with its fields, indexes and initial rows. Adds problems to `found`.
 function space_schema.ensure(declared, found)
     local is_new = box.space[declared.name] == nil
-    if is_sharded(declared) and not buckets.is_home() and not bucket_field.find(declared.name) and not copy_format_of_home(declared) then
-        return
-    end
-    local space = collated_fields.as_wanted(bucket_field.placed(declared))
-    report_other_collations(bucket_field.placed(declared), space, found)
+    local space = collated_fields.as_wanted(declared)
+    report_other_collations(declared, space, found)
     local is_created = attempts.run(found, space, nil, 'space', function()
         ownership.claim(space.name)
-        internal_spaces.create(space.name)
+        extend_format(space, internal_spaces.create(space.name))
         ensure_index(space, layout.sort_index(space, space.key))
         if space.key[1].is_serial then
             ids.ensure(space, is_new)
         end
     end)
-    if is_created and add_fields(space, found) then
+    if is_created and complete_fields(space, found) then
         for i, fields in ipairs(space.sorted_by) do
             attempts.run(found, space, fields[1].number, 'index ' .. i, function() ensure_composite_index(space, fields) end)
         end
         attempts.run(found, space, nil, 'collation', function() switch_collations(space) end)
         if not is_sharded(space) or attempts.run(found, space, nil, 'buckets', function() make_movable(declared) end) then
-            attempts.run(found, space, nil, 'rows', function() ensure_first_rows(bucket_field.placed(declared)) end)
+            attempts.run(found, space, nil, 'rows', function() ensure_first_rows(rebound(declared)) end)
         end
     end
 end
@@ -271,10 +269,10 @@ end
 -- Checks existing rows against references and unique fields, and creates the unique indexes. Adds problems to `found`.
 function space_schema.check_rows(declared, found)
     -- A new shard waits for the format of the home shard.
-    if box.space[declared.name] == nil then
+    if declared.fields[#declared.fields].entry == nil then
         return
     end
-    local space = collated_fields.as_stored(bucket_field.placed(declared))
+    local space = collated_fields.as_stored(declared)
     for number, field in ipairs(space.fields) do
         attempts.run(found, space, number, 'references', function() return check_references(space, field) end)
     end

@@ -101,7 +101,7 @@ local function found_or_join()
     local holder, obstacle = ask_others(store_vote())
     if holder ~= nil then
         return buckets.is_undivided() and ('%s has the buckets, but this replica set has rows of its own'):format(holder) or nil
-    elseif vshard.has_routers() and ownership.has_spaces(spaces.declared) and not buckets.is_undivided() then
+    elseif vshard.has_routers() and ownership.has_spaces(spaces.declared()) and not buckets.is_undivided() then
         -- An application that does so at the same time would create each bucket twice.
         return 'waiting for a router to call vshard.router.bootstrap()'
     end

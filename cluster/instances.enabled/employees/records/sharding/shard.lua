@@ -6,6 +6,7 @@ local buckets = require('records.catalog.buckets')
 local entries = require('records.declaration.entries')
 local followers = require('records.sharding.followers')
 local founding = require('records.sharding.founding')
+local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local log = require('log')
 local readiness = require('replicaset.readiness')
@@ -22,35 +23,47 @@ local INTERVAL = 0.1
 
 -- The last result of founding.ensure().
 local awaited
--- {is_ensured, ensure_again} of the schema, and the function that ends tend(), while the role runs.
+-- {is_ensured, can_differ, ensure_again} of the schema, and the function that ends tend(), while the role runs.
 local schema, stop_tending
 local cached = {}
 -- The set of the buckets that have arrived since the last tend().
 local arrived = {}
 
 local function find_unprepared_space()
-    for _, name in ipairs(entries.sorted_keys(spaces.declared)) do
-        if spaces.declared[name].sharding_key ~= nil and not (box.space[name] and vshard.index_of(box.space[name])) then
+    for _, name in ipairs(entries.sorted_keys(spaces.declared())) do
+        if spaces.declared()[name].sharding_key ~= nil and not (box.space[name] and vshard.index_of(box.space[name])) then
             return ('%s has no index of its buckets yet'):format(name)
         end
     end
     for _, row in box.space._space:pairs() do
-        if bucket_field.find_in(row.format) and (spaces.declared[row.name] or {}).sharding_key == nil then
+        if bucket_field.find_in(row.format) and (spaces.declared()[row.name] or {}).sharding_key == nil then
             return ('%s is sharded: declare it with its sharding_key, or drop it'):format(row.name)
         end
     end
     return nil
 end
 
--- A list of {space, text}, with the same texts as in src/records/store/sharded/sharding-conflict.ts. What is stored counts first.
+-- The names of the stored key if it is another one; else the declared names, and the former ones.
+local function names_of_key(space, rule)
+    if rule.key ~= bucket_field.entry_for(space).sharding.key then
+        return {rule.key}
+    end
+    local names, former = indexes.names_of(space.sharding_key, ', '), {}
+    for i, field in ipairs(space.sharding_key) do
+        former[i] = field.renamed_from or field.name
+    end
+    return {names, table.concat(former, ', ') ~= names and table.concat(former, ', ') or nil}
+end
+
+-- A list of {space, text}, with the same texts as in src/records/store/sharded/sharding-conflict.ts.
 local function describe_keys()
     local list = {}
-    for _, name in ipairs(entries.sorted_keys(spaces.declared)) do
-        local space = spaces.declared[name]
-        if space.sharding_key ~= nil then
-            local rule = select(2, bucket_field.find(name)) or bucket_field.entry_for(space).sharding
-            local text = ('sharding_key [%s]%s'):format(rule.key, rule.is_by_id and ' (a generated id)' or '')
-            table.insert(list, {space = name, text = text})
+    for _, name in ipairs(entries.sorted_keys(spaces.declared())) do
+        local space = spaces.declared()[name]
+        local rule = space.sharding_key and (space.bucket_rule or bucket_field.entry_for(space).sharding)
+        for _, names in ipairs(rule and names_of_key(space, rule) or {}) do
+            local text = ('sharding_key [%s]%s'):format(names, rule.is_by_id and ' (a generated id)' or '')
+            table.insert(list, {space = space.declared_name, text = text})
         end
     end
     return list
@@ -83,6 +96,7 @@ local function preparing()
     local is_updating = leadership.may_write() and not (schema.is_ensured() and vshard.has_current_schema())
     return inspect_spaces().first_conflict or vshard.version_problem() or followers.version_problem()
         or inspect_spaces().unprepared or (is_updating and 'updating the schema' or nil)
+        or leadership.may_write() and schema.can_differ() and 'completing a release: every host needs the same config.yaml' or nil
 end
 
 -- Pausing the rebalancer stops neither a plan that is in progress, nor a move by hand.
@@ -124,7 +138,7 @@ local function locate_partners()
 end
 
 local function tend()
-    if samples.take(spaces.declared) then
+    if samples.take(spaces.declared()) then
         spaces.invalidate()
     end
     -- On every node, so that the trigger on `_bucket` is set before a move.

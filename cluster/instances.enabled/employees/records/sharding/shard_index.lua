@@ -10,14 +10,14 @@ local shard_index = {}
 
 -- The number of the field that has the bucket of a row; nil if the roles do not shard the space.
 local function bucket_number_of(space)
-    local declared = spaces.declared[space.name] or {}
+    local declared = spaces.declared()[space.name] or {}
     return (declared.bucket_field or {}).number or internal_spaces.bucket_number_of(space)
         or bucket_field.find_in(space:format())
 end
 
 -- An application that has created the buckets, or has routers, need not declare the spaces that it shards.
 local function is_left_to_application(name)
-    return spaces.declared[name] == nil and not ownership.is_claimed(name)
+    return spaces.declared()[name] == nil and not ownership.is_claimed(name)
         and (box.space._schema:get(buckets.FOUNDER) == nil or vshard.has_routers())
 end
 

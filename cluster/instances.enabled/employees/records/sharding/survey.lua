@@ -1,4 +1,5 @@
--- Reads from the nodes of the other shards, as vshard's user. Its role includes `replication`, which may read every space.
+-- Reads from other nodes: from other shards as vshard's user, from peers as the replicator. The role `replication` of both
+-- may read every space.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local net_box = require('net.box')
@@ -9,21 +10,30 @@ local survey = {}
 -- Seconds.
 local TIMEOUT = 1
 
--- Calls `read(connection)` for each node, in parallel. Returns {shard -> {results, has_majority, error}}, without the nodes
--- that fail or take longer than `timeout` seconds. `error` says why a connection has failed.
-function survey.ask(read, timeout)
+-- {shard -> list of {uri, login, password}}. This one has the name ''.
+local function other_nodes(peers)
+    local by_shard = {[''] = peers}
+    for name, shard in pairs(vshard.is_on() and vshard.shards() or {}) do
+        by_shard[name] = name ~= vshard.shard_name() and shard.replicas or nil
+    end
+    return by_shard
+end
+
+-- Calls `read(connection)` for each node of the other shards, and for any `peers`, in parallel. Returns {shard -> {results, size,
+-- has_majority, error}}, without the nodes that fail or take longer than `timeout` seconds. `error` says why a connection has failed.
+function survey.ask(read, timeout, peers)
     local by_shard, connections, pending, ended = {}, {}, 0, fiber.cond()
-    for name, shard in pairs(vshard.shards()) do
-        local found, size = {results = {}, has_majority = false}, 0
-        for _, replica in pairs(name ~= vshard.shard_name() and shard.replicas or {}) do
-            local connection = net_box.connect(replica.uri, {wait_connected = false})
+    for name, nodes in pairs(other_nodes(peers)) do
+        local found = {results = {}, size = 0, has_majority = false}
+        for _, node in pairs(nodes) do
+            local connection = net_box.connect(node.uri, {wait_connected = false, user = node.login, password = node.password})
             table.insert(connections, connection)
-            by_shard[name], size, pending = found, size + 1, pending + 1
+            by_shard[name], found.size, pending = found, found.size + 1, pending + 1
             fibers.start('survey', function()
                 local done, result = pcall(function() return connection:wait_connected(TIMEOUT) and read(connection) end)
                 found.results[#found.results + 1] = done and result or nil
                 found.error = connection.error or found.error
-                found.has_majority, pending = #found.results > size / 2, pending - 1
+                found.has_majority, pending = #found.results > found.size / 2, pending - 1
                 ended:signal()
             end)
         end

@@ -1,5 +1,4 @@
--- Writes a value into the rows that are older than its field, on the leader. Each function is idempotent.
-local bucket_field = require('records.catalog.bucket_field')
+-- Changes one field in all rows, on the leader: mostly in those that are older than the field. Each function is idempotent.
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
@@ -14,8 +13,8 @@ local backfill = {}
 -- Rows per transaction.
 local BATCH = 100
 
--- The job is {number, value_of(row), next_batch(), is_hidden}. `next_batch` returns rows without a value; without it, all
--- rows are read. Subscribers see no change of a hidden job.
+-- The job is {number, value_of(row), is_due(stored, new), next_batch(), is_hidden}. By default a row is due if it has no value.
+-- `next_batch` returns such rows; without it, all rows are read. Subscribers see no change of a hidden job.
 local function fill(space, job)
     local existing, last = box.space[space.name], nil
     local key = indexes.definition_of(existing.index[0])
@@ -29,7 +28,7 @@ local function fill(space, job)
             or existing:select(last and key:extract_key(last), {iterator = 'GT', limit = BATCH})
         for _, row in ipairs(rows) do
             local value = job.value_of(row)
-            if row[job.number] == nil then
+            if job.is_due and job.is_due(row[job.number], value) or not job.is_due and row[job.number] == nil then
                 existing:replace(spaces.change(row, {[job.number] = value}))
             end
         end
@@ -58,6 +57,20 @@ function backfill.default(space, field, index)
     end
 end
 
+-- Stores the default that the rows without a value have shown, before it changes.
+function backfill.implied(space, field)
+    fill(space, job_for_default(field, nil, true))
+end
+
+-- Replaces each value with change(value): nil to keep it, or null.
+function backfill.rewrite(space, number, change)
+    fill(space, {
+        number = number, is_hidden = true,
+        value_of = function(row) return row[number] ~= nil and change(row[number]) or nil end,
+        is_due = function(stored, new) return type(new) ~= 'nil' and new ~= stored end,
+    })
+end
+
 -- Fills the field of catalog/bucket_field.lua.
 function backfill.buckets(space)
     fill(space, {number = space.bucket_number, is_hidden = true, value_of = function(row)
@@ -80,9 +93,8 @@ end
 
 -- A bucket can come from a shard with an older declaration. Indexes sort its rows correctly only with their defaults.
 function backfill.defaults_in(bucket)
-    for name in pairs(spaces.declared) do
-        local space = bucket_field.index_of(name) and spaces.differences()[name] == nil and spaces.find(name)
-        for field in pairs(space and space.bucket_index and space.is_filled or {}) do
+    for _, space in pairs(spaces.catalog().served) do
+        for field in pairs(space.bucket_index and space.is_filled or {}) do
             fill_bucket(space, field, bucket)
         end
     end

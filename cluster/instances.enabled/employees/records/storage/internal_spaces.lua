@@ -37,19 +37,11 @@ function internal_spaces.create(name, options)
     return space
 end
 
--- Adds fields and references to the format. Removes nothing: a node with a newer declaration may have added it.
+-- Adds fields to the format. Removes nothing: a newer version may have added it.
 function internal_spaces.extend_format(space, wanted)
-    local format, is_changed = space:format(), false
-    for number, field in ipairs(wanted) do
-        local is_new_reference = field.references ~= nil and (format[number] or {}).references == nil
-        if format[number] == nil or is_new_reference then
-            format[number], is_changed = format[number] or field, true
-            format[number].references = field.references
-            -- Set until check_rows() finds no dangling reference. Stored in the format, so that the next leader sees it.
-            format[number].has_unchecked_rows = is_new_reference or nil
-        end
-    end
-    if is_changed then
+    local format = space:format()
+    if #format < #wanted then
+        table.move(wanted, #format + 1, #wanted, #format + 1, format)
         write_pause.alter(space.name, function() space:format(format) end)
     end
 end

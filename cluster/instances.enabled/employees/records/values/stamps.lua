@@ -8,9 +8,11 @@ local function now()
     return math.floor(1000 * fiber.time())
 end
 
--- The value that a row gets if it has none.
+-- The value that an older row gets if it has none: the one that it has shown so far.
 function stamps.default_of(field)
-    if field.defaults_to_now then
+    if field.implied ~= nil then
+        return field.implied
+    elseif field.defaults_to_now then
         return field.type.at(now())
     end
     return field.default

@@ -5,6 +5,10 @@ local function type_problem(field)
     return ('must be of type %s%s'):format(field.type_name, field.type.example and (', such as "%s"'):format(field.type.example) or '')
 end
 
+local function fits(field, stored)
+    return (field.values == nil or field.has_value[stored]) and (field.type.convert == nil or field.type.convert(stored) ~= nil)
+end
+
 -- Returns why a field cannot have this value, or nil; and the value as it is stored.
 function values.check(field, value)
     if value == nil then
@@ -16,6 +20,8 @@ function values.check(field, value)
         return type_problem(field), nil
     elseif field.values ~= nil and not field.has_value[value] then
         return 'must be one of ' .. table.concat(field.values, ', '), nil
+    elseif field.newer ~= nil and not fits(field.newer, parsed) then
+        return 'does not fit the declaration that is being released', nil
     elseif field.type.check ~= nil then
         return field.type.check(field, parsed)
     end
@@ -47,7 +53,9 @@ function values.parse_row(fields, given, check)
     local row, problems = {}, {}
     for number, field in ipairs(fields) do
         local stored = field.default
-        if given[number] ~= nil or not field.has_default then
+        if given[number] ~= nil and field.is_hidden then
+            problems[number] = 'is not declared, or not ready'
+        elseif given[number] ~= nil or not field.has_default then
             problems[number], stored = check(field, given[number])
         end
         row[number] = stored == nil and box.NULL or stored

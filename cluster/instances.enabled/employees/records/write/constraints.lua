@@ -7,7 +7,6 @@ local buckets = require('records.catalog.buckets')
 local indexes = require('records.catalog.indexes')
 local needs = require('records.catalog.needs')
 local rejections = require('records.write.rejections')
-local spaces = require('records.catalog.spaces')
 local time_hints = require('records.catalog.time_hints')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
@@ -80,7 +79,7 @@ function constraints.look_ahead(space, row)
     for _, field in ipairs(space.fields) do
         -- Other shards can lack a space of the home shard.
         local is_given = field.references ~= nil and row[field.number] ~= nil and (buckets.is_home() or box.space[field.references] ~= nil)
-        if is_given and spaces.find(field.references).is_vinyl ~= space.is_vinyl then
+        if is_given and space.catalog:find_stored(field.references).is_vinyl ~= space.is_vinyl then
             known = known or {}
             known[field] = has_target(field, row)
         end
@@ -102,7 +101,8 @@ function constraints.check_references(space, row, previous, known, guard)
     local rejection
     for _, field in ipairs(space.fields) do
         if field.references ~= nil and is_new({field}, row, previous) and is_dangling(space, field, row, known, guard) then
-            local missing = rejections.of_row(spaces.declared[field.references], '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
+            local target = space.catalog.declared[field.references]
+            local missing = rejections.of_row(target, '_NOT_FOUND', {id = wire.id({field}, row), field = field.name})
             rejection = rejections.join(rejection, missing)
         end
     end
@@ -128,7 +128,7 @@ end
 
 -- Up to two rows that refer to a key. Skips the rows of buckets that arrive or have left: another shard answers for them.
 local function referring_rows(referrer, key)
-    local space = buckets.is_on() and #buckets.readable().strays > 0 and spaces.find(referrer.space.name)
+    local space = buckets.is_on() and #buckets.readable().strays > 0 and referrer.served
     local options = {iterator = indexes.equal_of(referrer.handle), limit = 2}
     if not space or space.sharding_key == nil then
         return referrer.handle:select(key, options)
@@ -146,7 +146,7 @@ function constraints.is_referenced(space, key, in_vinyl)
         end
         for _, row in ipairs((referrer.space.engine == 'vinyl') == in_vinyl and referring_rows(referrer, key) or {}) do
             if referrer.space.name ~= space.name or space.key_definition:compare_with_key(row, key) ~= 0 then
-                return referrer.space.name
+                return (referrer.served or {}).declared_name or referrer.space.name
             end
         end
     end

@@ -4,6 +4,7 @@ local digest = require('digest')
 local json = require('json')
 local msgpack = require('msgpack')
 local spaces = require('records.catalog.spaces')
+local translation = require('records.write.translation')
 local validation = require('records.values.validation')
 
 -- Of version 0.4. Do not extend them.
@@ -25,17 +26,22 @@ local function encode(value)
     return msgpack.encode(entries)
 end
 
--- Required fields are positional, optional ones are named if given: adding a field changes no fingerprint.
-local function released_parts(request, args)
+local function was_required(field)
+    local entry = field.entry or {is_nullable = field.is_nullable or field.has_default}
+    return entry.was_required or (entry.was_required == nil and not entry.is_nullable)
+end
+
+-- Fields that were required at first are positional, the others are named if given: no change of a field changes a fingerprint.
+local function released_parts(request, args, catalog)
     local parts, optional = {request.operation, args.rows or box.NULL, args.id or box.NULL}, {}
-    local space = spaces.find(request.space)
+    local space = catalog.served[request.space]
     for _, values in ipairs(space and {args.changes or {}, args.expected or {}} or {}) do
         for _, field in ipairs(space.fields) do
-            local value = values[field.name]
-            if not field.is_key and not field.is_nullable and not field.has_default then
+            local value = values[field.stored_name]
+            if not field.is_key and was_required(field) then
                 table.insert(parts, value == nil and box.NULL or value)
             elseif type(value) ~= 'nil' then
-                table.insert(optional, {field.name, value, values == args.expected})
+                table.insert(optional, {field.stored_name, value, values == args.expected})
             end
         end
     end
@@ -43,18 +49,18 @@ local function released_parts(request, args)
     if args.writes ~= nil then
         local writes = {}
         for i, write in ipairs(args.writes) do
-            writes[i] = {write.space, fingerprint_of(write)}
+            writes[i] = {write.space, fingerprint_of(write, catalog)}
         end
         table.insert(parts, writes)
     elseif args.items ~= nil then
         for _, item in ipairs(args.items) do
-            table.insert(parts, fingerprint_of({space = request.space, operation = request.operation, arguments = item}))
+            table.insert(parts, fingerprint_of({space = request.space, operation = request.operation, arguments = item}, catalog))
         end
     end
     return parts
 end
 
-local function parts_of(request)
+local function parts_of(request, catalog)
     if request.identity ~= nil then
         -- If the gateway computed the arguments, they can differ in a retry. `identity` stands for the client's own input.
         return {request.operation, request.identity}
@@ -64,13 +70,13 @@ local function parts_of(request)
         is_released = is_released and RELEASED_ARGUMENTS[name]
     end
     if is_released then
-        return released_parts(request, request.arguments)
+        return released_parts(request, request.arguments, catalog)
     end
     return {request.operation, digest.sha1_hex(encode(request.arguments))}
 end
 
-function fingerprint_of(request)
-    local parts = parts_of(request)
+function fingerprint_of(request, catalog)
+    local parts = parts_of(request, catalog)
     -- Version 0.2 had one space, and did not name it.
     if request.space ~= nil and request.space ~= spaces.FIRST then
         table.insert(parts, {'space', request.space})
@@ -82,4 +88,9 @@ function fingerprint_of(request)
     return digest.base64_encode(digest.sha1(json.encode(parts)), {nowrap = true})
 end
 
-return fingerprint_of
+-- If the gateway has filled in claims, which can differ in a retry, `given` is the write without them.
+return function(request, catalog)
+    local step = request.given or request
+    step.repeatable_by = request.repeatable_by
+    return fingerprint_of(catalog.is_translated and translation.as_stored(step, catalog) or step, catalog)
+end

@@ -11,7 +11,6 @@ local indexes = require('records.catalog.indexes')
 local rejections = require('records.write.rejections')
 local relations = require('records.read.relations')
 local rules = require('records.read.rules')
-local spaces = require('records.catalog.spaces')
 local validation = require('records.values.validation')
 
 local guards = {}
@@ -150,12 +149,13 @@ local function compile(all, space, given)
     return rule
 end
 
-local function compile_read(all, name, access)
-    local declared, given = spaces.declared[name] or {}, access.read[name]
+local function compile_read(all, catalog, name, access)
+    local declared = catalog.declared[name] or {}
+    local given = access.read[declared.declared_name] or access.read[declared.renamed_from]
     filter.require_access(declared, given)
     -- The gateway has tested a reference to a space of another shard.
     if given ~= nil and all.read[name] == nil and (declared.sharding_key ~= nil or buckets.is_home()) then
-        all.read[name] = compile(all, spaces.find(name), given)
+        all.read[name] = compile(all, catalog:find_stored(name), given)
     end
 end
 
@@ -170,9 +170,9 @@ function guards.parse(access, targets)
         return writable[key]
     end
     for i, target in ipairs(targets) do
-        compile_read(all, target.space.name, access or {read = {}})
+        compile_read(all, target.space.catalog, target.space.name, access or {read = {}})
         for _, field in ipairs(references_of(target)) do
-            compile_read(all, field.references, access or {read = {}})
+            compile_read(all, target.space.catalog, field.references, access or {read = {}})
         end
         if access ~= nil then
             local numbers = type(access.rows[i]) == 'table' and access.rows[i] or {access.rows[i]}

@@ -79,7 +79,7 @@ end
 -- changed.
 local function last_abandoned_id()
     local used, last = {}, 0
-    for _, space in pairs(spaces.declared) do
+    for _, space in pairs(spaces.declared()) do
         used[sequence_name(space) or ''] = true
     end
     for _, row in box.space._schema:pairs() do

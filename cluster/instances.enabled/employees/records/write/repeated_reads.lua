@@ -26,10 +26,10 @@ end
 
 -- Returns nil if all results are the same, or a rejection if a read cannot be repeated here. Raises a reply that must not be stored:
 -- after READS_CHANGED, the gateway computes the write again, and sends it with the same id.
-function repeated_reads.verify(reads, is_vinyl)
+function repeated_reads.verify(reads, catalog, is_vinyl)
     local rows_left = MAX_ROWS
     for i, read in ipairs(reads) do
-        local result, examined, obstacle = query.again(read.kind, read.request, rows_left, is_vinyl)
+        local result, examined, obstacle = query.again(read.kind, read.request, catalog, rows_left, is_vinyl)
         if obstacle ~= nil then
             return {status = 'rejected', code = 'READ_NOT_REPEATABLE', reason = obstacle, space = read.request.space, max = MAX_ROWS}
         elseif result ~= read.result then

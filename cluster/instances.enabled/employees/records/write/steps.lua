@@ -4,7 +4,8 @@
 --   arguments                     the set of their names. write/fingerprints.lua covers new ones by itself
 --   parse(space, arguments)       validates them before the transaction. Returns `parsed`, a list if it has several rows. At
 --                                 an invalid value, it returns what it has so far, and the result of rejections.of_value().
---                                 Two more arguments can follow: the place of an item, and the field that refers to a parent
+--                                 More arguments can follow: the place of an item, the field that refers to a parent, and
+--                                 the hash of the gateway's declaration
 --   targets(space, parsed, list)  with sharding or rules: adds its rows to the list, as write/targets.lua describes them
 --   apply(space, parsed, progress)  returns the reply, in the open transaction. The caller rolls back after a rejection.
 --                                 It must ask the `guard` of each target, if there is one: write/guards.lua
@@ -44,11 +45,12 @@ local KINDS = {
 }
 
 -- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch.
-function steps.parse(given)
-    if given.space ~= nil then
-        write_pause.wait(given.space)
+function steps.parse(given, hash)
+    local catalog = spaces.catalog(hash)
+    if given.space ~= nil and write_pause.wait(catalog.stored_names[given.space] or given.space) then
+        catalog = spaces.catalog(hash)
     end
-    local kind, space = KINDS[given.operation], spaces.find(given.space)
+    local kind, space = KINDS[given.operation], catalog:find(given.space)
     if kind == nil then
         validation.refuse('the operation %s', given.operation)
     elseif kind ~= batch and kind ~= sequence and space == nil then
@@ -59,7 +61,7 @@ function steps.parse(given)
         validation.lack(space.write_obstacle)
     end
     local parent = given.parent and children.parse_parent(space, given.parent)
-    local parsed, problem = kind.parse(space, given.arguments, nil, parent and parent.field)
+    local parsed, problem = kind.parse(space, given.arguments, nil, parent and parent.field, hash)
     local first_space = kind ~= batch and space or parsed.first_space
     return {kind = kind, space = space, first_space = first_space, parent = parent, parsed = parsed, problem = problem}
 end
@@ -107,14 +109,14 @@ end
 
 -- The gateway computes a batch from rows that can change before a retry. An invalid batch is therefore rejected inside
 -- the transaction, so that every retry gets the stored outcome of the first attempt.
-function batch.parse(_, given)
+function batch.parse(_, given, _, _, hash)
     if #given.writes > constraints.MAX_ROWS then
         return {steps = {}, rejection = {status = 'rejected', code = 'TOO_MANY_WRITES'}}
     end
     local parsed = {steps = {}}
     for i, write in ipairs(given.writes) do
         validation.check_keys(write, STEP, 'a write')
-        parsed.steps[i] = steps.parse(write)
+        parsed.steps[i] = steps.parse(write, hash)
         add_space(parsed, parsed.steps[i].first_space)
         if parsed.steps[i].problem ~= nil then
             parsed.rejection = {status = 'rejected', code = 'INVALID_WRITE', id = write.arguments.id}
@@ -145,11 +147,11 @@ function batch.apply(_, parsed, progress)
 end
 
 -- A sequence has what a client has given, in steps that are lists. Its places count their rows.
-function sequence.parse(_, given)
+function sequence.parse(_, given, _, _, hash)
     local parsed, targets = {steps = {}}, {}
     for i, write in ipairs(given.writes) do
         validation.check_keys(write, STEP, 'a write')
-        local step = steps.parse(write)
+        local step = steps.parse(write, hash)
         if step.problem ~= nil then
             return parsed, type(step.problem) == 'table' and rejections.join(nil, step.problem, #targets) or step.problem
         elseif #steps.targets(step, targets) > MAX_ROWS then

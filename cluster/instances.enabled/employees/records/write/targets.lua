@@ -4,7 +4,6 @@
 -- the rows of all shards: {bucket, missing, is_referenced}, as src/records/store/sharded/findings.ts describes it.
 local buckets = require('records.catalog.buckets')
 local indexes = require('records.catalog.indexes')
-local spaces = require('records.catalog.spaces')
 local uuid = require('uuid')
 local validation = require('records.values.validation')
 
@@ -32,12 +31,12 @@ end
 function targets.involves_shards(target)
     local space, values = target.space, target.values
     for _, field in ipairs(space.fields) do
-        if field.references ~= nil and values[field.number] ~= nil and spaces.declared[field.references].sharding_key ~= nil then
+        if field.references ~= nil and values[field.number] ~= nil and space.catalog.declared[field.references].sharding_key ~= nil then
             return true
         end
     end
     for _, referrer in ipairs(target.is_removed and space.referrers or {}) do
-        if (spaces.declared[referrer.space.name] or {}).sharding_key ~= nil then
+        if (space.catalog.declared[referrer.space.name] or {}).sharding_key ~= nil then
             return true
         end
     end
@@ -49,7 +48,7 @@ local function settle_references(target, finding, hold)
     local values, known, is_missing = target.values, target.write.known or {}, validation.set(finding.missing)
     for _, field in ipairs(target.space.fields) do
         if field.references ~= nil and values[field.number] ~= nil then
-            local bucket = buckets.of_key(spaces.declared[field.references], {values[field.number]})
+            local bucket = buckets.of_key(target.space.catalog.declared[field.references], {values[field.number]})
             -- A missing row whose bucket is not known can be one that the same write adds.
             local is_local = bucket == nil and is_missing[field.name] or bucket ~= nil and hold(bucket)
             if not is_local then

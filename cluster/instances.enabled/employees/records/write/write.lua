@@ -16,6 +16,7 @@ local repeated_reads = require('records.write.repeated_reads')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.write.steps')
 local transient_errors = require('replicaset.transient_errors')
+local translation = require('records.write.translation')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
@@ -23,6 +24,7 @@ local OPTIONS = validation.set({'expires_at'})
 -- Every key except `request_id`, `deadline`, `access`, `reads` and those of sharding must be part of the fingerprint.
 local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
+    'given',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -31,7 +33,7 @@ local PENDING_PAUSE = 0.001
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
 local MANY_ROWS = 20
 
-local function parse(request, options)
+local function parse(request, options, hash)
     validation.check_keys(request, REQUEST, 'a write')
     validation.check_keys(options, OPTIONS, 'the options of a write')
     if readiness.problem() then
@@ -42,11 +44,14 @@ local function parse(request, options)
     if request.reads ~= nil then
         repeated_reads.check_keys(request.reads)
     end
-    local step = steps.parse(request)
+    local catalog = spaces.catalog(hash)
+    local columns = catalog.is_translated and translation.reorder(request, catalog) or nil
+    local step = steps.parse(request, hash)
     if step.problem ~= nil then
         error(step.problem, 0)
     end
-    step.authorize = (request.access ~= nil or spaces.have_rules) and guards.parse(request.access, steps.targets(step, {}))
+    step.authorize = (request.access ~= nil or catalog.have_rules) and guards.parse(request.access, steps.targets(step, {}))
+    step.fingerprint, step.columns = fingerprint_of(request, spaces.catalog(hash)), columns
     return step
 end
 
@@ -177,11 +182,11 @@ end
 
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
--- Older gateways send only `request.deadline`: wall clock, in milliseconds.
-local function serve(request, options)
+-- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
+local function serve(request, options, hash)
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
-    local step, refusal = validation.parse(parse, request, options)
+    local step, refusal = validation.parse(parse, request, options, hash)
     if refusal ~= nil then
         return refusal
     end
@@ -189,7 +194,6 @@ local function serve(request, options)
     if type(key) ~= 'string' or #key < 1 or #key > MAX_KEY_BYTES then
         return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(MAX_KEY_BYTES))
     end
-    local fingerprint = fingerprint_of(request)
     if #step.parsed > MANY_ROWS then
         fiber.yield()
     end
@@ -203,13 +207,18 @@ local function serve(request, options)
     local is_vinyl = step.first_space ~= nil and step.first_space.is_vinyl
         or step.first_space == nil and reads ~= nil and repeated_reads.are_in_vinyl(reads)
     local write = {
-        id = key, fingerprint = fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
+        id = key, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
         apply = function()
-            return reads ~= nil and repeated_reads.verify(reads, is_vinyl) or step.authorize and step.authorize() or steps.apply(step, {})
+            return reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
+                or step.authorize and step.authorize() or steps.apply(step, {})
         end,
         targets = buckets.is_on() and steps.targets(step, {}),
     }
-    return write.targets and placement.run(request, write, run, stored_reply) or run(write)
+    local reply = write.targets and placement.run(request, write, run, stored_reply) or run(write)
+    if reply.status == 'ok' then
+        reply.columns = step.columns
+    end
+    return reply
 end
 
 return {write = serve}

@@ -1,0 +1,184 @@
+-- Compares a declaration with the spaces of this leader, for `employee-gateway plan`. Changes nothing.
+local alterations = require('records.schema.alterations')
+local agreement = require('records.schema.agreement')
+local buckets = require('records.catalog.buckets')
+local catalog = require('records.catalog.catalog')
+local contradictions = require('records.schema.contradictions')
+local declaration = require('records.declaration.declaration')
+local fun = require('fun')
+local hash = require('records.declaration.hash')
+local layout = require('records.catalog.layout')
+local needs = require('records.catalog.needs')
+local own_file = require('records.releases.own_file')
+local ownership = require('records.catalog.ownership')
+local problems = require('records.declaration.problems')
+local spaces = require('records.catalog.spaces')
+
+local function list()
+    return setmetatable({}, {__serialize = 'seq'})
+end
+
+-- Returns functions that add to the lists of `plan`: a step of schema/alterations.lua, and problems.
+local function reporter(plan, space)
+    local existing = box.space[space.name]
+    local function report(problems_list, number, message)
+        problems_list[#problems_list + 1] = message and problems.text(problems.new(space, number, message)) or nil
+    end
+    local function add(step)
+        local field = step.number and space.fields[step.number]
+        table.insert(plan.steps, {
+            subject = space.declared_name .. (field and not field.is_hidden and '.' .. field.name or ''), text = step.text,
+            stage = step.stage or agreement.AT_ONCE, work = step.work, rows = existing and existing.index[0] and existing:len() or 0,
+            refuses_older_gateways = step.refuses_older_gateways,
+        })
+        report(plan.obstacles, step.number, step.find_obstacle and step.find_obstacle())
+    end
+    return add, report
+end
+
+-- What schema/space_schema.lua would do.
+local function plan_additions(space, add)
+    local existing = box.space[space.name]
+    for _, field in ipairs(space.listed) do
+        if field.entry == nil then
+            local is_filled = field.defaults_to_now or field.has_default and field.is_indexed
+            local is_required = not layout.entry_of(field).is_nullable
+            local work = is_filled and 'rewrite' or 'pause'
+            add({number = field.number, text = 'add the field', work = work, refuses_older_gateways = is_required})
+        end
+    end
+    for _, index in ipairs(layout.indexes_of(space)) do
+        if layout.find_index(existing, index) == nil then
+            add({text = 'build the index ' .. index.name, work = 'pause'})
+        end
+    end
+end
+
+local function is_stored(fields)
+    for _, field in ipairs(fields) do
+        if field.entry == nil or field.is_incompatible then
+            return false
+        end
+    end
+    return true
+end
+
+local function drops_values(before, field)
+    return before.values == nil or fun.any(function(value) return not field.has_value[value] end, before.values)
+end
+
+-- Rows that contradict a new reference or unique key stay as they are. Those outside an enum could not be read.
+local function check_rows(plan, space, add, report)
+    local existing, current = box.space[space.name], spaces.declared()[space.name] or {fields = {}}
+    for _, field in ipairs(space.listed) do
+        local before = current.fields[field.number] or {}
+        if is_stored({field}) and field.values ~= nil and drops_values(before, field) then
+            add({number = field.number, text = 'check its values', work = 'scan', refuses_older_gateways = true})
+            report(plan.obstacles, field.number, contradictions.in_values(space, field))
+        end
+        if is_stored({field}) and field.references ~= nil and field.references ~= field.entry.references then
+            add({number = field.number, text = 'check its references', work = 'scan'})
+            report(plan.warnings, field.number, box.space[field.references] and contradictions.in_reference(space, field))
+        end
+    end
+    for _, fields in ipairs(space.unique) do
+        if is_stored(fields) and layout.find_index(existing, layout.unique_index(fields)) == nil then
+            report(plan.warnings, fields[1].number, contradictions.in_unique_by_scan(space, fields))
+        end
+    end
+end
+
+local function list_missing(plan, space)
+    local current = spaces.declared()[space.name] or {fields = {}}
+    if current.has_rules and not space.has_rules then
+        table.insert(plan.warnings, ('spaces.%s: loses its rules, so its permissions open all rows'):format(space.declared_name))
+    end
+    for number, field in ipairs(space.fields) do
+        local before = current.fields[number] or {is_hidden = true}
+        if field.is_hidden and not before.is_hidden and not alterations.is_removed(space, number) then
+            local text = 'spaces.%s: %s is no longer declared, and keeps its values; to rename it, use renamed_from; to erase it, removed'
+            table.insert(plan.warnings, text:format(space.declared_name, before.name))
+        end
+    end
+end
+
+-- From the declarations: the format keeps every name, so a rollback changes nothing there.
+local function list_names(space, add)
+    local current = spaces.declared()[space.name] or {declared_name = space.declared_name, fields = {}}
+    if current.declared_name ~= space.declared_name then
+        add({text = ('rename %s to %s'):format(current.declared_name, space.declared_name)})
+    end
+    for _, field in ipairs(space.listed) do
+        local before = field.entry and current.fields[field.number]
+        if before and (before.is_hidden or before.name ~= field.name) then
+            local text = before.is_hidden and 'show its stored values again' or ('rename %s to %s'):format(before.name, field.name)
+            add({number = field.number, text = text})
+        end
+    end
+end
+
+local function plan_own(plan, space, earlier)
+    local add, report = reporter(plan, space)
+    local steps = alterations.of(space, earlier)
+    local is_dropped = steps[1] ~= nil and steps[1].is_drop
+    for _, conflict in ipairs(is_dropped and {} or catalog.conflicts(space, true)) do
+        table.insert(plan.obstacles, problems.text(conflict))
+    end
+    list_names(space, add)
+    for _, step in ipairs(steps) do
+        if not step.is_name then
+            add(step)
+        end
+        if step.next_text ~= nil then
+            add({stage = agreement.ALL_AGREE, number = step.number, work = step.work, text = step.next_text})
+        end
+    end
+    if is_dropped or box.space[space.name] == nil or box.space[space.name].index[0] == nil then
+        add({text = 'create the space'})
+    elseif #catalog.conflicts(space, true) == 0 then
+        plan_additions(space, add)
+        check_rows(plan, space, add, report)
+        list_missing(plan, space)
+    end
+end
+
+local function layout_of(space)
+    local fields = list()
+    for number, field in ipairs(space.fields) do
+        local entry = field.entry or layout.entry_of(field)
+        local name = not field.is_hidden and field.name or nil
+        fields[number] = {stored_name = entry.name, type = entry.type, name = name, is_new = field.entry == nil}
+    end
+    return {name = space.declared_name, stored_name = space.name, fields = fields}
+end
+
+local function plan_space(plan, space, earlier)
+    if space.sharding_key == nil and not buckets.is_home() then
+        return
+    elseif ownership.is_existing(space) then
+        for _, conflict in ipairs(needs.conflicts(space, box.space[space.name])) do
+            -- Its owner can create it later.
+            table.insert(box.space[space.name] and plan.obstacles or plan.warnings, problems.text(conflict))
+        end
+    else
+        plan_own(plan, space, earlier)
+        table.insert(plan.layouts, layout_of(space))
+    end
+end
+
+-- `given` is `spaces` of a config.yaml. The result also has the `current` one of this node.
+return function(given)
+    local parsed, mistakes = declaration.parse(given, layout.has_text_times())
+    local bound, left_out = catalog.bind(parsed)
+    local plan = {steps = list(), warnings = list(), layouts = list(), current = hash.without_rows(own_file.given)}
+    plan.obstacles = setmetatable(problems.texts(problems.sorted(mistakes, left_out)), getmetatable(list()))
+    local earlier = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
+    for _, space in pairs(bound) do
+        plan_space(plan, space, earlier)
+    end
+    for name, space in pairs(spaces.declared()) do
+        plan.warnings[#plan.warnings + 1] = bound[name] == nil and #mistakes == 0 and not ownership.is_existing(space) and buckets.is_home()
+            and ('spaces: %s is no longer declared, and keeps its rows; to rename it, use renamed_from'):format(space.declared_name) or nil
+    end
+    return plan
+end

@@ -1,0 +1,102 @@
+-- The steps of `employee-gateway plan` and `release` (src/release), and of a save under `start`. Only an operator can call them.
+local agreement = require('records.schema.agreement')
+local fiber = require('fiber')
+local json = require('json')
+local layout = require('records.catalog.layout')
+local leadership = require('replicaset.leadership')
+local own_file = require('records.releases.own_file')
+local ownership = require('records.catalog.ownership')
+local problems = require('records.declaration.problems')
+local schema = require('records.schema.schema')
+local spaces = require('records.catalog.spaces')
+local stored = require('records.releases.stored')
+
+-- Seconds.
+local TIMEOUT = 20
+
+local encoder = json.new()
+encoder.cfg({encode_number_precision = 17})
+
+local function on_leader(step)
+    return function(argument)
+        return leadership.may_write() and step(argument) or error(leadership.NOT_LEADER, 0)
+    end
+end
+
+local steps = {plan = on_leader(require('records.plan'))}
+
+-- Returns the hash of the declaration that the file has.
+function steps.reload()
+    require('config'):reload()
+    agreement.publish()
+    return own_file.hash
+end
+
+local function own_position()
+    return {id = box.info.id, lsn = box.info.lsn}
+end
+
+local function is_complete(space, served)
+    for _, field in ipairs(served and space.listed or {}) do
+        if served.by_name[field.name] == nil then
+            return false
+        end
+    end
+    for _, fields in ipairs(served and space.sorted_by or {}) do
+        if layout.find_index(box.space[space.name], layout.sort_index(space, fields)) == nil then
+            return false
+        end
+    end
+    return served ~= nil
+end
+
+-- The problems of the spaces of this project that lack something. Rows that only contradict a constraint are no such problem.
+local function obstacles()
+    local own, found = spaces.catalog(own_file.hash), {}
+    for _, problem in ipairs(schema.problems()) do
+        local space = own.declared[own.stored_names[problem.space]]
+        local is_in_the_way = space == nil or not ownership.is_existing(space) and not is_complete(space, own.served[space.name])
+        found[#found + 1] = is_in_the_way and problem or nil
+    end
+    return problems.texts(found)
+end
+
+steps.progress = on_leader(function()
+    agreement.condition:signal()
+    return {
+        hash = own_file.hash, is_ensured = schema.is_ensured(), is_changing = schema.is_changing(), stage = agreement.stage(),
+        remaining = schema.remaining(), problems = problems.texts(schema.problems()), obstacles = obstacles(), position = own_position(),
+    }
+end)
+
+-- `release` is {id, hash}.
+steps.announce = on_leader(function(release)
+    stored.announce(release)
+    return true
+end)
+
+local function wait_until(what, condition)
+    local deadline = fiber.clock() + TIMEOUT
+    while not condition() do
+        if fiber.clock() >= deadline then
+            error(('%s takes more than %d s'):format(what, TIMEOUT), 0)
+        end
+        fiber.sleep(0.005)
+    end
+end
+
+-- For `employee-gateway/testing`.
+steps.wait_for_schema = on_leader(function()
+    wait_until('changing the spaces', schema.is_ensured)
+    return obstacles()[1] and error(table.concat(obstacles(), '\n'), 0) or own_position()
+end)
+
+function steps.wait_for_position(position)
+    wait_until('replication', function() return (box.info.vclock[position.id] or 0) >= position.lsn end)
+end
+
+-- Takes an argument, and returns {result} or {refusal}. Both are JSON in hexadecimal, which a console leaves unchanged.
+return function(step, argument)
+    local done, result = pcall(steps[step], json.decode(argument:fromhex()))
+    return 'reply_' .. encoder.encode(done and {result = result or box.NULL} or {refusal = tostring(result)}):hex()
+end

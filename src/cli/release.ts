@@ -1,0 +1,172 @@
+import { systemClock, timeoutSignal } from '../clock.js';
+import type { ClusterDefinition } from '../config/cluster-config.js';
+import type { Configuration } from '../config/configuration.js';
+import { warnOfOption } from '../config/options/doubtful-options.js';
+import { OperatorError } from '../errors.js';
+import { buildGatewaySchema } from '../graphql/build-schema.js';
+import { checkPlugins } from '../graphql/plugins.js';
+import { warnOfOtherProject } from '../local/locks.js';
+import { silentLog } from '../observability/log.js';
+import { loadProject } from '../operations/load.js';
+import { declaredOf } from '../records/model/space.js';
+import { findBreaks } from '../release/breaks.js';
+import { NodeSteps } from '../release/node-steps.js';
+import { renderLayouts, renderPlan } from '../release/plan-text.js';
+import { makePlan, type Plan } from '../release/plan.js';
+import { Release } from '../release/release.js';
+import { nodesOf, waitForViews } from '../shards/observed-shards.js';
+import { OpenShards } from '../shards/open-shards.js';
+import { openTerminal, type Terminal } from '../terminal.js';
+import type { Finding } from './checks/findings.js';
+import { checkOptions } from './checks/option-checks.js';
+import { readCommandConfiguration } from './command-configuration.js';
+import { evaluateAs, readOperatorLogin, type OperatorArguments } from './operator.js';
+import { readOrReport } from './run-command.js';
+
+interface Arguments extends OperatorArguments {
+  readonly options: readonly string[];
+  readonly environmentFile: string | undefined;
+}
+
+interface Planned {
+  readonly plan: Plan;
+  readonly nodes: NodeSteps;
+  readonly configuration: Configuration;
+  readonly terminal: Terminal;
+}
+
+/** Healthy nodes respond in milliseconds; a frozen one is detected after a second. */
+const firstViewsMs = 3_000;
+
+/** `employee-gateway plan`. Resolves to the exit code. */
+export const plan = (signal: AbortSignal, args: Arguments): Promise<number> =>
+  withPlan(signal, args, async ({ plan: made, terminal }) => {
+    const isFit = made.obstacles.length === 0;
+    terminal.say(
+      isFit
+        ? terminal.paint('green', 'Ready for employee-gateway release')
+        : terminal.paint('red', 'This file cannot be released'),
+    );
+    return isFit ? 0 : 1;
+  });
+
+/** `employee-gateway release`. Resolves to the exit code. */
+export const release = (signal: AbortSignal, args: Arguments): Promise<number> =>
+  withPlan(signal, args, async ({ plan: made, nodes, configuration, terminal }) => {
+    if (made.obstacles.length > 0)
+      throw new OperatorError('Nothing was released', ['first remove what is in the way']);
+    const { hash } = configuration.cluster.declaration;
+    const run = new Release({ nodes, hash, plan: made });
+    await terminal.during('Preparing the nodes', run.begin());
+    await terminal.during('Switching the gateways', run.switchGateways());
+    const { waiting, problems, gateways } = await terminal.during('Completing', run.finish());
+    const left = [
+      ...nodesOf(nodes.shards).flatMap(({ name }) =>
+        run.outdated.includes(name) || (waiting.length > 0 && !nodes.isReachable(name))
+          ? `${name} is unreachable: start it with this file, or release again`
+          : [],
+      ),
+      ...gateways.map(
+        (other) =>
+          `Gateways still have the declaration ${other}: see their logs, or put the files on their hosts`,
+      ),
+      ...waiting.map((step) => `Not done yet: ${step}`),
+    ];
+    for (const line of [...problems, ...left]) terminal.say(terminal.paint('yellow', line));
+    terminal.say(
+      left.length === 0
+        ? terminal.paint('green', `Released ${hash}`)
+        : `Released ${hash} in part. The rest follows by itself when all have the file`,
+    );
+    return left.length === 0 ? 0 : 1;
+  });
+
+/** Also finds the mistakes in operations and plugins, with which no gateway would switch. */
+async function readProject(args: Arguments) {
+  const configuration = await readCommandConfiguration(args.environmentFile);
+  const { cluster, settings } = configuration;
+  if (cluster.isPlain)
+    throw new OperatorError('The nodes lack the role roles.records', [
+      'restart the gateways with the new file',
+    ]);
+  const [other] = await warnOfOtherProject(cluster);
+  if (other !== undefined) throw new OperatorError('These nodes belong to another project', [other]);
+  const warnings = [...configuration.warnings];
+  const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
+  checkPlugins(plugins, settings);
+  buildGatewaySchema(cluster.spaces, undefined, operations);
+  return {
+    configuration,
+    warnings,
+    hasOperations: operations.length > 0,
+    operator: await readOperatorLogin(cluster, args),
+  };
+}
+
+/** Adds what the leaders cannot tell. `warnings` are those from reading the project. */
+function withOwnFindings(
+  ofNodes: Plan,
+  { nodes, cluster, warnings }: { nodes: NodeSteps; cluster: ClusterDefinition; warnings: readonly string[] },
+): Plan {
+  const all = nodesOf(nodes.shards);
+  const absent = all.flatMap(({ name }) =>
+    nodes.isReachable(name) ? [] : `${name} is unreachable: the later steps will wait for it`,
+  );
+  const mistakes = declaredOf(cluster.spaces).flatMap(({ ruleMistakes }) => ruleMistakes);
+  const options = checkOptions(
+    cluster,
+    all.flatMap(({ status }) => status?.version ?? []),
+  );
+  const ofOptions = (wanted: Finding['level']) =>
+    options.flatMap(({ level, text, fix }) => (level === wanted ? `${text}; ${fix}` : []));
+  const covered = [...mistakes, ...cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? [])];
+  return {
+    ...ofNodes,
+    obstacles: [...ofNodes.obstacles, ...mistakes, ...ofOptions('error')],
+    warnings: [
+      ...ofNodes.warnings,
+      ...absent,
+      ...ofOptions('warning'),
+      ...warnings.filter((text) => !covered.some((each) => text.includes(each))),
+    ],
+  };
+}
+
+/** Prints the plan, and continues with it. */
+async function withPlan(
+  signal: AbortSignal,
+  args: Arguments,
+  next: (planned: Planned) => Promise<number>,
+): Promise<number> {
+  const project = await readOrReport(() => readProject(args));
+  if (project === null) return 2;
+  const { configuration, warnings, hasOperations, operator } = project;
+  const { settings, cluster, login } = configuration;
+  const shards = new OpenShards({ ...settings, ...login, cluster, clock: systemClock, log: silentLog });
+  const terminal = openTerminal(process.stdout, process.env);
+  try {
+    shards.start();
+    await waitForViews(
+      shards,
+      ({ nodes }) => nodes.every(({ reach }) => reach !== 'unknown'),
+      timeoutSignal(firstViewsMs, signal),
+    ).catch(() => {});
+    const nodes = new NodeSteps(shards, evaluateAs(operator, cluster), signal);
+    const ofNodes = await makePlan(nodes, cluster);
+    if (args.options.includes('--positions')) {
+      terminal.say(renderLayouts(ofNodes));
+      return 0;
+    }
+    if (hasOperations && ofNodes.steps.some(({ text }) => text.startsWith('rename ')))
+      warnings.push('Own operations must use the new names of fields: tsc finds the former ones');
+    const made = withOwnFindings(ofNodes, { nodes, cluster, warnings });
+    const breaks = findBreaks(made.currentSpaces, cluster.spaces);
+    terminal.say(renderPlan(made, { breaks, paint: terminal.paint }));
+    return await next({ plan: made, nodes, configuration, terminal });
+  } catch (cause) {
+    if (!signal.aborted) throw cause;
+    throw new OperatorError('Interrupted', ['the command can be repeated'], { cause });
+  } finally {
+    await shards.stop();
+  }
+}
