@@ -1,7 +1,6 @@
 import { systemClock, timeoutSignal } from '../clock.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
-import { warnOfOption } from '../config/options/doubtful-options.js';
 import { OperatorError } from '../errors.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
@@ -19,7 +18,7 @@ import { OpenShards } from '../shards/open-shards.js';
 import { openTerminal, type Terminal } from '../terminal.js';
 import type { Finding } from './checks/findings.js';
 import { checkOptions } from './checks/option-checks.js';
-import { readCommandConfiguration } from './command-configuration.js';
+import { readCommandConfiguration, withoutRulesAndOptions } from './command-configuration.js';
 import { evaluateAs, readOperatorLogin, type OperatorArguments } from './operator.js';
 import { readOrReport } from './run-command.js';
 
@@ -119,7 +118,6 @@ function withOwnFindings(
   );
   const ofOptions = (wanted: Finding['level']) =>
     options.flatMap(({ level, text, fix }) => (level === wanted ? `${text}; ${fix}` : []));
-  const covered = [...mistakes, ...cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? [])];
   return {
     ...ofNodes,
     obstacles: [...ofNodes.obstacles, ...mistakes, ...ofOptions('error')],
@@ -127,7 +125,7 @@ function withOwnFindings(
       ...ofNodes.warnings,
       ...absent,
       ...ofOptions('warning'),
-      ...warnings.filter((text) => !covered.some((each) => text.includes(each))),
+      ...withoutRulesAndOptions(warnings, cluster),
     ],
   };
 }

@@ -29,31 +29,18 @@ export function nodeNamed(name: string | null, view: ReplicaSetView): ClusterNod
 
 /** Equal for views that differ only in what changes with every poll: log positions, lag, idle times, uptimes and times of day. */
 export function digestOf({ term, leader, nodes, declarationProblems, buckets }: Topology): string {
-  const facts = nodes.map(
-    ({
-      name,
-      uri,
-      role,
-      writable,
-      readOnlyReason,
-      version,
-      packageVersion,
-      declarationHash,
-      term: own,
-      replication,
-    }) => [
-      name,
-      uri,
-      role,
-      writable,
-      readOnlyReason,
-      version,
-      packageVersion,
-      declarationHash,
-      own,
-      replication.map(({ peer, upstream, downstream }) => [peer, upstream?.status, downstream?.status]),
-    ],
-  );
+  const facts = nodes.map((node) => [
+    node.name,
+    node.uri,
+    node.role,
+    node.writable,
+    node.readOnlyReason,
+    node.version,
+    node.packageVersion,
+    node.declarationHash,
+    node.term,
+    node.replication.map(({ peer, upstream, downstream }) => [peer, upstream?.status, downstream?.status]),
+  ]);
   return JSON.stringify([term, leader?.name, facts, declarationProblems, buckets]);
 }
 

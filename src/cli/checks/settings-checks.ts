@@ -12,11 +12,11 @@ import {
   webFeaturesOf,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
-import { warnOfOption } from '../../config/options/doubtful-options.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { fieldPermissionsOf, readOf } from '../../records/model/permissions.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { withoutRulesAndOptions } from '../command-configuration.js';
 import { rulesCheck } from './rules-check.js';
 
 /** The configuration, and facts about the files that it names. */
@@ -155,12 +155,7 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
   warnings: {
     rule: 'The gateway starts without a warning, such as one about a misspelt setting.',
     run: ({ warnings, cluster }) => {
-      // The checks `rules` and `options` have these.
-      const mistakes = [
-        ...cluster.spaces.flatMap(({ ruleMistakes }) => ruleMistakes),
-        ...cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []),
-      ];
-      const others = warnings.filter((text) => !mistakes.some((mistake) => text.includes(mistake)));
+      const others = withoutRulesAndOptions(warnings, cluster);
       return others.length === 0
         ? ok('none')
         : others.map((text): Finding => ({ level: 'warning', text, fix: null }));
