@@ -1,10 +1,27 @@
 import { execute, type ExecutionResult } from 'graphql';
 import { executePlan } from './execution/execute-plan.js';
+import { CostMeter, type CostBudget } from './limits/cost-meter.js';
 import { limitResponse } from './limits/response-size.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
 /** Executes a query, a mutation, or one event of a subscription. */
 export function executePrepared(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
+  return operation.budget === null ? run(operation) : runMetered(operation, operation.budget);
+}
+
+async function runMetered(operation: PreparedOperation, budget: CostBudget): Promise<ExecutionResult> {
+  const costMeter = new CostMeter(budget);
+  const { store, deadlineAt, signal } = operation.contextValue;
+  // Each execution has a context of its own. A copy would lack the hidden properties of Apollo Server.
+  Object.assign(operation.contextValue, {
+    costMeter,
+    store: store.during({ deadlineAt, signal: costMeter.signalWith(signal) }),
+  });
+  const result = await run(operation);
+  return costMeter.stoppedBy === null ? result : { errors: [costMeter.stoppedBy], data: null };
+}
+
+function run(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
   const { plan, contextValue, variableValues, hideSuggestions, rootValue } = operation;
   const result =
     plan === null

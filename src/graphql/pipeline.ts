@@ -24,6 +24,7 @@ import { createErrorHandler, type ErrorHandler, type FailedOperation } from './e
 import { formatError } from './errors/format-error.js';
 import { headOf } from './errors/http-error.js';
 import { executePrepared } from './execute-prepared.js';
+import { addCostMeter } from './limits/cost-meter.js';
 import type { OperationTracker } from './operation-tracker.js';
 import {
   createPrepare,
@@ -74,6 +75,7 @@ export class Pipeline {
       ...clusterPermissionsOf(spaces),
       ...authorizedFieldsOf(resolvers),
     });
+    addCostMeter(schema);
     addFieldAuthorization(schema, permissions);
     this.#options = options;
     this.schema = schema;

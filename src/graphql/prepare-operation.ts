@@ -5,7 +5,6 @@ import {
   OperationTypeNode,
   type GraphQLSchema,
 } from 'graphql';
-import type { Identity } from '../auth/identity.js';
 import { asError } from '../errors.js';
 import { createOperationAuthorizer } from './authorization/operation-authorization.js';
 import type { FieldPermissions } from './authorization/permission-table.js';
@@ -15,9 +14,8 @@ import type { ErrorHandler } from './errors/error-handler.js';
 import { GraphQLHttpError } from './errors/http-error.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
 import { createPlanner, type OperationPlan } from './execution/plan.js';
-import { createCostEstimator } from './limits/cost.js';
-import { createIntrospectionMeter } from './limits/introspection-size.js';
-import { limitExceeded } from './limits/limits.js';
+import { createCostCheck } from './limits/cost-check.js';
+import type { CostBudget } from './limits/cost-meter.js';
 import { rateLimited, type RateLimiter } from './limits/rate-limiter.js';
 import { checkVariableDepth } from './limits/variable-depth.js';
 import { PersistedQueries } from './persisted-queries.js';
@@ -38,12 +36,12 @@ export interface PreparedOperation extends ExecutionArgs {
   readonly contextValue: GatewayContext;
   /** Null if graphql-js must execute it. */
   readonly plan: OperationPlan | null;
+  /** Null if its estimated cost is within the limit. */
+  readonly budget: CostBudget | null;
 }
 
-// For the rate limit, large operations count as several: one for each 1 to 2 ms of CPU time.
+// For the rate limit, long documents count as several operations: one for each 1 to 2 ms of CPU time.
 const charactersPerToken = 4_000;
-const costPerToken = 1_000;
-const introspectedPerToken = 4_000;
 
 export interface PrepareOptions extends DocumentOptions {
   /** Whether Apollo Server parses and validates each document again for its plugins, which the rate limit must count. */
@@ -68,7 +66,7 @@ export function createPrepare(
   const persistedQueries = new PersistedQueries(trustedDocuments);
   const prepareDocument = createDocumentCache(schema, options);
   const plan = createPlanner(schema);
-  const checkCost = createCostCheck(schema, { ...options, plan });
+  const checkCost = createCostCheck(schema, { max: options.limits.cost, rateLimiter, plan });
   const authorize = createOperationAuthorizer(schema, permissions);
 
   return ({ query, operationName, variables, extensions }, contextValue) => {
@@ -95,9 +93,10 @@ export function createPrepare(
     if (operation == null) return [unresolved(operationName)];
     tracker.definition = operation;
     const valid = { document, operation, variables, extensions };
+    const budget =
+      checkOperationType(operation.operation, contextValue) ?? checkCost(valid, identity.subject);
+    if (budget instanceof GraphQLError) return [budget];
     const error =
-      checkOperationType(operation.operation, contextValue) ??
-      checkCost(valid, identity) ??
       authorize(valid, identity) ??
       checkIdempotencyKey(valid, contextValue) ??
       beginTransaction(schema, valid, contextValue);
@@ -113,28 +112,8 @@ export function createPrepare(
       variableValues: variables,
       contextValue,
       plan: plan(document, operation),
+      budget,
     };
-  };
-}
-
-function createCostCheck(
-  schema: GraphQLSchema,
-  { limits, rateLimiter, plan }: PrepareOptions & { readonly plan: ReturnType<typeof createPlanner> },
-): (measured: ValidOperation, identity: Identity) => GraphQLError | null {
-  const costOf = createCostEstimator(schema);
-  const introspectionOf = createIntrospectionMeter(schema, { plan, costOf, leastMax: limits.cost });
-  return (measured, { subject }) => {
-    const introspection = introspectionOf(measured);
-    const max = introspection?.max ?? limits.cost;
-    const actual = introspection?.size ?? costOf(measured);
-    const perToken = introspection === null ? costPerToken : introspectedPerToken;
-    // Also if it is refused: measuring introspection is work.
-    if (actual <= max || introspection !== null)
-      rateLimiter?.charge(subject, Math.floor(Math.min(actual, max) / perToken));
-    if (actual <= max) return null;
-    const nodes = [measured.operation];
-    const violation = Number.isFinite(actual) ? { max, actual, nodes } : { max, nodes };
-    return limitExceeded('cost', `An operation may have a cost of ${max} at most`, violation);
   };
 }
 

@@ -8,6 +8,7 @@ import {
   type FieldNode,
   type GraphQLNamedType,
   type GraphQLObjectType,
+  type GraphQLResolveInfo,
   type GraphQLSchema,
   type OperationDefinitionNode,
   type SelectionNode,
@@ -36,12 +37,44 @@ type Variables = Readonly<Record<string, unknown>>;
  * event. Skipped fields count too, and an interface or a union counts as its most expensive type.
  */
 export function createCostEstimator(schema: GraphQLSchema): (operation: ValidOperation) => number {
-  const costs = fieldCostsOf(schema);
+  return estimatorOf({ schema, costs: fieldCostsOf(schema), unsizedRows: null });
+}
+
+/** A list at one place of an operation. Both executors have one array of nodes for all of its parents. */
+export type SelectedList = Pick<GraphQLResolveInfo, 'fieldNodes' | 'parentType'>;
+
+/** The same cost in parts, for lists without a requested size: cost-meter.ts counts their rows. */
+export interface ItemizedCost {
+  /** The cost if all of these lists are empty. */
+  readonly base: number;
+  /** What each row adds, with empty lists below it. 0 for a list with a requested size, which has been counted. */
+  readonly perRowOf: (list: SelectedList) => number;
+}
+
+export function createCostItemizer(schema: GraphQLSchema): (operation: ValidOperation) => ItemizedCost {
+  const prices = { schema, costs: fieldCostsOf(schema), unsizedRows: 0 };
+  const baseOf = estimatorOf(prices);
+  const cache = new WeakMap<readonly FieldNode[], Amount>();
+  return (valid) => ({
+    base: baseOf(valid),
+    perRowOf({ fieldNodes, parentType }) {
+      const amount =
+        cache.get(fieldNodes) ?? new Estimator(valid, prices).estimateRow(fieldNodes, parentType);
+      cache.set(fieldNodes, amount);
+      return valueOf(amount, valid.variables ?? {});
+    },
+  });
+}
+
+function estimatorOf(prices: Prices): (operation: ValidOperation) => number {
   const cache = new WeakMap<OperationDefinitionNode, Amount>();
-  return ({ document, operation, variables }) => {
+  return (valid) => {
+    const { operation, variables } = valid;
     let amount = cache.get(operation);
     if (amount === undefined) {
-      amount = amountOf(operation, { schema, costs, fragments: fragmentsOf(document) });
+      const root = prices.schema.getRootType(operation.operation);
+      amount =
+        root == null ? 0 : new Estimator(valid, prices).estimate([operation.selectionSet], root, new Map());
       cache.set(operation, amount);
     }
     return Math.ceil(typeof amount === 'number' ? amount : amount(variables ?? {}));
@@ -77,39 +110,29 @@ const valueOf = (amount: Amount, given: Variables): number =>
 
 type Sizes = ReadonlyMap<string, Amount>;
 
-function amountOf(
-  { operation: kind, selectionSet, variableDefinitions = [] }: OperationDefinitionNode,
-  parts: { readonly schema: GraphQLSchema; readonly costs: FieldCosts; readonly fragments: Fragments },
-): Amount {
-  const root = parts.schema.getRootType(kind);
-  if (root == null) return 0;
-  const defaults = new Map<string, unknown>();
-  for (const { variable, defaultValue } of variableDefinitions) {
-    if (defaultValue !== undefined) defaults.set(variable.name.value, valueFromASTUntyped(defaultValue));
-  }
-  return new Estimator({ ...parts, defaults }).estimate([selectionSet], root, new Map());
-}
-
-interface EstimatorOptions {
+interface Prices {
   readonly schema: GraphQLSchema;
   readonly costs: FieldCosts;
-  readonly fragments: Fragments;
-  /** Default values of variables. */
-  readonly defaults: ReadonlyMap<string, unknown>;
+  /** The size of lists that can have a requested one, and have none. Null for their default size. */
+  readonly unsizedRows: number | null;
 }
 
 class Estimator {
-  readonly #costs: FieldCosts;
-  readonly #scope: Pick<EstimatorOptions, 'schema' | 'fragments'>;
-  readonly #defaults: ReadonlyMap<string, unknown>;
+  readonly #prices: Prices;
+  readonly #scope: { readonly schema: GraphQLSchema; readonly fragments: Fragments };
+  /** Default values of variables. */
+  readonly #defaults = new Map<string, unknown>();
   /** A field of a fragment is estimated wherever that is spread. */
   readonly #filterCosts = new Map<FieldNode, Amount>();
   readonly #ofPossibleTypes = new Map<string, Amount>();
 
-  constructor({ schema, costs, fragments, defaults }: EstimatorOptions) {
-    this.#costs = costs;
-    this.#scope = { schema, fragments };
-    this.#defaults = defaults;
+  constructor({ document, operation }: ValidOperation, prices: Prices) {
+    this.#prices = prices;
+    this.#scope = { schema: prices.schema, fragments: fragmentsOf(document) };
+    for (const { variable, defaultValue } of operation.variableDefinitions ?? []) {
+      if (defaultValue !== undefined)
+        this.#defaults.set(variable.name.value, valueFromASTUntyped(defaultValue));
+    }
   }
 
   /** The cost of merged selection sets. `sizes`: of list fields whose size the parent field determines. */
@@ -117,15 +140,22 @@ class Estimator {
     let sum: Amount = 0;
     const applies = (selection: SelectionNode) => appliesTo(type, selection, this.#scope);
     for (const merged of collectFields(sets, this.#scope.fragments, applies).values()) {
-      sum = add(sum, this.#estimateField(merged, { type, sizes }));
+      sum = add(sum, this.#estimateField(merged, { type, sizes, unsizedRows: this.#prices.unsizedRows }));
     }
     return sum;
+  }
+
+  /** What one row adds to a list without a requested size. */
+  estimateRow(merged: readonly FieldNode[], type: GraphQLObjectType): Amount {
+    const withRows = (unsizedRows: number) =>
+      this.#estimateField(merged, { type, sizes: new Map(), unsizedRows });
+    return add(withRows(1), multiply(-1, withRows(0)));
   }
 
   /** The cost of fields with the same response key; validation ensures that name and arguments are equal. */
   #estimateField(
     merged: readonly FieldNode[],
-    { type, sizes }: { type: GraphQLObjectType; sizes: Sizes },
+    { type, sizes, unsizedRows }: { type: GraphQLObjectType; sizes: Sizes; unsizedRows: number | null },
   ): Amount {
     const [field] = merged;
     if (field === undefined) return 0;
@@ -134,12 +164,13 @@ class Estimator {
       filter,
       items,
       itemsOf = {},
-    } = this.#costs.get(`${type.name}.${field.name.value}`) ?? {};
-    const size = sizes.get(field.name.value) ?? (items === undefined ? 1 : this.#sizeOf(items, field));
+    } = this.#prices.costs.get(`${type.name}.${field.name.value}`) ?? {};
+    const size =
+      sizes.get(field.name.value) ?? (items === undefined ? 1 : this.#sizeOf(items, field, unsizedRows));
     const valueType = valueTypeOf(type, field.name.value);
     if (!isCompositeType(valueType)) return add(work, size);
     const sizesInside = Object.entries(itemsOf).map(
-      ([name, itemsInside]) => [name, this.#sizeOf(itemsInside, field)] as const,
+      ([name, itemsInside]) => [name, this.#sizeOf(itemsInside, field, unsizedRows)] as const,
     );
     const sets = selectionsInside(merged);
     const inside = isObjectType(valueType)
@@ -168,7 +199,8 @@ class Estimator {
     return amount;
   }
 
-  #sizeOf({ by = [], max, otherwise }: Items, field: FieldNode): Amount {
+  #sizeOf({ by = [], max, otherwise }: Items, field: FieldNode, unsizedRows: number | null): Amount {
+    if (by.length === 0) return otherwise;
     const requested = (field.arguments ?? [])
       .filter(({ name }) => by.includes(name.value))
       .map(({ value }) => this.#readerOf(value));
@@ -180,7 +212,7 @@ class Estimator {
         .map((size) => (typeof size === 'object' ? [size].flat().length : size))
         // The resolver rejects any other value.
         .map((size) => (typeof size === 'number' && size >= 0 && size <= max ? size : max));
-      return sizes.length === 0 ? otherwise : Math.max(...sizes);
+      return sizes.length === 0 ? (unsizedRows ?? otherwise) : Math.max(...sizes);
     };
     return requested.some((read) => typeof read === 'function') ? sizeFor : sizeFor({});
   }

@@ -15,7 +15,10 @@ import type { GivenRow } from '../query/children.js';
 import type { Input } from '../query/inputs.js';
 import type { Step, Written } from '../query/write.js';
 
-/** The estimated size of a list: the value or the length of an argument in `by`, up to `max`, or `otherwise`. */
+/**
+ * The estimated size of a list: the value or the length of an argument in `by`, up to `max`, or `otherwise`. A list that lacks its
+ * arguments in `by` counts with its real rows if the estimate is above the limit.
+ */
 export interface Items {
   readonly by?: readonly string[];
   readonly max: number;

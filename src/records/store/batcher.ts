@@ -1,3 +1,4 @@
+import { CancelledError } from '../../replicaset/errors.js';
 import type { ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { joinWave } from '../../waves.js';
 import type { ReadCall } from '../protocol/reads.js';
@@ -45,6 +46,9 @@ export class Batcher<T, R> {
 
   /** `key` is the same for equal items. */
   read(key: string | number, item: T, mode: ReadMode, operation: Operation): Promise<R> {
+    // A call that it shared with other operations would not be canceled.
+    if (operation.signal?.aborted === true)
+      return Promise.reject(new CancelledError('The operation was canceled'));
     const { operations, reads, results } = this.#batchFor(mode, operation);
     if (operations.at(-1) !== operation) operations.push(operation);
     const known = results.get(key);

@@ -1,0 +1,64 @@
+import { OperationTypeNode, type GraphQLError, type GraphQLSchema } from 'graphql';
+import type { ValidOperation } from '../documents.js';
+import type { createPlanner } from '../execution/plan.js';
+import type { CostBudget } from './cost-meter.js';
+import { createCostEstimator, createCostItemizer } from './cost.js';
+import { createIntrospectionMeter } from './introspection-size.js';
+import { limitExceeded } from './limits.js';
+import type { RateLimiter } from './rate-limiter.js';
+
+// For the rate limit, large operations count as several: one for each 1 to 2 ms of CPU time.
+const costPerToken = 1_000;
+const introspectedPerToken = 4_000;
+
+interface CostCheckOptions {
+  readonly max: number;
+  readonly rateLimiter: RateLimiter | null;
+  readonly plan: ReturnType<typeof createPlanner>;
+}
+
+/**
+ * Makes the check of the cost, which also charges it to the rate limit of the subject. It returns null for an operation within the
+ * limit, the error for one above it, and a budget if that depends on the rows of its lists.
+ */
+export function createCostCheck(
+  schema: GraphQLSchema,
+  { max, rateLimiter, plan }: CostCheckOptions,
+): (operation: ValidOperation, subject: string) => GraphQLError | CostBudget | null {
+  const [costOf, itemize] = [createCostEstimator(schema), createCostItemizer(schema)];
+  const introspectionOf = createIntrospectionMeter(schema, { plan, costOf, leastMax: max });
+
+  function budgetOf(valid: ValidOperation, subject: string): GraphQLError | CostBudget {
+    const itemized = itemize(valid);
+    if (!(itemized.base <= max)) return refusal(valid, itemized.base, max);
+    let charged = 0;
+    const onSpent = (cost: number): void => {
+      const tokens = Math.max(0, Math.floor(cost / costPerToken) - charged);
+      charged += tokens;
+      rateLimiter?.charge(subject, tokens);
+    };
+    const { operation: kind } = valid.operation;
+    // A subscription is charged once, for its most expensive event.
+    onSpent(kind === OperationTypeNode.SUBSCRIPTION ? max : itemized.base);
+    return { ...itemized, max, canStop: kind !== OperationTypeNode.MUTATION, onSpent };
+  }
+
+  return (valid, subject) => {
+    const introspection = introspectionOf(valid);
+    if (introspection !== null) {
+      const { size, max: allowed } = introspection;
+      // Also if it is refused: measuring introspection is work.
+      rateLimiter?.charge(subject, Math.floor(Math.min(size, allowed) / introspectedPerToken));
+      return size <= allowed ? null : refusal(valid, size, allowed);
+    }
+    const estimate = costOf(valid);
+    if (!(estimate <= max)) return budgetOf(valid, subject);
+    rateLimiter?.charge(subject, Math.floor(estimate / costPerToken));
+    return null;
+  };
+}
+
+function refusal({ operation }: ValidOperation, actual: number, max: number): GraphQLError {
+  const violation = { max, nodes: [operation], ...(Number.isFinite(actual) && { actual }) };
+  return limitExceeded('cost', `An operation may have a cost of ${max} at most`, violation);
+}
