@@ -1,6 +1,9 @@
 /* The functions of the role that read, as docs/architecture.md describes them. They reject like a session. */
+import { rowClassOf } from '../records/model/row.js';
 import type { ChangesRequest } from '../records/protocol/changes.js';
+import { partialGroupMakerOf, type PartialGroup } from '../records/protocol/groups.js';
 import type {
+  CountRequest,
   Freshness,
   ListRequest,
   Replies,
@@ -12,7 +15,7 @@ import { allOf } from '../records/query/filter.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { Tuple } from '../tarantool/msgpack.js';
 import { assertServed } from './choices.js';
-import { countRows, isEmpty, readList } from './lists.js';
+import { countRows, isEmpty, matchesOf, readList } from './lists.js';
 import { isCollated, sortKeys } from './merging.js';
 import { addRole, Refusal } from './session.js';
 import type { TableReader } from './table-reader.js';
@@ -79,16 +82,22 @@ async function pages(scans: readonly Scan[], open: OpenReader): Promise<Replies[
   return { pages: read };
 }
 
-async function count(request: ListRequest, open: OpenReader): Promise<Replies['records.count']> {
+async function count(request: CountRequest, open: OpenReader): Promise<Replies['records.count']> {
   const reader = await open(request);
-  return { ...coverageOf(reader), count: await countRows(reader, withAccess(request, reader.table).filter) };
+  const { filter } = withAccess(request, reader.table);
+  if (request.groups === undefined) return { ...coverageOf(reader), count: await countRows(reader, filter) };
+  const { space } = reader.table;
+  const [partOf, Row] = [partialGroupMakerOf(space, request.groups), rowClassOf(space)];
+  const groups: PartialGroup[] = [];
+  for await (const tuple of matchesOf(reader, filter)) groups.push(partOf(new Row(toRow(space, tuple))));
+  return { ...coverageOf(reader), groups };
 }
 
 /** The name of a function, and its arguments. No reply stops early here, so each `after` is a key of this gateway. */
 type ReadCall =
   | readonly ['records.get', RowsRequest | ChangesRequest, Freshness?]
   | readonly ['records.pages', readonly Scan[], Freshness]
-  | readonly ['records.count', ListRequest, Freshness];
+  | readonly ['records.count', CountRequest, Freshness];
 
 /** The name is enough: the arguments come from the protocol of this process. */
 export const isReadCall = (call: readonly unknown[]): call is ReadCall =>

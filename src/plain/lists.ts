@@ -30,14 +30,18 @@ export async function readList(reader: TableReader, scan: Scan): Promise<readonl
   return found;
 }
 
+/** In no order. Rejects like the reader. */
+export async function* matchesOf(reader: TableReader, filter: RowFilter): AsyncGenerator<Tuple> {
+  const matches = tupleMatcherOf(reader.table.space, filter);
+  const ranges = narrowestOf(reader.table, await withSpellings(reader, filter));
+  for await (const tuple of scanAll(reader, ranges)) if (matches(tuple)) yield tuple;
+}
+
 /** Rejects like the reader. */
 export async function countRows(reader: TableReader, filter: RowFilter): Promise<number> {
-  const { table } = reader;
   if (isEmpty(filter)) return countAll(reader);
-  const matches = tupleMatcherOf(table.space, filter);
   let count = 0;
-  const ranges = narrowestOf(table, await withSpellings(reader, filter));
-  for await (const tuple of scanAll(reader, ranges)) count += Number(matches(tuple));
+  for await (const _ of matchesOf(reader, filter)) count += 1;
   return count;
 }
 

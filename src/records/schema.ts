@@ -3,6 +3,7 @@ import { changes } from './api/changes.js';
 import { children } from './api/mutations/children.js';
 import { forEachSpace, type SchemaFeature } from './api/feature.js';
 import { filters } from './api/filters.js';
+import { groups } from './api/groups.js';
 import { lists } from './api/lists.js';
 import { nodes } from './api/nodes.js';
 import { orders } from './api/orders.js';
@@ -26,6 +27,7 @@ export const laterFeatures: readonly SchemaFeature[] = [
   nodes,
   forEachSpace(upsert, children),
   transactions,
+  forEachSpace(groups),
 ];
 
 /** The spaces of the schema that is being built, or was built last. */

@@ -82,6 +82,8 @@ export const pageArguments = (type: string): string => `
   last: Int
   "Returns only items before this cursor."
   before: String
+  "Number of items to skip, for page numbers. Cannot be combined with cursors or \`last\`."
+  offset: Int
   filter: ${type}Filter
   "The default is by id, ascending."
   orderBy: ${type}Order`;

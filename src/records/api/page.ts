@@ -5,6 +5,7 @@ import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from '../query/cursor.js';
 import { withEqual, type RowFilter } from '../query/filter.js';
+import type { Grouping } from '../query/grouping.js';
 import { formatKey, keyOf, parseOrder, type Key, type Order, type OrderBy } from '../query/order.js';
 import { parseFilter } from '../query/parse-filter.js';
 import { encodeChangesCursor } from '../query/position.js';
@@ -23,6 +24,7 @@ export interface PageArgs {
   readonly after?: string | null;
   readonly last?: number | null;
   readonly before?: string | null;
+  readonly offset?: number | null;
   readonly filter?: object | null;
   readonly orderBy?: OrderBy | null;
 }
@@ -36,6 +38,7 @@ export interface PageRequest {
   /** The end of the list that the page is counted from. */
   readonly from: 'start' | 'end';
   readonly size: number;
+  readonly offset: number;
   readonly after: Key | null;
   readonly before: Key | null;
 }
@@ -67,6 +70,7 @@ export function parsePageRequest(space: Space, args: PageArgs, options: PageOpti
     descending: orderBy?.direction === 'DESC',
     from: last == null ? 'start' : 'end',
     size: last == null ? parsePageSize(first ?? defaultPageSize, 'first') : parsePageSize(last, 'last'),
+    offset: parseOffset(args),
     after: after == null ? null : decodeCursor(after, scope, 'after'),
     before: before == null ? null : decodeCursor(before, scope, 'before'),
   };
@@ -99,9 +103,17 @@ function parsePageSize(size: number, field: 'first' | 'last'): number {
   return size;
 }
 
+function parseOffset(args: PageArgs): number {
+  if (args.offset == null || args.offset === 0) return 0;
+  if (args.offset < 0) throw new BadInputError('offset', 'must be 0 or more');
+  const other = (['after', 'last', 'before'] as const).find((name) => args[name] != null);
+  if (other !== undefined) throw new BadInputError('offset', `must not be given together with ${other}`);
+  return args.offset;
+}
+
 /** Reads a page, and one more row to learn whether another page follows. Rejects like the store. */
 export async function readPage(request: PageRequest, store: Readable, mode: ReadMode): Promise<Page> {
-  const { space, filter, scope, from, size } = request;
+  const { space, filter, scope, from, size, offset } = request;
   const isForwards = from === 'start';
   const read: Read<'page'> = {
     kind: 'page',
@@ -113,6 +125,7 @@ export async function readPage(request: PageRequest, store: Readable, mode: Read
     after: isForwards ? request.after : request.before,
     before: isForwards ? request.before : request.after,
     limit: size + 1,
+    ...(offset > 0 && { offset }),
   };
   return new Page({ request, store, read, result: await store.read(read) });
 }
@@ -166,6 +179,12 @@ export class Page {
     return this.#parts.store.read({ kind: 'count', space, filter, mode });
   }
 
+  /** Of all rows that match the filter. */
+  readGroups(grouping: Grouping): Promise<Results['groups']> {
+    const { space, filter, mode } = this.#parts.read;
+    return this.#parts.store.read({ kind: 'groups', space, filter, mode, grouping });
+  }
+
   #cursorOf(row: Row): string {
     const { scope } = this.#parts.request;
     return encodeCursor(formatKey(keyOf(row, scope.order)), scope);
@@ -174,6 +193,7 @@ export class Page {
   // Against the direction of the read. Needs another one, because the row of the cursor may have been removed. For an empty page, the scan starts at the opposite cursor.
   async #hasEarlierRows(): Promise<boolean> {
     const { store, read, result } = this.#parts;
+    if (read.offset !== undefined) return result.rows.length > 0 || (await this.totalCount()) > 0;
     if (read.after === null) return false;
     const [edge] = result.rows;
     const after = edge === undefined ? read.before : keyOf(edge, read.order);

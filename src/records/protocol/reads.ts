@@ -12,8 +12,9 @@ import { everyRow, needsBudget, type RowFilter } from '../query/filter.js';
 import type { Key } from '../query/order.js';
 import { parsePosition, type Position } from '../query/position.js';
 import type { Assurance, ReadMode } from '../query/read-mode.js';
-import { asPage, type Read, type ReadKind, type Results, type SeenRead } from '../query/read.js';
+import { asPage, type Read, type RepeatableKind, type Results, type SeenRead } from '../query/read.js';
 import { argumentsOf } from './declaration.js';
+import { groupsRequestOf, partialGroups, type GroupsRequest, type PartialGroup } from './groups.js';
 import { columns, list, parseFields } from './replies.js';
 
 /*
@@ -49,6 +50,10 @@ export interface ListRequest<Place = readonly unknown[]> extends Target {
   readonly budget?: number;
 }
 
+export interface CountRequest extends ListRequest {
+  readonly groups?: GroupsRequest;
+}
+
 /** A request for a page. */
 export interface Scan<Place = Key> extends ListRequest<Place> {
   /** The name of a field. */
@@ -60,6 +65,8 @@ export interface Scan<Place = Key> extends ListRequest<Place> {
   readonly descending: boolean;
   readonly before: Key | null;
   readonly limit: number;
+  /** The rows to skip, if the node can do that without reading them. */
+  readonly offset?: number;
   /** Further spaces for `positions`. */
   readonly logs?: readonly string[];
   /** Lists of keys, each in the order of the scan. The node merges them, and reads no rows. */
@@ -95,7 +102,7 @@ const listFields = z.object({
     })
     .nullish(),
 });
-const countFields = listFields.extend({ count: z.number().optional() });
+const countFields = listFields.extend({ count: z.number().optional(), groups: partialGroups.optional() });
 const pageFields = listFields.extend({
   bytes,
   columns,
@@ -103,6 +110,8 @@ const pageFields = listFields.extend({
   rows: list.optional(),
   /** True if only a node can compare the keys of this page. */
   is_collated: z.boolean().nullish(),
+  /** True if the page begins at the `offset` of its request. */
+  has_skipped: z.boolean().nullish(),
   /** For a request with `merge`, in place of rows: the places of its keys, counted through all lists. */
   merged: z.array(z.number()).optional(),
 });
@@ -121,6 +130,7 @@ type WithRows<Fields> = Omit<Fields, 'rows'> & { readonly rows: readonly Row[] }
 export type RowsReply = WithRows<z.output<typeof rowsFields>>;
 export type ListReply = z.output<typeof listFields> & { readonly answeredBy: string };
 type CountReply = ListReply & { readonly count: number };
+type GroupsReply = ListReply & { readonly groups: readonly PartialGroup[] };
 export type PageReply = ListReply &
   WithRows<z.output<typeof pageFields>> & {
     readonly position: Position | null;
@@ -131,6 +141,7 @@ export type PageReply = ListReply &
 export interface Lists {
   page: { readonly request: PageRequest; readonly reply: PageReply };
   count: { readonly request: ListRequest; readonly reply: CountReply };
+  groups: { readonly request: CountRequest; readonly reply: GroupsReply };
 }
 
 export interface ReadCall extends WriteOptions {
@@ -148,7 +159,7 @@ export const targetOf = ({ name: space, hasRules }: Space): Pick<RowsRequest, 's
   hasRules ? { space, access: true } : { space };
 
 export function pageRequestOf(read: Read<'page'>): PageRequest {
-  const { space, filter, rule, order, descending, after, before, limit, dependencies: logs } = read;
+  const { space, filter, rule, order, descending, after, before, limit, offset, dependencies: logs } = read;
   const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
     field: field.name,
     descending: descending !== isReversed,
@@ -164,18 +175,20 @@ export function pageRequestOf(read: Read<'page'>): PageRequest {
     after,
     before,
     limit,
+    ...(offset !== undefined && { offset }),
     ...(rule && { access: rule }),
     ...(logs?.[0] !== undefined && { logs }),
     ...((thenBy !== undefined || needsBudget(space, filter)) && { budget: fullBudget }),
   };
 }
 
-export const countRequestOf = ({ space, filter, rule }: Read<'count'>): ListRequest => ({
-  space: space.name,
-  filter,
+export const countRequestOf = (read: Read<'count' | 'groups'>): CountRequest => ({
+  space: read.space.name,
+  filter: read.filter,
   after: null,
-  ...(rule && { access: rule }),
-  ...(needsBudget(space, filter) && { budget: fullBudget }),
+  ...(read.rule && { access: read.rule }),
+  ...(needsBudget(read.space, read.filter) && { budget: fullBudget }),
+  ...(read.kind === 'groups' && { groups: groupsRequestOf(read.grouping) }),
 });
 
 /** The request for the rest of a list whose reply has stopped. */
@@ -206,7 +219,7 @@ function rowsIn(
 }
 
 /** What stands for the result of a read in `repeatableMode`. */
-export function digestOf(result: Results[ReadKind]): SeenRead['result'] {
+export function digestOf(result: Results[RepeatableKind]): SeenRead['result'] {
   if (typeof result === 'number') return result;
   const rows = result === null ? [] : result instanceof Row ? [result] : result.rows;
   return rows.map((row) => digestsByRow.get(row)).join('');
@@ -254,13 +267,14 @@ export async function getPages(
 
 export async function getCount(
   replicaSet: ReplicaSet,
-  wanted: Wanted<ListRequest>,
+  wanted: Wanted<CountRequest>,
   call: ReadCall,
-): Promise<CountReply> {
+): Promise<CountReply & GroupsReply> {
   const { fields, answeredBy } = await send(replicaSet, ['records.count', wanted, countFields], call);
   if (fields.too_expensive != null) throw new FilterTooExpensiveError(fields.too_expensive);
-  if (fields.count === undefined) throw new TypeError('A reply without a count');
-  return { ...fields, count: fields.count, answeredBy };
+  if (fields[wanted.request.groups ? 'groups' : 'count'] === undefined)
+    throw new TypeError('A reply without a count');
+  return { ...fields, count: fields.count ?? 0, groups: fields.groups ?? [], answeredBy };
 }
 
 async function send<Fields>(

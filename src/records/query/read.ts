@@ -2,6 +2,7 @@ import { keyOfId, type Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { everyRow, matchesNothing, noRow, withId, type RowFilter } from './filter.js';
+import type { Group, Grouping } from './grouping.js';
 import { keyOrderOf, type Key, type Order } from './order.js';
 import type { Position, Positions } from './position.js';
 import type { ReadMode } from './read-mode.js';
@@ -26,10 +27,13 @@ interface Wanted {
     readonly after: Key | null;
     readonly before: Key | null;
     readonly limit: number;
+    /** The rows to skip, from 1. Never with `after` or `before`. */
+    readonly offset?: number;
     /** The spaces whose rows decide what the rules show. The position then has their logs, too. */
     readonly dependencies?: readonly string[];
   };
   count: unknown;
+  groups: { readonly grouping: Grouping };
 }
 
 export type ReadKind = keyof Wanted;
@@ -51,15 +55,20 @@ export interface Results {
     readonly position: Position | Positions | null | (() => Promise<Positions | null>);
   };
   count: number;
+  /** In no order. */
+  groups: readonly Group[];
 }
 
 export interface Readable {
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results[Kind]>;
 }
 
+/** The kinds that a transaction can repeat. */
+export type RepeatableKind = Exclude<ReadKind, 'groups'>;
+
 /** A read of the leader with its result: a count, or the joined digests of its rows. */
 export interface SeenRead {
-  readonly read: Read;
+  readonly read: Read<RepeatableKind>;
   readonly result: number | string;
 }
 

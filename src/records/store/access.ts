@@ -15,6 +15,7 @@ import {
 } from '../model/space.js';
 import { parseValue } from '../model/values.js';
 import { allOf, everyRow, combined, relationsIn, replaceRelations, type RowFilter } from '../query/filter.js';
+import { fieldsOfGrouping } from '../query/grouping.js';
 import type { Read, ReadKind } from '../query/read.js';
 import { filterOfRule, inputsOfClaim } from '../query/rule-filter.js';
 import {
@@ -93,6 +94,7 @@ export class Access {
     const { space } = read;
     const [rule, filter] = [this.rowsOf(space), this.#restrictFilter(space, read.filter)];
     if (!space.hasRules) return { ...read, filter };
+    if (read.kind === 'groups') this.#assertVisible(space, fieldsOfGrouping(read.grouping));
     if (read.kind !== 'page') return { ...read, filter, rule };
     this.#assertVisible(space, read.order.parts);
     return { ...read, filter, rule, dependencies: this.dependenciesOf(space) };

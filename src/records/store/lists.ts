@@ -21,13 +21,24 @@ export function assertCanContinue(last: ListReply, mode: ReadMode, timeLeftMs: n
   if (timeLeftMs <= 0) throw new ScanUnfinishedError();
 }
 
+/** Visits the replies for all rows of a list, in no order. After a failure, no part is continued. */
+export async function eachReply<Kind extends 'count' | 'groups'>(
+  first: readonly Part<Kind>[],
+  visit: (reply: Lists[Kind]['reply']) => void,
+): Promise<void> {
+  for (let parts = first; parts.length > 0;) {
+    for (const { result } of parts) visit(result);
+    const stopped = parts.filter(({ result }) => result.scanned_to !== null);
+    parts = concat(
+      await Promise.all(stopped.map(({ request, result, resume }) => resume(requestAfter(request, result)))),
+    );
+  }
+}
+
 export async function sumCounts(parts: readonly Part<'count'>[]): Promise<number> {
-  const totals = parts.map(async ({ request, result, resume }) =>
-    result.scanned_to === null
-      ? result.count
-      : result.count + (await sumCounts(await resume(requestAfter(request, result)))),
-  );
-  return (await Promise.all(totals)).reduce((sum, total) => sum + total, 0);
+  let sum = 0;
+  await eachReply(parts, ({ count }) => (sum += count));
+  return sum;
 }
 
 /** Rows in the order of a page. A part stands where it has stopped: it can have more rows behind `scanned_to`. */
@@ -64,5 +75,7 @@ export async function mergePages(
   }
 }
 
-const resumePage = async ({ request, result, resume }: Part<'page'>, limit: number) =>
-  resume({ ...requestAfter(request, result), limit });
+const resumePage = async (
+  { request: { offset: _, ...request }, result, resume }: Part<'page'>,
+  limit: number,
+) => resume({ ...requestAfter(request, result), limit });

@@ -6,7 +6,9 @@ import { countRequestOf, pageRequestOf, type Lists, type PageReply } from '../pr
 import { everyRow } from '../query/filter.js';
 import { ownLog, parsePosition, type Position, type Positions } from '../query/position.js';
 import { asPage, isEmpty, type Read, type ReadKind, type Results } from '../query/read.js';
+import { joinGroups } from './groups.js';
 import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part } from './lists.js';
+import { skipRows } from './offsets.js';
 import type { Operation } from './operation.js';
 import { compile } from './row-tests.js';
 import { ShardReader, type ListRead } from './shard-reader.js';
@@ -55,9 +57,10 @@ export class Reader {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       if (isEmpty(read)) return { rows: [], answeredBy: null, position: null };
       if (this.#sharded !== null && read.space.shardingKey !== null)
-        return this.#sharded.page(read, operation);
+        return read.offset === undefined ? this.#sharded.page(read, operation) : this.#skip(read, operation);
       const request = pageRequestOf(read);
       const result = await this.#home.list(read, request, operation);
+      if (read.offset !== undefined && result.has_skipped !== true) return this.#skip(read, operation);
       const position = request.logs ? positionsOf(read.space, request.logs, result) : result.position;
       if (!hasStopped({ request, result }))
         return position === result.position ? result : { ...result, position };
@@ -69,7 +72,18 @@ export class Reader {
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       return isEmpty(read) ? 0 : sumCounts(await this.#ask(read, countRequestOf(read), operation));
     },
+    groups: async (given, operation) => {
+      const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
+      return joinGroups(
+        read.grouping,
+        isEmpty(read) ? [] : await this.#ask(read, countRequestOf(read), operation),
+      );
+    },
   };
+
+  #skip(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
+    return skipRows(read, (longer) => this.read(longer, operation));
+  }
 
   #find(read: Read<'row'>, operation: Operation): Promise<Row | null> {
     if (this.#sharded === null) return this.#home.row(read, operation);

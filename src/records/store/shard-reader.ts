@@ -41,15 +41,18 @@ export class ShardReader<Found> {
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions<Found>) {
     this.#replicaSet = replicaSet;
     this.#options = options;
-    const createBatchers = (): Batchers => ({
-      page: new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call)),
-      count: new Batcher(replicaSet, (reads, call) =>
+    const createCounter = <Kind extends 'count' | 'groups'>() =>
+      new Batcher<Wanted<protocol.CountRequest>, Lists[Kind]['reply']>(replicaSet, (reads, call) =>
         Promise.all(
           reads.map(({ item, resolve, reject }) =>
             protocol.getCount(replicaSet, item, call).then(resolve, reject),
           ),
         ),
-      ),
+      );
+    const createBatchers = (): Batchers => ({
+      page: new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call)),
+      count: createCounter<'count'>(),
+      groups: createCounter<'groups'>(),
     });
     [this.#lists, this.#listsWithBudget] = [createBatchers(), createBatchers()];
   }

@@ -1,4 +1,5 @@
 import type { ClosableGenerator } from '../../closable-generator.js';
+import { NotAvailableError } from '../../replicaset/errors.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
 import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
@@ -162,6 +163,10 @@ export class Store {
     log: ReadLog,
   ): Promise<Results[Kind]>;
   async #readLogged(read: Read, operation: Operation, log: ReadLog): Promise<Results[ReadKind]> {
+    if (read.kind === 'groups' || (read.kind === 'page' && read.offset !== undefined)) {
+      const message = `A serializable mutation cannot read ${read.space.name} in groups or with an offset: declare isolation: 'none'`;
+      throw new NotAvailableError({ message });
+    }
     await log.before(read);
     const result = await this.#shared.reader.read({ ...read, mode: repeatableMode }, operation);
     if (!isEmpty(read)) log.reads.push({ read, result: digestOf(result) });

@@ -23,6 +23,31 @@ spaces:
     rows: [[1, early, '2026-01-31', '2026-01-31T12:00:00Z', '2999-01-01T00:00:00.0005Z']]
 
 cases:
+  times are grouped by their periods in a zone:
+    - request: >-
+        { alarms(filter: { id: { lte: 4 } }) {
+          utc: groups(by: [AT_DAY]) { by { atDay } count min { at } max { at } }
+          samoa: groups(by: [AT_YEAR, AT_MONTH], timeZone: "Pacific/Apia") { by { atYear atMonth } }
+          fixed: groups(by: [AT_DAY], timeZone: "-12:30") { by { atDay } } } }
+      data:
+        alarms:
+          utc:
+            - {
+                by: { atDay: '1950-01-01' },
+                count: 1,
+                min: &early { at: '1950-01-01T00:00:00.500Z' },
+                max: *early,
+              }
+            - {
+                by: { atDay: '2026-01-31' },
+                count: 3,
+                min: { at: '2026-01-31T12:00:00.000Z' },
+                max: { at: '2026-01-31T12:00:00.000000001Z' },
+              }
+          samoa: [{ by: { atYear: 1949, atMonth: 1949-12 } }, { by: { atYear: 2026, atMonth: 2026-02 } }]
+          fixed: [{ by: { atDay: '1949-12-31' } }, { by: { atDay: '2026-01-30' } }]
+    - request: '{ alarms { groups(by: [AT_DAY], timeZone: "Berlin") { count } } }'
+      errors: [{ code: BAD_USER_INPUT, message: timeZone must be a name }]
   a time is in UTC, with up to nanoseconds:
     request: '{ alarms(first: 2) { nodes { at } } }'
     data:

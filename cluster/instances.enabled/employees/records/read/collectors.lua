@@ -1,4 +1,5 @@
--- What a read makes of the rows that match. A scan (read/query.lua) and a search (read/search.lua) feed each in the same way:
+-- What a read makes of the rows that match; read/groups.lua is a third. A scan (read/query.lua) and a search (read/search.lua)
+-- feed each in the same way:
 --
 --   new(scan)               returns an empty result
 --   add(result, row, scan)  returns true if the reply is full. With `scan.limit`, the rows arrive in order; without, in any

@@ -43,18 +43,10 @@ function plans.order_by(space, name, following)
     return new_order(space, fields)
 end
 
--- The order of the index whose first column the filter restricts to the fewest values, or else to a range.
-function plans.order_to_count(space, compiled)
-    local found, fewest
-    for _, index in ipairs(space.indexes) do
-        local ranges = index.is_tree and index.is_complete and filter.ranges(compiled, index, 1)
-        local count = ranges and (ranges.are_values and #ranges or math.huge)
-        if count and (found == nil or count < fewest) then
-            found, fewest = index, count
-        end
-    end
+-- The order of an index; without one, by the primary key.
+function plans.order_of(space, index)
     local fields = {}
-    for i, column in ipairs(found and found.columns or {}) do
+    for i, column in ipairs(index and index.columns or {}) do
         fields[i] = column.field
     end
     -- The order ends in the key anyway.
@@ -65,6 +57,21 @@ function plans.order_to_count(space, compiled)
         table.remove(fields)
     end
     return new_order(space, fields)
+end
+
+-- The order of the index whose first column the filter restricts to the fewest values, or else to a range; or else is `preferred`.
+function plans.order_to_count(space, compiled, preferred)
+    local found, fewest, otherwise
+    for _, index in ipairs(space.indexes) do
+        local is_usable = index.is_tree and index.is_complete
+        local ranges = is_usable and filter.ranges(compiled, index, 1)
+        local count = ranges and (ranges.are_values and #ranges or math.huge)
+        if count and (found == nil or count < fewest) then
+            found, fewest = index, count
+        end
+        otherwise = otherwise or (is_usable and index.columns[1].field == preferred and index)
+    end
+    return plans.order_of(space, found or otherwise)
 end
 
 -- True if the columns after the first `length` are in the order. `is_fixed` has the numbers of the first.

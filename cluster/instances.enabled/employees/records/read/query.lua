@@ -11,10 +11,12 @@ local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local filter = require('records.read.filter')
 local garbage = require('records.storage.garbage')
+local groups = require('records.read.groups')
 local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
 local merging = require('records.read.merging')
 local plans = require('records.read.plans')
+local ranks = require('records.read.ranks')
 local recorder = require('records.changes.recorder')
 local rules = require('records.read.rules')
 local searches = require('records.read.search')
@@ -31,6 +33,8 @@ local MAX_IDS = 500
 local SHORT = {rows = 500, seconds = 2e-3, bytes = 2 ^ 20}
 -- For a linearizable read that exceeds SHORT: about 10 ms. Gateways accept replies of 8 MiB, and the last row can exceed `bytes`.
 local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
+-- Groups send no rows, and each call sends each group again.
+local GROUPS = {rows = 2000, seconds = SHORT.seconds}
 local ROWS_PER_CLOCK_CHECK = 16
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
@@ -39,9 +43,9 @@ local GET = validation.set({'space', 'ids', 'buckets', 'access'})
 -- Older gateways send `is_continued`, which is ignored.
 local PAGE = validation.set({
     'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget', 'is_continued',
-    'buckets', 'merge', 'access', 'logs',
+    'buckets', 'merge', 'access', 'logs', 'offset',
 })
-local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access'})
+local COUNT = validation.set({'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access', 'groups'})
 
 local function parse_space(request, known, catalog)
     validation.check_keys(request, known, 'a read')
@@ -72,6 +76,7 @@ local function new_scan(collector, compiled, order, request)
         before = wire.parse_key(order, request.before),
         filter = compiled,
         limit = request.limit,
+        offset = request.offset,
         logs = request.logs,
         name = request.space,
         coverage = coverage.parse(space, request.buckets),
@@ -106,7 +111,13 @@ end
 local function parse_count(request, catalog)
     local space = parse_space(request, COUNT, catalog)
     local compiled = filter.compile(space, request.filter, request.access)
-    return new_scan(collectors.count, compiled, plans.order_to_count(space, compiled), request)
+    if request.groups == nil then
+        return new_scan(collectors.count, compiled, plans.order_to_count(space, compiled), request)
+    end
+    local wanted = groups.parse(compiled, request.groups)
+    local scan = new_scan(groups, compiled, wanted.order, request)
+    scan.groups = wanted
+    return scan
 end
 
 -- The functions below feed the collector of a scan. They return the row at which it has stopped, or nil if none remain.
@@ -194,11 +205,12 @@ local function read_pages(scans, limits, is_linearizable)
             positions[scan.logs[j]] = positions[scan.logs[j]] or recorder.position(scan.space.catalog.stored_names[scan.logs[j]] or '')
         end
         scan.max_bytes = limits.bytes - bytes
+        local has_skipped = scan.offset and ranks.skip(scan, scan.offset)
         local page, of_page = coverage.read(collect, scan, limits, deadline, is_linearizable)
         if page.status ~= nil or page.exceeded ~= nil then
             return page, examined + of_page, page.exceeded
         end
-        page.is_collated, page.columns = scan.is_collated, scan.space.columns
+        page.is_collated, page.columns, page.has_skipped = scan.is_collated, scan.space.columns, has_skipped
         local page_bytes = page.bytes or 0
         page.bytes = page_bytes >= MIN_REPORTED_BYTES and page_bytes or nil
         pages[i], examined, bytes = page, examined + of_page, bytes + page_bytes
@@ -209,20 +221,23 @@ local function read_pages(scans, limits, is_linearizable)
     return {pages = pages, positions = positions}, examined, exceeded
 end
 
--- The number of all rows, if that needs no scan; otherwise nil. Vinyl only estimates its length.
+-- The number of the rows of a scan, if that does not need the scan; otherwise nil. Vinyl only estimates its length.
 local function length_of(scan)
-    if #scan.filter.fields > 0 or scan.filter.clauses ~= nil or scan.after ~= nil or scan.space.is_vinyl then
+    if scan.filter.clauses ~= nil or scan.after ~= nil or scan.space.is_vinyl then
         return nil
+    elseif #scan.filter.fields > 0 then
+        return ranks.count(scan)
     end
     return scan.coverage == nil and box.space[scan.space.name]:len() or scan.coverage:count_all()
 end
 
 local function count(scan, limits, is_linearizable)
-    local length = length_of(scan)
-    if length ~= nil then
-        return {count = length, examined = 0}, 0, nil
+    local length = scan.groups == nil and length_of(scan)
+    local reply, examined = length and {count = length, examined = 0} or scan.groups and groups.by_ranks(scan), 0
+    if reply == nil or (is_linearizable and reply.scanned_to ~= nil) then
+        limits = scan.groups and limits == SHORT and GROUPS or limits
+        reply, examined = collect(scan, limits, clock.thread() + limits.seconds, is_linearizable)
     end
-    local reply, examined = collect(scan, limits, clock.thread() + limits.seconds, is_linearizable)
     return reply, examined, reply.exceeded or reply.scanned_to and 'rows'
 end
 

@@ -20,6 +20,8 @@ local function convert(field_type, value)
     return MISFIT
 end
 
+wire.MISFIT, wire.value = MISFIT, convert
+
 -- The values of these fields in a row.
 function wire.key(fields, row)
     local converted = {}
