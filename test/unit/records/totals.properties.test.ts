@@ -1,0 +1,54 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { compareExactly } from '../../../src/records/values/exact-number.js';
+import { addExact, formatAverage, formatExact, parseExact } from '../../../src/records/values/exact-sum.js';
+import { formatPeriod, offsetsOf, periodOf } from '../../../src/records/values/periods.js';
+
+const seeded = { seed: 40 };
+const exact = fc.record({
+  amount: fc.bigInt({ min: -(10n ** 30n), max: 10n ** 30n }),
+  exponent: fc.integer({ min: -20, max: 0 }),
+});
+
+test('a number is parsed as it was formatted', () => {
+  fc.assert(
+    fc.property(exact, (number) => void expect(parseExact(formatExact(number))).toEqual(number)),
+    seeded,
+  );
+});
+
+test('the average of equal numbers is that number', () => {
+  fc.assert(
+    fc.property(exact, fc.integer({ min: 1, max: 50 }), (number, count) => {
+      const sum = Array.from({ length: count }, () => number).reduce((a, b) => addExact(a, b));
+      return compareExactly(formatAverage(sum, count), formatExact(number)) === 0;
+    }),
+    seeded,
+  );
+});
+
+test.for([
+  [2n, 3, '0.6666666667'],
+  [-2n, 3, '-0.6666666667'],
+  [0n, 3, '0'],
+  [200n, 2, '100'],
+] as const)('%s divided by %i is %s', ([amount, count, average]) => {
+  expect(formatAverage({ amount, exponent: 0 }, count)).toBe(average);
+});
+
+test.for(['Europe/Berlin', 'America/Boa_Vista', 'Australia/Lord_Howe', 'Africa/Casablanca'])(
+  'the day in %s is that of Intl, also beside each change of its offset',
+  async (timeZone) => {
+    const offsets = (await offsetsOf(timeZone)) ?? [];
+    const format = new Intl.DateTimeFormat('sv', { timeZone });
+    const change = fc.constantFrom(...offsets.filter((_, at) => at % 2 === 1));
+    const distance = fc.oneof(fc.integer({ min: -90_000, max: 90_000 }), fc.integer({ min: -1e9, max: 0 }));
+    fc.assert(
+      fc.property(change, distance, (seconds, beside) => {
+        const time = new Date(1_000 * (seconds + beside));
+        return formatPeriod(periodOf(time.toISOString(), 'day', offsets), 'day') === format.format(time);
+      }),
+      { ...seeded, numRuns: 2_000 },
+    );
+  },
+);
