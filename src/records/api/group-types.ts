@@ -164,16 +164,17 @@ function keyFieldsOf(key: NamedKey, { spaces }: Api): readonly Item[] {
     if (value !== null && typeof value === 'object') throw new InvalidStoredValueError(field);
     return value;
   };
-  const history = historyOf(field, (each) => nameKey({ field: each, period }).graphqlName);
+  const requires = privatePermissionsOf([field]);
+  const common = { requires, ...historyOf(field, (each) => nameKey({ field: each, period }).graphqlName) };
   if (period !== null) {
     const resolve = (shown: ShownGroup) =>
       valueIn(shown) === null ? null : formatPeriod(Number(valueIn(shown)), period);
-    return [{ name, ...periodTypes[period], ...history, resolve }];
+    return [{ name, ...periodTypes[period], ...common, resolve }];
   }
   const own: Item = {
     name,
     type: fieldTypeOf(field).scalar,
-    ...history,
+    ...common,
     resolve: (shown: ShownGroup) => show(field, valueIn(shown)),
   };
   if (field.references === null) return [own];
@@ -190,7 +191,7 @@ function keyFieldsOf(key: NamedKey, { spaces }: Api): readonly Item[] {
     {
       name: relationNameOf(field),
       type: target.names.type,
-      requires: [readOf(target.name)],
+      requires: [readOf(target.name), ...requires],
       ...related,
       resolve,
     },

@@ -1,4 +1,4 @@
-import { GraphQLError, Kind, type FieldNode, type GraphQLResolveInfo, type SelectionSetNode } from 'graphql';
+import { GraphQLError, type GraphQLResolveInfo } from 'graphql';
 import { BadInputError } from '../../errors.js';
 import { formerOf, type Space, type SpaceField } from '../model/space.js';
 import {
@@ -21,6 +21,7 @@ import type { Feature } from './feature.js';
 import { defineGroupTypes, type ShownGroup } from './group-types.js';
 import { countCost } from './lists.js';
 import type { Page } from './page.js';
+import { fieldsInside } from './selections.js';
 
 interface GroupsArgs {
   readonly by?: readonly string[] | null;
@@ -98,24 +99,13 @@ function neededFields(
   order: readonly GroupOrderStep[],
   { space, info }: Scope,
 ): readonly SpaceField[] {
-  const inside = (nodes: readonly FieldNode[]) =>
-    nodes.flatMap(({ selectionSet }) => fieldsIn(selectionSet, info));
   const isKind = (name: string) => kinds.some((kind) => kind === name);
-  const selected = inside(inside(info.fieldNodes).filter(({ name }) => isKind(name.value)));
-  const names = new Set(selected.map(({ name }) => name.value));
+  const totals = fieldsInside(info.fieldNodes, info.fragments).filter(({ name }) => isKind(name.value));
+  const names = new Set(fieldsInside(totals, info.fragments).map(({ name }) => name.value));
   return totalFieldsOf(space, kinds[0]).filter(
     (field) =>
       names.has(field.graphqlName) ||
       names.has(formerOf(field).graphqlName) ||
       order.some((step) => isKind(step.kind) && 'field' in step && step.field === field),
   );
-}
-
-function fieldsIn(set: SelectionSetNode | undefined, info: GraphQLResolveInfo): readonly FieldNode[] {
-  return (set?.selections ?? []).flatMap((selection) => {
-    if (selection.kind === Kind.FIELD) return selection;
-    const fragment =
-      selection.kind === Kind.INLINE_FRAGMENT ? selection : info.fragments[selection.name.value];
-    return fieldsIn(fragment?.selectionSet, info);
-  });
 }

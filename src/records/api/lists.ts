@@ -55,7 +55,12 @@ extend type Query {
         requires: [readOf(space.name)],
         cost: listCostOf(space, spaces),
         resolve: (_source, args: PageArgs & ReadArgs, context: RecordContext, info) =>
-          readPage(parsePageRequest(space, args, context), context.store, startReading(args, context, info)),
+          readPage(
+            parsePageRequest(space, args, context),
+            context.store,
+            startReading(args, context, info),
+            info,
+          ),
       },
       [`${type}Connection.totalCount`]: { cost: { work: countCost } },
       'PageInfo.hasNextPage': { cost: { work: callCost } },

@@ -1,3 +1,4 @@
+import type { GraphQLResolveInfo } from 'graphql';
 import { BadInputError } from '../../errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { FilterTooExpensiveError } from '../model/errors.js';
@@ -13,6 +14,7 @@ import type { ReadMode } from '../query/read-mode.js';
 import type { Read, Readable, Results } from '../query/read.js';
 import type { Store } from '../store/store.js';
 import type { StoredValue } from '../values/stored-value.js';
+import { selectsPage } from './selections.js';
 
 export const defaultPageSize = 20;
 // 200 rows are about 20 kB of JSON, and take a node less than a millisecond.
@@ -111,8 +113,15 @@ function parseOffset(args: PageArgs): number {
   return args.offset;
 }
 
-/** Reads a page, and one more row to learn whether another page follows. Rejects like the store. */
-export async function readPage(request: PageRequest, store: Readable, mode: ReadMode): Promise<Page> {
+const unread: Results['page'] = { rows: [], answeredBy: null, position: null };
+
+/** Reads a page, unless `info` selects nothing of it, and one more row to learn whether another follows. Rejects like the store. */
+export async function readPage(
+  request: PageRequest,
+  store: Readable,
+  mode: ReadMode,
+  info?: GraphQLResolveInfo,
+): Promise<Page> {
   const { space, filter, scope, from, size, offset } = request;
   const isForwards = from === 'start';
   const read: Read<'page'> = {
@@ -127,7 +136,12 @@ export async function readPage(request: PageRequest, store: Readable, mode: Read
     limit: size + 1,
     ...(offset > 0 && { offset }),
   };
-  return new Page({ request, store, read, result: await store.read(read) });
+  return new Page({
+    request,
+    store,
+    read,
+    result: info === undefined || selectsPage(info) ? await store.read(read) : unread,
+  });
 }
 
 interface PageParts {

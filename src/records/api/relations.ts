@@ -73,7 +73,7 @@ function listOf({ key }: Space, relation: RelationKey, spaces: readonly Space[])
         store: context.store,
         refersTo: { field, id: Row.idPart(row, key[0]) },
       });
-      return readPage(request, context.store, rootModeOf(context, info));
+      return readPage(request, context.store, rootModeOf(context, info), info);
     },
   };
 }

@@ -1,4 +1,4 @@
-import { NodeOutdatedError } from '../../replicaset/errors.js';
+import { ClusterUnavailableError, NodeOutdatedError } from '../../replicaset/errors.js';
 import { ScanUnfinishedError } from '../model/errors.js';
 import { Row } from '../model/row.js';
 import { requestAfter, type ListReply, type Lists, type PageReply } from '../protocol/reads.js';
@@ -21,6 +21,20 @@ export function assertCanContinue(last: ListReply, mode: ReadMode, timeLeftMs: n
   if (timeLeftMs <= 0) throw new ScanUnfinishedError();
 }
 
+/** A step of a scan takes milliseconds. If the deadline has ended one within this time, the earlier steps have used it up. */
+const maxStepMs = 100;
+
+/** Sends the next request of a part. */
+async function continued<Kind extends keyof Lists>({ resume }: Part<Kind>, request: Lists[Kind]['request']) {
+  try {
+    return await resume(request);
+  } catch (error) {
+    throw error instanceof ClusterUnavailableError && error.waitedMs < maxStepMs
+      ? new ScanUnfinishedError()
+      : error;
+  }
+}
+
 /** Visits the replies for all rows of a list, in no order. After a failure, no part is continued. */
 export async function eachReply<Kind extends 'count' | 'groups'>(
   first: readonly Part<Kind>[],
@@ -30,7 +44,7 @@ export async function eachReply<Kind extends 'count' | 'groups'>(
     for (const { result } of parts) visit(result);
     const stopped = parts.filter(({ result }) => result.scanned_to !== null);
     parts = concat(
-      await Promise.all(stopped.map(({ request, result, resume }) => resume(requestAfter(request, result)))),
+      await Promise.all(stopped.map((part) => continued(part, requestAfter(part.request, part.result)))),
     );
   }
 }
@@ -75,7 +89,7 @@ export async function mergePages(
   }
 }
 
-const resumePage = async (
-  { request: { offset: _, ...request }, result, resume }: Part<'page'>,
-  limit: number,
-) => resume({ ...requestAfter(request, result), limit });
+async function resumePage(part: Part<'page'>, limit: number) {
+  const { offset: _, ...request } = part.request;
+  return continued(part, { ...requestAfter(request, part.result), limit });
+}

@@ -57,9 +57,9 @@ const skipped = (size: number) => Math.min(size / 20, 10_000);
 /** The list, and what it must have for a number of rows. */
 const reads: Record<string, (size: number) => readonly [list: string, result: object]> = {
   'count by an index': (size) => ['(filter: { shop: { eq: 3 } }) { totalCount }', { totalCount: size / 10 }],
-  'count of a range of times': (size) => [
-    '(filter: { at: { gte: "2026-01-01T01:00:00Z" } }) { totalCount }',
-    { totalCount: size - 60 },
+  'count of the later half': (size) => [
+    `(filter: { at: { gte: "${new Date(Date.UTC(2026, 0, 1, 0, size / 2)).toISOString()}" } }) { totalCount }`,
+    { totalCount: size / 2 },
   ],
   'count without one': (size) => ['(filter: { desk: { eq: 3 } }) { totalCount }', { totalCount: size / 10 }],
   'ten groups by an index': (size) => ['{ groups(by: [SHOP]) { count } }', tenGroups(size)],

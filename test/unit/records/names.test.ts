@@ -65,6 +65,8 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
       `NewThingOf${relation}Input`,
       `ThingsOf${relation}Input`,
     ]),
+    ...['', 'Field', 'Key', 'Order'].map((suffix) => `ThingGroup${suffix}`),
+    ...['Sums', 'Averages', 'Extremes', 'NumberField', 'OrderedField'].map((suffix) => `Thing${suffix}`),
     'DeclarationProblem',
     'ShardBuckets',
     'TopologySnapshot',

@@ -4,7 +4,7 @@
 --                'linearizable'  the same, and a majority confirms the leader after the call has arrived
 --                'any'           the rows of this node, however stale; the default
 --   bookmark     {request_id, applied_at} of a write that the reply must include; the node waits briefly for it
---   digests      true: each list of rows comes with its read/digests.lua
+--   digests      true: each list of rows comes with its values/digests.lua
 --
 -- A node that cannot meet the options, or does not know one, replies `not_applied`: the gateway then tries another
 -- node. The leader rejects a bookmark that it does not know.

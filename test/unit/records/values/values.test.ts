@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { parseSerialId } from '../../../src/records/model/ids.js';
-import { parseValue } from '../../../src/records/model/values.js';
-import type { StoredValue } from '../../../src/records/values/stored-value.js';
-import { fieldWith } from './declared.js';
+import { parseSerialId } from '../../../../src/records/model/ids.js';
+import { parseValue } from '../../../../src/records/model/values.js';
+import type { StoredValue } from '../../../../src/records/values/stored-value.js';
+import { fieldWith } from '../declared.js';
 
 const badInput = (field: string, reason: string) =>
   expect.objectContaining({ name: 'BadInputError', field, reason });

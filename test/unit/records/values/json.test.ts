@@ -1,6 +1,6 @@
 import { parseValue } from 'graphql';
 import { expect, test } from 'vitest';
-import { jsonScalar, parseStoredJson } from '../../../src/records/values/json.js';
+import { jsonScalar, parseStoredJson } from '../../../../src/records/values/json.js';
 
 test.each(['9007199254740993', '-9223372036854775808', '18446744073709551615'])(
   'the integer %s is read as text, and refused as a number',

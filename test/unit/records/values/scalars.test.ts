@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { parseValue as parseLiteral } from 'graphql';
 import { describe, expect, test } from 'vitest';
-import { dateTime } from '../../../src/records/values/date-time.js';
-import { compareExactly } from '../../../src/records/values/exact-number.js';
-import { bigIntScalar as bigInt, decimalScalar as decimal } from '../../../src/records/values/scalars.js';
+import { dateTime } from '../../../../src/records/values/date-time.js';
+import { compareExactly } from '../../../../src/records/values/exact-number.js';
+import { bigIntScalar as bigInt, decimalScalar as decimal } from '../../../../src/records/values/scalars.js';
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 const runs = { numRuns: 200 };
 

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { compareExactly } from '../../../src/records/values/exact-number.js';
-import { addExact, formatAverage, formatExact, parseExact } from '../../../src/records/values/exact-sum.js';
-import { formatPeriod, offsetsOf, periodOf } from '../../../src/records/values/periods.js';
+import { compareExactly } from '../../../../src/records/values/exact-number.js';
+import { addExact, formatAverage, formatExact, parseExact } from '../../../../src/records/values/exact-sum.js';
+import { formatPeriod, offsetsOf, periodOf } from '../../../../src/records/values/periods.js';
 
 const seeded = { seed: 40 };
 const exact = fc.record({

@@ -9,13 +9,13 @@ import {
 } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
 import { expect, test } from 'vitest';
-import { keyOfValue, parseValue } from '../../../src/records/model/values.js';
-import { decodeCursor, encodeCursor, fingerprintOf } from '../../../src/records/query/cursor.js';
-import { parseFilter } from '../../../src/records/query/parse-filter.js';
-import { dateTime } from '../../../src/records/values/date-time.js';
-import { bigIntScalar, decimalScalar } from '../../../src/records/values/scalars.js';
-import { problemWithText } from '../../../src/records/values/texts.js';
-import { fieldWith, orderBy, spaceWith } from './declared.js';
+import { keyOfValue, parseValue } from '../../../../src/records/model/values.js';
+import { decodeCursor, encodeCursor, fingerprintOf } from '../../../../src/records/query/cursor.js';
+import { parseFilter } from '../../../../src/records/query/parse-filter.js';
+import { dateTime } from '../../../../src/records/values/date-time.js';
+import { bigIntScalar, decimalScalar } from '../../../../src/records/values/scalars.js';
+import { problemWithText } from '../../../../src/records/values/texts.js';
+import { fieldWith, orderBy, spaceWith } from '../declared.js';
 
 const text = fc
   .string({ unit: 'binary', minLength: 1, maxLength: 20 })
