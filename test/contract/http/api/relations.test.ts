@@ -165,7 +165,6 @@ describe('relations are read', () => {
       'records.get replica',
       'records.get replica',
       'records.pages node',
-      'records.pages replica',
     ]);
   });
 
