@@ -18,7 +18,7 @@ local BY = validation.set({'field', 'period'})
 local ADD = {unsigned = sums.add, integer = sums.add, decimal = sums.add, number = sums.add_float, double = sums.add_float}
 local MAX_KEYS = 3
 -- Of the rows of one call: each can be a group with a long text.
-local MAX_ROWS, MAX_BYTES = 32000, 4 * 2 ^ 20
+local MAX_BYTES = 4 * 2 ^ 20
 -- About a millisecond.
 local ROWS_PER_YIELD = 1000
 -- Table keys for what cannot be one.
@@ -180,9 +180,8 @@ function groups.new()
 end
 
 function groups.add(result, row)
-    local length, bytes = #result.rows + 1, result.bytes + box.tuple.bsize(row)
-    result.rows[length], result.bytes = row, bytes
-    return length >= MAX_ROWS or bytes >= MAX_BYTES
+    result.rows[#result.rows + 1], result.bytes = row, result.bytes + box.tuple.bsize(row)
+    return result.bytes >= MAX_BYTES
 end
 
 -- The rows are read, and never change, so it can yield.

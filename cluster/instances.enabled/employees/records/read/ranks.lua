@@ -20,6 +20,10 @@ local function row_at(index, rank)
     return index.handle:select({}, {iterator = 'GE', offset = rank, limit = 1, fullscan = true})[1]
 end
 
+local function matches_at(scan, index, rank)
+    return filter.matches(scan.filter, row_at(index, rank))
+end
+
 -- With GE, the rank of the first row that has a key; with GT, of the first behind those.
 local function rank_of(index, key, iterator)
     if #key == 0 then
@@ -84,7 +88,7 @@ local function spans_of(scan, plan)
         for _, range in ipairs(plan.ranges) do
             local from, to = rank_at(index, prefix, range.low, 'GE', 'GT'), rank_at(index, prefix, range.high, 'GT', 'GE')
             -- A range can be wider than its conditions, or begin with NaN.
-            if from < to and not (filter.matches(scan.filter, row_at(index, from)) and filter.matches(scan.filter, row_at(index, to - 1))) then
+            if from < to and not (matches_at(scan, index, from) and matches_at(scan, index, to - 1)) then
                 return nil
             end
             spans[#spans + 1] = from < to and {from = from, to = to} or nil
