@@ -73,10 +73,16 @@ interface Reads<Name extends SpaceName> {
       thenBy: readonly { readonly field: Part<Name, 'order'>; readonly descending?: boolean | undefined }[];
       first: number;
       after: Row<Name>;
+      /** The number of rows to skip, instead of `after`. */
+      offset: number;
     }>,
   ): Promise<Row<Name>[]>;
   /** The filter is that of `find`. */
   count(filter?: Part<Name, 'filter'>): Promise<number>;
+  /** The matching rows in groups, ordered by `by`; without it, in one. Sums are exact texts, or numbers for a `Float`. */
+  groups<By extends keyof Row<Name> = never, Sum extends keyof Row<Name> = never>(
+    options?: Optional<{ filter: Part<Name, 'filter'>; by: readonly By[]; sum: readonly Sum[] }>,
+  ): Promise<{ by: Pick<Row<Name>, By>; count: number; sum: Record<Sum, string | number | null> }[]>;
 }
 
 /** Null for a field that is not nullable is an error of the client, so `t.optional` can be passed on. */
@@ -161,7 +167,7 @@ interface Declaration<Args extends Types, Result> {
   readonly permission?: Permission | readonly Permission[];
   /** With `all`, the function reads and writes without the caller's rules by row. Then `permission` is required. Default: `visible`. */
   readonly rows?: 'all' | 'visible';
-  /** The limit for the reads of one call: `get` costs 1, `find` 10, `count` 100; nested filters add to it. The default is 200. */
+  /** The limit for the reads of one call: `get` costs 1, `find` 10, `count` and `groups` 100; nested filters add to it. The default is 200. */
   readonly cost?: number;
 }
 

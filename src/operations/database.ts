@@ -7,16 +7,19 @@ import { parsePageRequest, readPage } from '../records/api/page.js';
 import type { RecordContext } from '../records/context.js';
 import { hasSerialIds, orderNameOf, rulePathOf, type Space } from '../records/model/space.js';
 import { filterCostOf } from '../records/query/filter-cost.js';
+import { firstGroups, parseGroupOrder } from '../records/query/group-order.js';
+import { groupKeysOf, parseGroupKeys, totalFieldsOf } from '../records/query/grouping.js';
 import type { Input } from '../records/query/inputs.js';
 import { keyOf, ordersBy, type OrderBy } from '../records/query/order.js';
 import { parseFilter } from '../records/query/parse-filter.js';
 import { leaderMode } from '../records/query/read-mode.js';
 import { rowById } from '../records/query/read.js';
 import { asChild, maxSteps, type InputAt, type Step } from '../records/query/write.js';
+import { utc } from '../records/values/periods.js';
 import { maxRows, type OwnOperation } from './declaration.js';
 import { InputPaths, type GivenRow } from './input-paths.js';
-import { assertKeys, checkFilter, idOf, withAllArguments } from './inputs.js';
-import { fromPlainRow, toPlainRows } from './values.js';
+import { assertKeys, checkFilter, findAll, idOf, withAllArguments } from './inputs.js';
+import { fromPlainRow, toPlainKey, toPlainRows } from './values.js';
 import { writesOf, type Parent } from './writes.js';
 
 interface OrderStep {
@@ -31,7 +34,10 @@ interface FindOptions {
   readonly thenBy?: readonly OrderStep[];
   readonly first?: number;
   readonly after?: Input;
+  readonly offset?: number;
 }
+
+type GroupsOptions = { readonly filter?: Input } & Partial<Record<'by' | 'sum', readonly string[]>>;
 
 type Source = Pick<RecordContext, 'spaces' | 'store'>;
 
@@ -84,7 +90,7 @@ export class UnitOfWork {
     const { name, cost } = this.#operation;
     this.#spent += amount;
     if (this.#spent > cost) {
-      const fix = `read less, or declare a higher cost; get costs 1, find ${callCost}, count ${countCost}`;
+      const fix = `read less, or declare a higher cost; get costs 1, find ${callCost}, count and groups ${countCost}`;
       throw limitExceeded(`The reads of ${name} cost more than ${cost}: ${fix}`, 'readCost', cost);
     }
     const result = start();
@@ -142,16 +148,25 @@ function readsOf(space: Space, context: Source, { operation, read, paths }: Read
         const parsed = parseFilter(space, checkFilter(space, filter, spaces), spaces);
         return store.read({ kind: 'count', space, filter: parsed, mode: leaderMode });
       }),
+    groups: (options: GroupsOptions = {}) =>
+      read(countCost + filterCostOf(options.filter, space, spaces), () => {
+        warnOfPartialCount(operation, space);
+        return readGroups(space, options, context);
+      }),
   };
 }
 
 async function find(space: Space, options: FindOptions, context: Source): Promise<Input[]> {
-  assertKeys(options, ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after'], 'option of find');
-  const { filter = {}, orderBy = 'id', descending = false, thenBy = [], first, after } = options;
+  const known = ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after', 'offset'];
+  assertKeys(options, known, 'option of find');
+  const { filter = {}, orderBy = 'id', descending = false, thenBy = [], first, after, offset = 0 } = options;
+  if (!Number.isInteger(offset) || (offset > 0 && after != null))
+    throw new TypeError('offset must be an integer, and cannot be combined with after');
   const { spaces } = context;
   const args = {
     filter: checkFilter(space, filter, spaces),
     first: first ?? maxRows,
+    offset,
     orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
   };
   const request = parsePageRequest(space, args, context);
@@ -174,6 +189,25 @@ function findOrderName(space: Space, name: string): string {
   const field = space.fields.find(({ graphqlName }) => graphqlName === name);
   if (field !== undefined && ordersBy(space, field).length > 0) return orderNameOf(field);
   throw new TypeError(`${space.name} has no index on ${name}`);
+}
+
+async function readGroups(space: Space, options: GroupsOptions, { spaces, store }: Source): Promise<Input[]> {
+  assertKeys(options, ['filter', 'by', 'sum'], 'option of groups');
+  const filter = parseFilter(space, checkFilter(space, options.filter ?? {}, spaces), spaces);
+  const keys = groupKeysOf(space).filter(({ period }) => period === null);
+  const names = findAll(options.by, keys, 'field to group by').map(({ name }) => name);
+  const [by, sum] = [
+    parseGroupKeys(names, keys),
+    findAll(options.sum, totalFieldsOf(space, 'sum'), 'number'),
+  ];
+  const grouping = { by, sum, min: [], max: [], offsets: utc };
+  const all = await store.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
+  const order = parseGroupOrder(space, null, by);
+  return firstGroups(all, { order, grouping, limit: all.length }).map((group) => ({
+    by: Object.fromEntries(by.map(({ field }, at) => [field.graphqlName, toPlainKey(field, group.by[at])])),
+    count: group.count,
+    sum: Object.fromEntries(sum.map(({ graphqlName }, at) => [graphqlName, group.sum[at]])),
+  }));
 }
 
 function newIdOf(space: Space): number | string {

@@ -50,6 +50,17 @@ function isCallback([item, index, items]: readonly unknown[], max: number): bool
 const namesOf = (all: readonly { readonly graphqlName: string }[]): string[] =>
   all.map(({ graphqlName }) => graphqlName);
 
+export const findAll = <T extends { graphqlName: string }>(
+  names: readonly string[] = [],
+  all: readonly T[],
+  noun: string,
+) =>
+  names.map((name) => {
+    const found = all.find(({ graphqlName }) => graphqlName === name);
+    if (found === undefined) throw new TypeError(`${name} is no ${noun}: use ${namesOf(all).join(', ')}`);
+    return found;
+  });
+
 function checkRow({ name, names, fields }: Space, row: Input): Input {
   assertKeys(row, [...new Set(['id', ...namesOf(fields)])], `field of ${name}`);
   // Functions use the stored texts of an enum, not its names. They are checked with the limits.

@@ -3,7 +3,7 @@ import { BadInputError, parseEach } from '../errors.js';
 import { asObject } from '../json.js';
 import { InvalidStoredValueError } from '../records/model/errors.js';
 import { parseSerialId, toIdPart } from '../records/model/ids.js';
-import { outputOf, rowClassOf, type Row } from '../records/model/row.js';
+import { outputOf, Row, rowClassOf } from '../records/model/row.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { toStored, toStoredIn } from '../records/model/values.js';
 import type { Input } from '../records/query/inputs.js';
@@ -47,6 +47,10 @@ function plainValueOf(row: Row, field: SpaceField): unknown {
     ? String(value)
     : toPlain(value);
 }
+
+/** The value that the rows of a group have in common. @throws InvalidStoredValueError */
+export const toPlainKey = (field: SpaceField, value: unknown): unknown =>
+  value === null ? null : plainValueOf(new Row(Object.assign([], { [field.index]: value })), field);
 
 export const fromPlainRow = (space: Space, plain: Input): Row =>
   new (rowClassOf(space))(space.fields.map((field) => sentValueOf(plain, field)));

@@ -32,3 +32,15 @@ cases:
       { imprints { nodes { discs { nodes { tunes(first: 100) { nodes { disc { tunes(first: 50) { nodes { id } } } } } } } } } }
     data: null
     errors: [{ code: LIMIT_EXCEEDED, limit: cost, message: the rows of imprints.nodes.discs exceed it }]
+  groups without first count in the same way:
+    - request: '{ imprints { nodes { discs { nodes { tunes { groups { count } } } } } } }'
+      data:
+        imprints:
+          nodes:
+            - discs: { nodes: [{ tunes: { groups: [{ count: 2 }] } }, { tunes: { groups: [{ count: 1 }] } }] }
+            - discs: { nodes: [] }
+    - request: |-
+        { tunes { groups(by: [DISC_ID]) { by { disc {
+          tunes(first: 100) { nodes { disc { tunes(first: 50) { nodes { id } } } } } } } } } }
+      data: null
+      errors: [{ code: LIMIT_EXCEEDED, limit: cost, message: the rows of tunes.groups exceed it }]

@@ -142,6 +142,25 @@ test('find takes relations and thenBy', async () => {
   expect(await ask('{ withoutTeam { id } }')).toEqual([{ id: '2' }, { id: '1' }]);
 });
 
+test('find skips rows', async () => {
+  expect(await ask('{ numbersFrom(offset: 199) { id } }')).toEqual([{ id: '200' }, { id: '201' }]);
+  expect(await ask('{ numbersFrom(offset: -1) { id } }')).toMatchObject({
+    code: 'BAD_USER_INPUT',
+    field: 'offset',
+  });
+});
+
+test('groups have their keys, counts and exact sums', async () => {
+  expect(await ask('{ payroll }')).toEqual([
+    [
+      { by: { position: 'Developer', teamId: null }, count: 1, sum: { salary: '6000' } },
+      { by: { position: 'Manager', teamId: null }, count: 1, sum: { salary: '5000' } },
+    ],
+    [{ by: {}, count: 201, sum: {} }],
+    [],
+  ]);
+});
+
 test('arguments and results keep their values', async () => {
   const args = 'at: "2026-01-31T12:00:00+01:00", large: 9007199254740993, price: "1.50", level: LOW';
   expect(await ask(`{ echo(${args}) { at large price level } }`)).toEqual({
@@ -182,6 +201,9 @@ test.each([
     'promisedFilter',
     'optionOfGet',
     'optionOfCount',
+    'optionOfGroups',
+    'sumOfTexts',
+    'offsetWithAfter',
     'optionOfAdd',
     'optionOfRemove',
     'secondId',

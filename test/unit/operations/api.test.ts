@@ -30,7 +30,7 @@ test('the compiler infers arguments, and accepts the value of an enum as a resul
 test('the generated types give the compiler the fields of the spaces', async () => {
   await expect(printSpaceTypes(spaces)).toMatchFileSnapshot(`${packageRoot}examples/operations/spaces.d.ts`);
   expectTypeOf<Row<'employees'>['salary']>().toEqualTypeOf<number>();
-  expectTypeOf<keyof Database['employees']>().toEqualTypeOf<'get' | 'find' | 'count'>();
+  expectTypeOf<keyof Database['employees']>().toEqualTypeOf<'get' | 'find' | 'count' | 'groups'>();
 });
 
 const checkedFile = `import type { Database } from 'employee-gateway';
@@ -45,6 +45,9 @@ one.teams.remove(1);
 // @ts-expect-error
 none.users.find({ filter: { name: { eq: name } } });
 none.users.find({ filter: { ...(name != null && { name: { eq: name } }) }, first: name?.length });
+export const names: Promise<string[]> = none.users.groups({ by: ['name'] }).then((all) => all.map(({ by }) => by.name));
+// @ts-expect-error
+none.users.groups().then(([group]) => group?.by.name);
 one.users.add({ id: name?.length, name: '' });
 one.users.update(1, { name }, { expected: { name } });
 one.users.remove(1, { expected: { name } });

@@ -44,6 +44,17 @@ export const withoutTeam = query({ returns: t.list(t.row('employees')) }, (_args
   }),
 );
 
+export const numbersFrom = query(
+  { args: { offset: t.int }, returns: t.list(t.row('numbers')) },
+  ({ offset }, db) => db.numbers.find({ offset }),
+);
+
+export const payroll = query({ returns: t.json, cost: 300 }, async (_args, db) => [
+  await db.employees.groups({ filter: { id: { lte: 2 } }, by: ['position', 'teamId'], sum: ['salary'] }),
+  await db.numbers.groups(),
+  await db.numbers.groups({ filter: { id: { in: [] } }, by: ['value'] }),
+]);
+
 const values = { at: t.dateTime, large: t.bigInt, price: t.decimal, level: t.enum('Level', ['LOW']) };
 export const echo = query({ args: values, returns: t.object('Echo', values) }, (args) => args);
 
@@ -57,6 +68,9 @@ const mistakes = {
   promisedFilter: (db) => db.employees.count(Promise.resolve({})),
   optionOfGet: (db) => db.teams.get(1, { fields: ['title'] }),
   optionOfCount: (db) => db.teams.count({}, { first: 1 }),
+  optionOfGroups: (db) => db.teams.groups({ first: 1 }),
+  sumOfTexts: (db) => db.teams.groups({ sum: ['title'] }),
+  offsetWithAfter: async (db) => db.numbers.find({ offset: 1, after: await db.numbers.get(1) }),
   optionOfAdd: (db) => db.teams.add({ title: 'A' }, { replace: true }),
   optionOfRemove: (db) => db.teams.remove(1, { cascade: true }),
   secondId: (db) => db.teams.remove(1, 2),
