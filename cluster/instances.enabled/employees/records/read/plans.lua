@@ -69,7 +69,9 @@ function plans.order_to_count(space, compiled, preferred)
         if count and (found == nil or count < fewest) then
             found, fewest = index, count
         end
-        otherwise = otherwise or (is_usable and index.columns[1].field == preferred and index)
+        -- In any other index, each call would skip the earlier rows with the same value: indexes.open_after.
+        local can_seek = is_usable and (#index.columns == index.width or index.handle.tuple_pos ~= nil)
+        otherwise = otherwise or (can_seek and index.columns[1].field == preferred and index)
     end
     return plans.order_of(space, found or otherwise)
 end

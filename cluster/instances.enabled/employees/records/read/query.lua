@@ -124,8 +124,12 @@ end
 
 -- Stops when `max_rows` or the deadline is reached. Always examines some rows, so that each call makes progress.
 local function feed_from_plan(scan, result, max_rows, deadline)
-    local add, taken = scan.collector.add, 0
+    local add, taken, began_at = scan.collector.add, 0, scan.after and clock.thread()
     for row in plans.candidates(scan) do
+        -- The way back to `after` does not count: it yields, and can take longer than a whole call (indexes.open_after).
+        if taken == 0 and began_at then
+            deadline = deadline + clock.thread() - began_at
+        end
         if scan.before ~= nil and iterators.has_ended(scan, row) then
             return nil
         end
