@@ -1,4 +1,5 @@
 import { OperationTypeNode, type GraphQLError, type GraphQLSchema } from 'graphql';
+import { countCost } from '../../records/api/lists.js';
 import type { ValidOperation } from '../documents.js';
 import type { createPlanner } from '../execution/plan.js';
 import type { CostBudget } from './cost-meter.js';
@@ -30,7 +31,7 @@ export function createCostCheck(
 
   function budgetOf(valid: ValidOperation, subject: string): GraphQLError | CostBudget {
     const itemized = itemize(valid);
-    if (!(itemized.base <= max)) return refusal(valid, itemized.base, max);
+    if (!(itemized.base <= max)) return withAdvice(refusal(valid, itemized.base, max));
     let charged = 0;
     const onSpent = (cost: number): void => {
       const tokens = Math.max(0, Math.floor(cost / costPerToken) - charged);
@@ -62,3 +63,8 @@ function refusal({ operation }: ValidOperation, actual: number, max: number): Gr
   const violation = { max, nodes: [operation], ...(Number.isFinite(actual) && { actual }) };
   return limitExceeded('cost', `An operation may have a cost of ${max} at most`, violation);
 }
+
+const withAdvice = (error: GraphQLError): GraphQLError =>
+  Object.assign(error, {
+    message: `${error.message}. Select less, or lower first; a list without first counts only the rows that it has, and each totalCount costs ${countCost}`,
+  });

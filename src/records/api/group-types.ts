@@ -5,6 +5,7 @@ import {
   type GraphQLLeafType,
   type GraphQLResolveInfo,
 } from 'graphql';
+import { BadInputError } from '../../errors.js';
 import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
@@ -81,7 +82,7 @@ export function defineGroupTypes(space: Space, keys: readonly NamedKey[], api: A
     by: define(
       'type',
       'GroupKey',
-      'Null where the argument `by` does not have the field.',
+      'Select only the fields that the argument `by` has.',
       keys.flatMap((each) => keyFieldsOf(each, api)),
     ),
     sum: define('type', 'Sums', `Exact, except for floats. ${ofNulls}`, totalsOf(numbers, sumScalarOf)),
@@ -160,6 +161,9 @@ const periodTypes: Readonly<Record<Period, Pick<Item, 'type' | 'about'>>> = {
 function keyFieldsOf(key: NamedKey, { spaces }: Api): readonly Item[] {
   const { field, period, graphqlName: name } = key;
   const valueIn = ({ group, grouping }: ShownGroup): unknown => {
+    // Null would look like the group of the rows without a value.
+    if (!grouping.by.includes(key))
+      throw new BadInputError('by', `must have ${key.name}, because the operation selects it`);
     const value = group.by[grouping.by.indexOf(key)] ?? null;
     if (value !== null && typeof value === 'object') throw new InvalidStoredValueError(field);
     return value;

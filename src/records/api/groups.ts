@@ -28,6 +28,7 @@ interface GroupsArgs {
   readonly timeZone?: string | null;
   readonly orderBy?: GroupOrderBy | null;
   readonly first?: number | null;
+  readonly offset?: number | null;
 }
 
 /** Five years by day. */
@@ -50,6 +51,8 @@ extend type ${connection} {
     orderBy: ${order}
     "Number of groups: 1 to ${maxShownGroups}. The default is all, which fails if they are more."
     first: Int
+    "Number of groups to skip."
+    offset: Int
   ): [${group}!]!
 }`;
   const cost = { work: countCost, items: { by: ['first'], max: maxShownGroups, otherwise: maxShownGroups } };
@@ -68,6 +71,8 @@ async function readGroups(page: Page, args: GroupsArgs, scope: Scope): Promise<r
   const limit = args.first ?? maxShownGroups;
   if (limit < 1 || limit > maxShownGroups)
     throw new BadInputError('first', `must be from 1 to ${maxShownGroups}`);
+  const offset = args.offset ?? 0;
+  if (offset < 0) throw new BadInputError('offset', 'must be 0 or more');
   const by = parseGroupKeys(args.by ?? [], scope.keys);
   const order = parseGroupOrder(scope.space, args.orderBy, by);
   const offsets = await offsetsOf(args.timeZone?.trim() ?? 'UTC');
@@ -85,12 +90,13 @@ async function readGroups(page: Page, args: GroupsArgs, scope: Scope): Promise<r
   };
   const all = await page.readGroups(grouping);
   // A part of the groups would look like all of them.
-  if (args.first == null && all.length > limit) {
+  if (args.first == null && all.length > offset + limit) {
     const extensions = { code: 'LIMIT_EXCEEDED', limit: 'groups', max: limit, actual: all.length };
-    const message = `A list may have ${limit} groups at most; this one has ${all.length}: give first, or narrow the filter`;
+    const message = `A list may have ${limit} groups at most; this one has ${all.length}: give first and offset, or narrow the filter`;
     throw new GraphQLError(message, { extensions });
   }
-  return firstGroups(all, { order, grouping, limit }).map((group) => ({ group, grouping }));
+  const shown = firstGroups(all, { order, grouping, limit: offset + limit }).slice(offset);
+  return shown.map((group) => ({ group, grouping }));
 }
 
 /** Those that the operation selects or orders by: one scan computes all of them. */

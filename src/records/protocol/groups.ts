@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { fits, Row } from '../model/row.js';
 import { findField, type Space, type SpaceField } from '../model/space.js';
+import { toStored } from '../model/values.js';
 import type { Grouping } from '../query/grouping.js';
 import { isFloat } from '../values/number-types.js';
 import { periodOf, type Offsets, type Period } from '../values/periods.js';
@@ -59,7 +60,7 @@ export function partialGroupMakerOf(space: Space, request: GroupsRequest): (row:
     const valueOf = (field: SpaceField): unknown => (keyOf(field) === misfit ? null : keyOf(field));
     const sumOf = (field: SpaceField): PartialSum => {
       const value = valueOf(field);
-      return value === null ? [0] : [1, 0, isFloat(field.type) ? Number(value) : String(value)];
+      return value === null ? [0] : [1, 0, isFloat(field.type) ? Number(value) : String(toStored(value))];
     };
     const keys = by.map(({ field, period }) => {
       const value = keyOf(field);

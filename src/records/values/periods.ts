@@ -46,6 +46,8 @@ const known = new Map<string, Promise<Offsets>>();
 export function offsetsOf(zone: string): Promise<Offsets> | null {
   const fixed = /^[+-](0\d|1[0-4]):[0-5]\d$/.test(zone);
   if (fixed || zone === 'UTC') return Promise.resolve(fixed ? [parseOffset(zone)] : utc);
+  // Intl takes BST for Bangladesh, and PST for a zone with summer time.
+  if (/^(?!UTC|GMT)[a-z]{3}$/i.test(zone)) return null;
   if (known.has(zone)) return known.get(zone) ?? null;
   let format: Intl.DateTimeFormat;
   try {

@@ -59,13 +59,20 @@ cases:
     request: '{ receipts(filter: { country: { eq: "Peru" } }) { all: groups { count sum { total } } none: groups(by: [CITY]) { count } } }'
     data: { receipts: { all: [{ count: 0, sum: { total: null } }], none: [] } }
   groups are ordered by their keys, with null first:
-    request: '{ receipts { groups(by: [COUNTRY]) { by { country city } count } } }'
+    request: '{ receipts { groups(by: [COUNTRY]) { by { country } count } } }'
     data:
       receipts:
         groups:
-          - { by: { country: null, city: null }, count: 1 }
-          - { by: { country: Brazil, city: null }, count: 2 }
-          - { by: { country: Norway, city: null }, count: 3 }
+          - { by: { country: null }, count: 1 }
+          - { by: { country: Brazil }, count: 2 }
+          - { by: { country: Norway }, count: 3 }
+  groups have pages:
+    request: '{ receipts { groups(by: [COUNTRY], offset: 1, first: 1) { by { country } } } }'
+    data: { receipts: { groups: [{ by: { country: Brazil } }] } }
+  a key that is not in by cannot be selected:
+    request: '{ receipts { groups(by: [COUNTRY], first: 1) { by { city } } } }'
+    data: { receipts: { groups: [{ by: { city: null } }] } }
+    errors: [{ code: BAD_USER_INPUT, message: by must have CITY }]
   a collation joins spellings:
     request: '{ receipts { groups(by: [CITY], orderBy: { count: true, direction: DESC }) { sum { items } } } }'
     data:

@@ -47,7 +47,8 @@ cases:
           samoa: [{ by: { atYear: 1949, atMonth: 1949-12 } }, { by: { atYear: 2026, atMonth: 2026-02 } }]
           fixed: [{ by: { atDay: '1949-12-31' } }, { by: { atDay: '2026-01-30' } }]
     - request: '{ alarms { groups(by: [AT_DAY], timeZone: "Berlin") { count } } }'
-      errors: [{ code: BAD_USER_INPUT, message: timeZone must be a name }]
+      errors: &noZone [{ code: BAD_USER_INPUT, message: timeZone must be a name }]
+    - { request: '{ alarms { groups(by: [AT_DAY], timeZone: "BST") { count } } }', errors: *noZone }
   a time is in UTC, with up to nanoseconds:
     request: '{ alarms(first: 2) { nodes { at } } }'
     data:

@@ -110,6 +110,12 @@ const print = (name: string, times: readonly number[]) => {
   if (isFullSize) process.stdout.write(`${stored} rows, ${name}: p50 ${p50}, p99 ${p99}, max ${max} ms\n`);
 };
 
+const areEnoughWrites = (count: number) => count >= (isFullSize ? 2_000 : 20);
+const limitOf = async (list: string) =>
+  (await callerOf(gateway.url).post(`{ sales ${list} }`)).errors?.[0]?.extensions;
+const countOnNode = (request: object) =>
+  cluster().call(leader, 'records.count', { space: 'sales', ...request });
+
 describe.for(sizes)('with %i rows', (size) => {
   beforeAll(async () => {
     while (stored < size) await cluster().evaluate(leader, insert, (stored += 1_000));
@@ -129,12 +135,11 @@ test('writes go on beside sums', async () => {
   const codes: string[] = [];
   const send = async (query: string) => void codes.push(...(await client.codesOf(query)));
   const write = () => send('mutation { updateSale(input: { id: 1, buyerId: 1 }) { bookmark } }');
-  const isEnough = (count: number) => count >= (isFullSize ? 2_000 : 20);
-  print('a write alone', await timesOf(write, isEnough));
+  print('a write alone', await timesOf(write, areEnoughWrites));
   const sums = repeatUntilAborted(stopped.signal, 0, () =>
     send('{ sales { groups(by: [DESK]) { sum { total } } } }'),
   );
-  print('a write beside sums', await timesOf(write, isEnough));
+  print('a write beside sums', await timesOf(write, areEnoughWrites));
   stopped.abort();
   await sums;
   expect(codes).toEqual([]);
@@ -148,8 +153,6 @@ test('the groups of an index take several calls if they are many', async () => {
 });
 
 test('an offset that needs a scan is limited, and so is a list of all groups', async () => {
-  const limitOf = async (list: string) =>
-    (await callerOf(gateway.url).post(`{ sales ${list} }`)).errors?.[0]?.extensions;
   expect(await limitOf('(filter: { desk: { lt: 9 } }, offset: 10001) { nodes { id } }')).toMatchObject({
     limit: 'offset',
   });
@@ -159,16 +162,14 @@ test('an offset that needs a scan is limited, and so is a list of all groups', a
 });
 
 describe.runIf(hasRanks)('the ranks of an index', () => {
-  const count = (request: object) => cluster().call(leader, 'records.count', { space: 'sales', ...request });
-
   test('examine no row', async () => {
     const at = { gte: '2026-01-01T01:00:00Z', lt: '2026-01-01T02:00:00Z' };
-    expect(await count({ filter: { at } })).toMatchObject({ count: 60, examined: 0 });
-    expect(await count({ filter: { shop: { in: [1, 2] } } })).toMatchObject({
+    expect(await countOnNode({ filter: { at } })).toMatchObject({ count: 60, examined: 0 });
+    expect(await countOnNode({ filter: { shop: { in: [1, 2] } } })).toMatchObject({
       count: stored / 5,
       examined: 0,
     });
-    expect(await count({ groups: { by: [{ field: 'shop' }] } })).toMatchObject({ examined: 0 });
+    expect(await countOnNode({ groups: { by: [{ field: 'shop' }] } })).toMatchObject({ examined: 0 });
   });
 
   test('do not count the changes of an open transaction', async () => {

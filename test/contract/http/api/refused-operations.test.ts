@@ -159,7 +159,7 @@ const table: readonly Refused[] = [
     name: 'pages inside an operation that are too much together',
     query: `query Many($n: Int = 200) { ${times(50, (n) => `p${n}: employees(first: $n) { nodes { id } }`)} }`,
     error: {
-      message: 'An operation may have a cost of 20000 at most; this one has 20550',
+      message: expect.stringContaining('a cost of 20000 at most; this one has 20550. Select less'),
       locations: [{ line: 1, column: 1 }],
       extensions: exceeded('cost', 20_000, { actual: 20_550 }),
     },

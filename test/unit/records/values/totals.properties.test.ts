@@ -1,7 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareExactly } from '../../../../src/records/values/exact-number.js';
-import { addExact, formatAverage, formatExact, parseExact } from '../../../../src/records/values/exact-sum.js';
+import {
+  addExact,
+  formatAverage,
+  formatExact,
+  parseExact,
+} from '../../../../src/records/values/exact-sum.js';
 import { formatPeriod, offsetsOf, periodOf } from '../../../../src/records/values/periods.js';
 
 const seeded = { seed: 40 };
@@ -12,7 +17,7 @@ const exact = fc.record({
 
 test('a number is parsed as it was formatted', () => {
   fc.assert(
-    fc.property(exact, (number) => void expect(parseExact(formatExact(number))).toEqual(number)),
+    fc.property(exact, (number) => expect(parseExact(formatExact(number))).toEqual(number)),
     seeded,
   );
 });
