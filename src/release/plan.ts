@@ -15,7 +15,7 @@ const plannedStep = z.object({
   subject: z.string(),
   text: z.string(),
   stage: z.number(),
-  work: z.enum(['scan', 'pause', 'rewrite', 'erase']).optional(),
+  work: z.enum(['scan', 'pause', 'rewrite', 'erase', 'words']).optional(),
   rows: z.number(),
   refuses_older_gateways: z.boolean().default(false),
 });

@@ -17,11 +17,12 @@ export const filters: Feature = (space, { spaces }) => {
   return {
     shared: Object.fromEntries(fields.map((field) => [filterTypeOf(field), defineFilter(field)])),
     typeDefs: `${text(allMatch)} input ${type}Filter { ${lines(keys, (key) => defineKey(key, space, spaces))} }`,
-    members: membersOf(keys, (key) => [`${type}Filter.${key.name}`, memberOf(key, spaces)]),
+    members: membersOf(keys, (key) => [`${type}Filter.${key.name}`, memberOf(key, space, spaces)]),
   };
 };
 
-function memberOf(key: FilterKey, spaces: readonly Space[]): Member {
+function memberOf(key: FilterKey, space: Space, spaces: readonly Space[]): Member {
+  if (key.kind === 'search') return { requires: privatePermissionsOf(space.search) };
   if (key.kind === 'relation')
     return { requires: relationPermissionsOf(key), ...historyOfRelation(key, spaces) };
   return key.kind === 'field'
@@ -49,7 +50,7 @@ input ${filterTypeOf(field)} {
 }`;
 }
 
-function defineKey(key: FilterKey, { names }: Space, spaces: readonly Space[]): string {
+function defineKey(key: FilterKey, { names, search }: Space, spaces: readonly Space[]): string {
   if (key.kind === 'field') {
     const about = key.field.collation === null ? null : 'Ignores case and accents.';
     return `${text(about)} ${key.name}: ${filterTypeOf(key.field)}`;
@@ -57,6 +58,11 @@ function defineKey(key: FilterKey, { names }: Space, spaces: readonly Space[]): 
   if (key.kind === 'relation') {
     const about = key.isList ? 'At least one of these rows matches.' : 'This row exists, and matches.';
     return `${text(about)} ${key.name}: ${findSpace(key.space, spaces).names.type}Filter`;
+  }
+  if (key.kind === 'search') {
+    const fields = search.map(({ graphqlName }) => `\`${graphqlName}\``).join(' or ');
+    const about = `All of these words occur in ${fields}, the last as a beginning. Ignores case and accents.`;
+    return `${text(about)} ${key.name}: String`;
   }
   return {
     id: 'id: IDFilter',

@@ -32,6 +32,7 @@ const spaceKeys = {
   removed: 'list',
   renamed_from: 'string',
   rows: 'list',
+  search: 'list',
   sharding_key: 'list',
   singular: 'string',
   unique: 'list',
@@ -98,12 +99,13 @@ export function parseSpace(name: string, all: Entry, report: Report): ParsedSpac
   const fields = parseFields(keys, { path, all }, report);
   if (!hasFields(fields)) return null;
   const indexes = parseIndexes(keys, { path, fields }, report);
+  const search = parseSearch(keys, { path, fields }, report);
   const isComplete = fields.length === listOf(keys.fields).length;
   const shardingKey = isComplete ? parseShardingKey(keys, { path, fields }, report) : null;
   const sharding = parseSharding({ name, isExisting, fields, ...indexes }, shardingKey, report);
   const firstRows = isComplete ? parseRows(fields, rows, `${path}.rows`, report) : [];
   if (names === null) return null;
-  const space = { name, names, description, isExisting, isReadOnly, isSync, fields, ...indexes };
+  const space = { name, names, description, isExisting, isReadOnly, isSync, fields, search, ...indexes };
   // declaration.ts completes these, which need the other spaces.
   const later = { renamedTo: null, referrers: [], rules: new Map(), hasRules: false, ruleMistakes: [] };
   const hasMutations = !isReadOnly && keys.mutations !== false;
@@ -179,6 +181,19 @@ function parseIndexes(
       `need ${count} indexes, but a space can have ${maxIndexes}: index: true needs one, unique: true two`,
   );
   return { key: [first, ...others], indexes, unique };
+}
+
+function parseSearch(
+  given: Entry,
+  { path, fields }: { readonly path: string; readonly fields: Fields },
+  report: Report,
+): readonly SpaceField[] {
+  if (given['search'] === undefined) return [];
+  const positions = positionsOf(given['search'], given);
+  const searched = fieldsAt(positions ?? [], fields);
+  const isValid = positions !== null && searched.every(({ type }) => type === 'string');
+  report(`${path}.search`, !isValid && 'must be a list of different fields of type string');
+  return searched;
 }
 
 function parseShardingKey(

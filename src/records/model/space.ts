@@ -89,6 +89,8 @@ export interface Space {
   readonly indexes: readonly Fields[];
   /** The unique keys over several fields. */
   readonly unique: readonly Fields[];
+  /** The texts in which a filter can search for words. Empty if it cannot. */
+  readonly search: readonly SpaceField[];
   /** The fields that decide on the bucket of a row. Null if the space is not sharded. */
   readonly shardingKey: Fields | null;
   /** Where an existing sharded space has the bucket of a row. The node fills it. */

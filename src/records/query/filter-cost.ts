@@ -5,6 +5,8 @@ import { filterLimits } from './parse-filter.js';
 
 // A relation reads a second space for the rows of the first: twice the cost of a list.
 const relation = 20;
+// A search reads the index of words, too.
+const search = 10;
 const valuesPerUnit = 10;
 
 /** The cost of the filters inside a filter. The value is not validated yet. Counting stops where the resolver will refuse it. */
@@ -16,6 +18,7 @@ export function filterCostOf(given: unknown, root: Space, spaces: readonly Space
       const value = asObject(filter)[key.name];
       if (value == null) continue;
       if (key.kind === 'relation') sum += relation + costOf(value, findSpace(key.space, spaces));
+      else if (key.kind === 'search') sum += search;
       else if (key.kind !== 'field' && key.kind !== 'id') sum += costOf(value, space);
       else if (filter !== given) sum += lengthOf(asObject(value)['in']) / valuesPerUnit;
     }

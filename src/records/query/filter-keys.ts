@@ -1,6 +1,6 @@
 import { GraphQLID } from 'graphql';
 import { avoiding } from '../model/names.js';
-import { isId, relationNameOf, type Space, type SpaceField } from '../model/space.js';
+import { formerOf, isId, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 import { fieldTypeOf } from '../values/field-types.js';
 
 /** A filter by the rows of another space, or of the same. */
@@ -17,7 +17,7 @@ export interface RelationKey {
 /** A key of the filter of a space. The kind `id` is for a space whose id is no field. */
 export type FilterKey =
   | { readonly kind: 'field'; readonly name: string; readonly field: SpaceField }
-  | { readonly kind: 'id' | 'and' | 'or' | 'not'; readonly name: string }
+  | { readonly kind: 'id' | 'search' | 'and' | 'or' | 'not'; readonly name: string }
   | RelationKey;
 
 const knownKeys = new WeakMap<Space, readonly FilterKey[]>();
@@ -33,6 +33,10 @@ export function filterKeysOf(space: Space): readonly FilterKey[] {
   ];
   const taken = keys.map(({ name }) => name);
   for (const kind of ['and', 'or', 'not'] as const) keys.push({ kind, name: avoiding(kind, taken) });
+  if (space.search.length > 0) {
+    const former = space.fields.map((field) => formerOf(field).graphqlName);
+    keys.push({ kind: 'search', name: avoiding('search', [...taken, ...former]) });
+  }
   knownKeys.set(space, keys);
   return keys;
 }

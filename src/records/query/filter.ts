@@ -6,6 +6,7 @@ import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
 import { isFloat } from '../values/number-types.js';
 import { operators } from '../values/operators.js';
 import type { StoredValue } from '../values/stored-value.js';
+import { searchableOf, searchFor } from '../values/words.js';
 import { hasIdType } from './filter-keys.js';
 
 /** Operands by the name of their operator. */
@@ -21,11 +22,15 @@ export interface Related {
   readonly access?: RowFilter;
 }
 
+/** Matches if the fields together have the words of the text. It names them, because a node can have another declaration. */
+type Search = { readonly fields: readonly string[]; readonly text: string };
+
 interface Combinations {
   readonly $and?: readonly RowFilter[];
   readonly $or?: readonly RowFilter[];
   readonly $not?: RowFilter;
   readonly $related?: readonly Related[];
+  readonly $search?: Search;
 }
 
 /** A filter as it is sent to the nodes: conditions by field name, and other filters. All keys must match. */
@@ -76,6 +81,10 @@ export function endsOf(
 ): readonly [near: SpaceField, far: SpaceField] {
   return isList ? [space.key[0], findField(by, other)] : [findField(by, space), other.key[0]];
 }
+
+/** The fields that the keys of a filter test, without those of the filters inside it. */
+export const testedFieldsOf = ({ fields }: Space, filter: RowFilter): readonly SpaceField[] =>
+  fields.filter(({ name }) => name in filter || filter.$search?.fields.includes(name));
 
 export const namedOperators = operators.map((operator) => ({
   ...operator,
@@ -130,11 +139,12 @@ type Matcher = (row: Row, holding?: ReadonlySet<Related>) => boolean;
 
 /** Makes a function that tells whether a row matches, as read/filter.lua does. It throws a TypeError if it lacks `holding`. */
 export function matcherOf(space: Space, filter: RowFilter): Matcher {
-  const { $and = [], $or, $not, $related } = filter;
+  const { $and = [], $or, $not, $related, $search } = filter;
   const ofFields = fieldsMatcherOf(space, filter);
   const all = $and.map((part) => matcherOf(space, part));
   const any = $or?.map((part) => matcherOf(space, part));
   const excluded = $not && matcherOf(space, $not);
+  if ($search !== undefined) all.push(wordsMatcherOf(space, $search));
   if (any !== undefined) all.push((row, holding) => any.some((matches) => matches(row, holding)));
   if (excluded !== undefined) all.push((row, holding) => !excluded(row, holding));
   if ($related !== undefined) {
@@ -146,6 +156,25 @@ export function matcherOf(space: Space, filter: RowFilter): Matcher {
   return all.length === 0
     ? ofFields
     : (row, holding) => ofFields(row) && all.every((matches) => matches(row, holding));
+}
+
+/** The subscribers of a space test the same rows. */
+const searchables = new WeakMap<Row, string>();
+
+function wordsMatcherOf(space: Space, { text }: Search): Matcher {
+  const hasWords = searchFor(text);
+  return (row) => {
+    const texts = () => space.search.map((field) => Row.readOrDefault(row, field));
+    const searchable =
+      searchables.get(row) ??
+      searchableOf(
+        texts()
+          .filter((each) => typeof each === 'string')
+          .join(' '),
+      );
+    searchables.set(row, searchable);
+    return hasWords(searchable);
+  };
 }
 
 function fieldsMatcherOf({ fields }: Space, filter: RowFilter): (row: Row) => boolean {

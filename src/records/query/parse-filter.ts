@@ -7,7 +7,7 @@ import { parseOperand } from '../model/values.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { maxListLength } from '../values/operators.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { lengthOf, normalText } from '../values/texts.js';
+import { lengthOf, normalText, problemWithSearchText } from '../values/texts.js';
 import { filterKeysOf, idFieldOf, type FilterKey, type RelationKey } from './filter-keys.js';
 import {
   allOf,
@@ -25,6 +25,9 @@ export const filterLimits = { filters: 100, values: 1_000, depth: 10, relations:
 
 /** Characters beyond the `max` of their fields, in the whole filter. A node prepares each text without a yield. */
 const maxExcessLength = 10_000;
+
+/** Characters of a `search`. Each of its words costs lookups in the index. */
+const maxSearchLength = 200;
 
 /** Where a filter stands in the argument. */
 interface Place {
@@ -80,6 +83,7 @@ function parseOther(
   place: Place,
 ): RowFilter | null {
   if (key.kind === 'relation') return parseRelation(given, key, place);
+  if (key.kind === 'search') return parseSearch(String(given), place);
   if (key.kind === 'id') return hasOperand(given) ? parseIds(asObject(given), place) : null;
   if (key.kind === 'not') {
     const $not = parseNested(given, place);
@@ -91,6 +95,19 @@ function parseOther(
   const used = parts.filter((part) => part !== null);
   if (used.length === 0 && parts.length > 0) return null;
   return key.kind === 'and' || used.length === 1 ? allOf(used) : combined({ $or: used });
+}
+
+/** A blank text is ignored like null: it is what an empty search box sends. */
+function parseSearch(given: string, place: Place): RowFilter | null {
+  const text = normalText(given);
+  const isTooLong = lengthOf(text) > maxSearchLength;
+  const problem = isTooLong
+    ? `must be ${maxSearchLength} characters long at most`
+    : problemWithSearchText(text);
+  if (problem !== null) throw new BadInputError(place.path, problem);
+  if (place.depth > 0) count('values', lengthOf(text), place);
+  const fields = place.space.search.map(({ name }) => name);
+  return text === '' ? null : combined({ $search: { fields, text } });
 }
 
 function parseNested(given: unknown, place: Place): RowFilter | null {

@@ -47,6 +47,21 @@ function spacesWithFields(spaces: number, fields: number): string {
 const declarations: readonly Story[] = [
   ['nothing', '', ['spaces: must be a map with at least one space']],
   [
+    'a search in what is no text',
+    `
+  as: {search: [id], fields: [${id}]}
+  bs: {search: [title, title], fields: [${id}, ${title}]}
+  cs: {search: [], fields: [${id}]}
+  ds: {search: title, fields: [${id}, ${title}]}
+  `,
+    [
+      'spaces.as.search: must be a list of different fields of type string',
+      'spaces.bs.search: must be a list of different fields of type string',
+      'spaces.cs.search: must be a list of different fields of type string',
+      'spaces.ds.search: must be a list',
+    ],
+  ],
+  [
     'former names that are taken, and a generated text',
     `
   rooms:
@@ -123,7 +138,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use add, description, existing, fields, indexes, is_sync, key, mutations, plural, read, read_only, remove, removed, renamed_from, rows, sharding_key, singular, unique, update, write',
+      'spaces.bs.colour: is unknown; use add, description, existing, fields, indexes, is_sync, key, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
       'spaces.cs.fields: must be a list of 1 to 100 fields',

@@ -13,6 +13,7 @@ local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
+local word_indexes = require('records.catalog.word_indexes')
 
 local function list()
     return setmetatable({}, {__serialize = 'seq'})
@@ -51,6 +52,20 @@ local function plan_additions(space, add)
         if layout.find_index(existing, index) == nil then
             add({text = 'build the index ' .. index.name, work = 'pause'})
         end
+    end
+end
+
+-- What schema/word_schema.lua would do.
+local function plan_words(space, add)
+    local wanted, has_it = word_indexes.define(space), false
+    for _, index in ipairs(word_indexes.all()[space.name] or {}) do
+        has_it = has_it or index.name == wanted
+        if index.name ~= wanted then
+            add({stage = agreement.ALL_AGREE, text = 'drop the former index of words'})
+        end
+    end
+    if wanted ~= nil and not has_it then
+        add({text = 'build the index of words', work = 'words'})
     end
 end
 
@@ -137,6 +152,7 @@ local function plan_own(plan, space, earlier)
         add({text = 'create the space'})
     elseif #catalog.conflicts(space, true) == 0 then
         plan_additions(space, add)
+        plan_words(space, add)
         check_rows(plan, space, add, report)
         list_missing(plan, space)
     end

@@ -10,6 +10,7 @@ local problems = require('records.declaration.problems')
 local schema = require('records.schema.schema')
 local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
+local word_entries = require('records.storage.word_entries')
 
 -- Seconds.
 local TIMEOUT = 20
@@ -61,10 +62,15 @@ local function obstacles()
     return problems.texts(found)
 end
 
+-- Gateways that search must not get the declaration before the words have their index.
+local function is_ensured()
+    return schema.is_ensured() and not word_entries.is_filling()
+end
+
 steps.progress = on_leader(function()
     agreement.condition:signal()
     return {
-        hash = own_file.hash, is_ensured = schema.is_ensured(), is_changing = schema.is_changing(), stage = agreement.stage(),
+        hash = own_file.hash, is_ensured = is_ensured(), is_changing = schema.is_changing(), stage = agreement.stage(),
         remaining = schema.remaining(), problems = problems.texts(schema.problems()), obstacles = obstacles(), position = own_position(),
     }
 end)
@@ -87,7 +93,7 @@ end
 
 -- For `employee-gateway/testing`.
 steps.wait_for_schema = on_leader(function()
-    wait_until('changing the spaces', schema.is_ensured)
+    wait_until('changing the spaces', is_ensured)
     return obstacles()[1] and error(table.concat(obstacles(), '\n'), 0) or own_position()
 end)
 

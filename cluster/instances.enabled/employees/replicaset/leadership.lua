@@ -48,6 +48,22 @@ function native.term()
     return box.info.election.term
 end
 
+-- {term, previous}: the term that this node has won last, and that of the leader before it.
+local won = {}
+
+-- Runs before the new leader takes the queue over.
+local function note_victory()
+    local election, queue = box.info.election, box.info.synchro.queue
+    if election.state == 'leader' and queue.term < election.term then
+        won = {term = election.term, previous = queue.term}
+    end
+end
+
+function native.led_terms()
+    local last = box.info.synchro.queue.term
+    return last, won.term == last and won.previous or last - 1
+end
+
 function native.may_write()
     return not box.info.ro
 end
@@ -94,7 +110,10 @@ function native.read_here(read)
     return read()
 end
 
-native.start = stall.watch
+function native.start()
+    require('trigger').set('box.ctl.on_election', 'replicaset.leadership', note_victory)
+    return stall.watch()
+end
 
 function native.on_writable(callback)
     local changed = fiber.cond()
@@ -150,6 +169,11 @@ end
 
 function leadership.term()
     return engine.term()
+end
+
+-- The last term that has had a leader, as far as the log of this node goes; and an earlier one, with no leader between the two.
+function leadership.led_terms()
+    return engine.led_terms()
 end
 
 -- Checked before each write.

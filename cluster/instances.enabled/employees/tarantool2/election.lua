@@ -20,6 +20,7 @@ local commitment = require('tarantool2.commitment')
 local follower = require('tarantool2.follower')
 local heartbeats = require('tarantool2.heartbeats')
 local leader = require('tarantool2.leader')
+local log_position = require('tarantool2.log_position')
 local peers = require('replicaset.peers')
 local replication_recovery = require('replicaset.replication_recovery')
 local state = require('tarantool2.raft_state')
@@ -158,6 +159,11 @@ end
 
 function engine.term()
     return state.term
+end
+
+function engine.led_terms()
+    local last = log_position.last_term()
+    return last, log_position.term_before(last)
 end
 
 function engine.info()

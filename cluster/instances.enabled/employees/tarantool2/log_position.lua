@@ -32,6 +32,12 @@ function log_position.last_term()
     return last and last.term or 0
 end
 
+-- The last earlier term that has had a leader, or 0.
+function log_position.term_before(term)
+    local row = term > 0 and box.space.election_terms.index.term:select(term, {iterator = 'LT', limit = 1})[1]
+    return row and row.term or 0
+end
+
 -- {term, length, vclock}: the end of this node's log.
 function log_position.now()
     local vclock = as_list(box.info.vclock)

@@ -2,6 +2,7 @@
 --
 -- triggers.set(name, on_change) calls on_change(previous, row) for each changed row, except for replicated ones. No other
 -- transaction commits between the call and the commit. It replaces the last function of the space; nil removes it.
+-- triggers.set_indexer() sets a second function, which also sees the transactions that are hidden from the first.
 local ffi = require('ffi')
 local has_events, trigger = pcall(require, 'trigger')
 
@@ -31,9 +32,18 @@ local function is_replicated()
 end
 
 -- {name -> on_change}
-local observers = {}
--- The id of a transaction.
-local skipped
+local observers, indexers = {}, {}
+-- The ids of two transactions: one is hidden from the observers, the other from all.
+local hidden, skipped
+
+local function notify_all(name, previous, row)
+    if indexers[name] ~= nil then
+        notify(indexers[name], previous, row)
+    end
+    if observers[name] ~= nil and transaction_id() ~= hidden then
+        notify(observers[name], previous, row)
+    end
+end
 
 -- {event -> trigger}, on Tarantool 3.
 local events = {}
@@ -69,15 +79,16 @@ local function set_event(event, handler)
 end
 
 local function before_commit(statements)
-    if transaction_id() == skipped then
+    local id = transaction_id()
+    if id == skipped or (id == hidden and next(indexers) == nil) then
         return
     elseif is_replicated() then
         return suspend_on_follower()
     end
     for _, previous, row, space_id in statements() do
         local space = box.space[space_id]
-        if space ~= nil and observers[space.name] ~= nil then
-            notify(observers[space.name], previous, row)
+        if space ~= nil then
+            notify_all(space.name, previous, row)
         end
     end
 end
@@ -93,33 +104,31 @@ end
 -- taken. Most change one row, and iterating over their statements would cost as much as recording it.
 local function notify_if_single(count)
     if seen.count == count + 1 then
-        notify(observers[seen.name], seen.previous, seen.row)
+        notify_all(seen.name, seen.previous, seen.row)
         skipped = transaction_id()
     end
 end
 
 -- Tarantool 3: transactions can overlap, so their order is known only at the commit.
-local function set_before_commit(name, on_change)
-    observers[name] = on_change
+local function set_before_commit(name, is_observed)
     -- Not the events of single spaces: with those, every follower of 3.3.5 crashes on a transaction over two such spaces
     -- that has a statement which a before_replace trigger has skipped.
-    set_event('box.before_commit', next(observers) and before_commit)
+    set_event('box.before_commit', (next(observers) or next(indexers)) and before_commit)
     -- With such a trigger, `replace` counts as a read. Without, two overlapping ones would both commit with the same `previous`.
-    set_event(('box.space.%s.on_replace'):format(name), on_change and remember)
+    set_event(('box.space.%s.on_replace'):format(name), is_observed and remember or nil)
     -- Runs before the node can become writable.
     trigger.set('box.ctl.on_election', TRIGGER_NAME, resume)
 end
 
 -- By the current name: a space keeps its triggers when it is renamed.
 local function on_replace(previous, row, name)
-    if observers[name] ~= nil and not is_replicated() and transaction_id() ~= skipped then
-        notify(observers[name], previous, row)
+    if not is_replicated() and transaction_id() ~= skipped then
+        notify_all(name, previous, row)
     end
 end
 
 -- Tarantool 2.6: a transaction cannot yield. Triggers belong to a space, so they must be set again when it is created.
-local function set_on_replace(name, on_change)
-    observers[name] = on_change
+local function set_on_replace(name, is_observed)
     local space = box.space[name]
     if space == nil then
         return
@@ -129,18 +138,29 @@ local function set_on_replace(name, on_change)
             space:on_replace(nil, known)
         end
     end
-    if on_change ~= nil then
+    if is_observed then
         space:on_replace(on_replace)
     end
 end
 
+local function setter_of(functions)
+    local attach = has_events and set_before_commit or set_on_replace
+    return function(name, on_change)
+        functions[name] = on_change
+        attach(name, observers[name] ~= nil or indexers[name] ~= nil)
+    end
+end
+
 return {
-    set = has_events and set_before_commit or set_on_replace,
+    set = setter_of(observers),
+    set_indexer = setter_of(indexers),
     transaction_id = transaction_id,
     -- For a new leader, in case an on_election trigger of the application has failed before ours.
     resume = resume,
     count = function() return seen.count end,
     notify_if_single = notify_if_single,
     -- Hides the open transaction from the observers. Must precede its statements.
-    skip_transaction = function() skipped = transaction_id() end,
+    skip_transaction = function() hidden = transaction_id() end,
+    -- From the indexers, too.
+    skip_all = function() skipped = transaction_id() end,
 }

@@ -1,6 +1,7 @@
 -- One space of a declaration (declaration/declaration.lua): {name, singular, plural, existing, is_read_only, is_sync, fields, key,
 -- sorted_by, unique, rows, has_rules, renamed_from, removed}. `key` is a list of fields. `sorted_by` has such a list for each secondary
 -- index, `unique` for each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
+-- `search` is a list of fields, or nil.
 -- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
 -- one; and `bucket_field` if it is an existing one.
 local declared_field = require('records.declaration.declared_field')
@@ -15,7 +16,8 @@ local declared_space = {}
 local SPACE_KEYS = {
     add = 'any', description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
     mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean', remove = 'any', removed = 'list',
-    renamed_from = 'string', rows = 'list', sharding_key = 'list', singular = 'string', unique = 'list', update = 'any', write = 'any',
+    renamed_from = 'string', rows = 'list', search = 'list', sharding_key = 'list', singular = 'string', unique = 'list', update = 'any',
+    write = 'any',
 }
 -- Used by permissions, JavaScript objects, and an internal space.
 local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})
@@ -177,6 +179,15 @@ local function add_indexes(space, given, path, report)
         and ('need %d indexes, but a space can have %d: index: true needs one, unique: true two'):format(count, MAX_INDEXES))
 end
 
+local function add_search(space, given, report)
+    local numbers, are_texts = numbers_of(given.search, given), true
+    space.search = fields_at(numbers or {}, space.fields)
+    for _, field in ipairs(space.search) do
+        are_texts = are_texts and field.type_name == 'string'
+    end
+    report(('spaces.%s.search'):format(space.name), not (numbers and are_texts) and 'must be a list of different fields of type string')
+end
+
 local function add_sharding(space, given, all, report)
     local numbers = numbers_of(given.sharding_key, given)
     report(('spaces.%s.sharding_key'):format(space.name), not numbers and 'must be a list of different fields of the space')
@@ -223,6 +234,9 @@ function declared_space.parse(name, all, report, has_text_times)
     end
     space.has_rules, space.renamed_from, space.removed = has_rules(given), given.renamed_from, given.removed or {}
     add_indexes(space, given, path, report)
+    if given.search ~= nil then
+        add_search(space, given, report)
+    end
     local is_complete = #space.fields == #given.fields
     if is_complete and given.sharding_key ~= nil then
         add_sharding(space, given, all, report)
@@ -245,7 +259,7 @@ function declared_space.copy(declared, change)
         end
         return copy
     end
-    for _, key in ipairs({'fields', 'listed', 'key', 'sorted_by', 'unique', 'sharding_key'}) do
+    for _, key in ipairs({'fields', 'listed', 'key', 'sorted_by', 'unique', 'search', 'sharding_key'}) do
         space[key] = declared[key] and copy_of(declared[key])
     end
     return space

@@ -1,5 +1,7 @@
--- What a refusal says: {space, fields, can_index, is_order}. A search without advice is never refused, so following it works.
+-- What a refusal says: {space, fields, can_index, is_order, words}. `words` is 'common' or 'unindexed', for a search by words.
+-- A search without advice is never refused, so following it works.
 local filter = require('records.read.filter')
+local word_indexes = require('records.catalog.word_indexes')
 
 local advice = {}
 
@@ -39,6 +41,15 @@ end
 
 local gaps_of
 
+-- An index finds only rare words, so a search by words always has a budget.
+local function gaps_of_words(space, clause)
+    local gaps, reason = {}, word_indexes.find(space, clause.searched) and 'common' or 'unindexed'
+    for i, field in ipairs(clause.searched) do
+        gaps[i] = {space = space.declared_name, name = field.name, can_index = false, words = reason}
+    end
+    return gaps
+end
+
 -- If no index can serve one branch, indexes for the other branches save nothing.
 local function gaps_of_clause(clause, is_small)
     local gaps = {}
@@ -69,7 +80,11 @@ function gaps_of(compiled, is_small)
         end
     end
     for _, clause in ipairs(compiled.clauses or {}) do
-        append(gaps, clause.is_rule and {} or gaps_of_clause(clause, is_small))
+        if clause.kind == 'words' then
+            append(gaps, is_small and {} or gaps_of_words(compiled.space, clause))
+        elseif not clause.is_rule then
+            append(gaps, gaps_of_clause(clause, is_small))
+        end
     end
     return gaps
 end
@@ -84,7 +99,7 @@ function advice.for_filter(compiled)
         end
     end
     table.sort(names)
-    return first and {space = first.space, fields = names, can_index = first.can_index}
+    return first and {space = first.space, fields = names, can_index = first.can_index, words = first.words}
 end
 
 -- The fields of one index that would serve an order (read/sorting.lua). Nil if the space has it.

@@ -1,10 +1,12 @@
 -- Finds rows by indexes, regardless of their order. Candidates are a list of plans (read/iterators.lua) that together contain
--- all matches of a filter. Its `size` estimates their rows.
+-- all matches of a filter. Its `size` estimates their rows. The plan of an index of words also has row_of(entry).
 local filter = require('records.read.filter')
 local iterators = require('records.read.iterators')
 local msgpack = require('msgpack')
 local plans = require('records.read.plans')
 local relations = require('records.read.relations')
+local word_indexes = require('records.catalog.word_indexes')
+local words = require('records.values.words')
 
 local candidates = {}
 
@@ -95,7 +97,44 @@ local function of_relation(space, relation, max, meter)
     return nil
 end
 
-local OF_CLAUSE = {['or'] = of_branches, related = of_relation, ['not'] = function() return nil end}
+-- Asks the index for the other words first: that is cheaper than searching a long text.
+local function row_finder(space, index, others, meter)
+    local primary = space.indexes[1].handle
+    return function(entry)
+        for _, other in ipairs(others) do
+            meter:step()
+            if index.handle:get(entry:update({{'=', 1, other.key}})) == nil then
+                return nil
+            end
+        end
+        return primary:get(entry:transform(1, 1))
+    end
+end
+
+-- The rows with the rarest word.
+local function of_words(space, clause, max, meter)
+    local index, lookups, best, rarest = word_indexes.find(space, clause.searched), words.lookups_of(clause.terms), nil, nil
+    if #lookups == 0 then
+        return {size = 0}
+    end
+    for _, lookup in ipairs(index and lookups or {}) do
+        local range = {low = {value = lookup.key}, high = {value = lookup.is_prefix and lookup.key .. '\255' or lookup.key}}
+        local found = of_plan(space, {index = index, prefixes = {{}}, length = 0, ranges = {range}}, max, meter)
+        if found ~= nil and (best == nil or found.size < best.size) then
+            best, rarest, max = found, lookup, found.size
+        end
+    end
+    if best ~= nil then
+        local others = {}
+        for _, lookup in ipairs(lookups) do
+            others[#others + 1] = not lookup.is_prefix and lookup.key ~= rarest.key and lookup or nil
+        end
+        best[1].row_of = row_finder(space, index, others, meter)
+    end
+    return best
+end
+
+local OF_CLAUSE = {['or'] = of_branches, related = of_relation, words = of_words, ['not'] = function() return nil end}
 
 -- The candidates of the most selective part of a filter, or nil if each part has more than `max`.
 function candidates.find(compiled, max, meter)
@@ -128,14 +167,19 @@ end
 function candidates.each(space, found, meter, visit)
     local scan, is_seen = {examined = 0}, {}
     for _, plan in ipairs(found) do
+        -- Ids mostly follow the order of the list. Once a page is full, later rows need no test.
+        scan.descending = plan.row_of ~= nil and meter.search.descending
         for _, prefix in ipairs(plan.prefixes) do
             -- One range at a time: many empty ones take time, too.
             for _, range in ipairs(plan.ranges) do
                 meter:step()
                 for row in iterators.in_ranges(scan, {index = plan.index, ranges = {range, are_values = plan.ranges.are_values}}, prefix) do
                     meter:step()
-                    local id = id_of(space, row)
-                    if not is_seen[id] then
+                    if plan.row_of ~= nil then
+                        row = plan.row_of(row)
+                    end
+                    local id = row and id_of(space, row)
+                    if row ~= nil and not is_seen[id] then
                         is_seen[id] = true
                         visit(row)
                     end

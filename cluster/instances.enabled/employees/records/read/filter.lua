@@ -4,9 +4,11 @@
 --   $and, $or  a list of filters
 --   $not       a filter
 --   $related   a list of relations (read/relations.lua); the `filter` of each must match a related row
+--   $search    {fields, text}: these fields together have the words of the text (values/words.lua)
 --
 -- A compiled filter is {space, fields, by_number, clauses, size}. `fields` has the conditions of each field. A clause is
--- {kind, filters}, of the kind 'or', 'not' or 'related'; the last is also the relation. `clauses` is nil if there are none.
+-- {kind, filters}, of the kind 'or', 'not', 'related' (it is also the relation) or 'words' (it has `searched` fields and `terms`).
+-- `clauses` is nil if there are none.
 -- `size` counts the conditions that a row can be tested for. With a `coverage` (read/coverage.lua), only its rows match.
 --
 -- The rule of a caller (read/rules.lua) is added to its filter, so that indexes serve both. Its parts have `is_rule`; it is also
@@ -14,11 +16,16 @@
 local conditions = require('records.read.conditions')
 local relations = require('records.read.relations')
 local validation = require('records.values.validation')
+local words = require('records.values.words')
 
 local filter = {}
 
 -- Testing this many conditions takes about as long as reading a row.
 local CONDITIONS_PER_ROW = 8
+-- Searching this many bytes counts as a further row.
+local BYTES_PER_ROW = 4000
+
+local SEARCH = validation.set({'fields', 'text'})
 
 -- conditions.ranges() for the column at a position of an index.
 function filter.ranges(compiled, index, position, prefixes)
@@ -31,7 +38,17 @@ function filter.ranges(compiled, index, position, prefixes)
     return compiled.ranges[column]
 end
 
+local function has_words(clause, row, meter)
+    local text = words.text_of(clause.searched, row)
+    if #text > BYTES_PER_ROW then
+        meter:charge('filter', #text / BYTES_PER_ROW)
+        meter:check()
+    end
+    return words.match(clause.terms, text)
+end
+
 local MATCHES = {
+    words = has_words,
     ['or'] = function(clause, row, meter)
         for _, branch in ipairs(clause.filters) do
             if filter.matches(branch, row, meter) then
@@ -44,7 +61,7 @@ local MATCHES = {
     related = function(clause, row, meter) return relations.has_match(clause, row, meter, filter.examine) end,
 }
 
--- True if the row matches. Only relations need the meter (read/meters.lua).
+-- True if the row matches. Only clauses need the meter (read/meters.lua).
 function filter.matches(compiled, row, meter)
     for _, one in ipairs(compiled.fields) do
         if not conditions.matches(one, row[one.field.number]) then
@@ -104,6 +121,16 @@ local function add_field(compiled, field, operands)
     compiled.size = compiled.size + 1
 end
 
+local function add_words(compiled, given)
+    validation.check_keys(given, SEARCH, 'a search')
+    local clause = {kind = 'words', searched = {}, terms = words.terms_of(given.text)}
+    for i, name in ipairs(given.fields) do
+        clause.searched[i] = compiled.space.by_name[name] or validation.refuse('%s in a search', tostring(name))
+    end
+    add_clause(compiled, clause, {})
+    compiled.size = compiled.size + #clause.terms
+end
+
 -- The branches of $and become part of the filter itself, where the choice of an index sees them.
 local function add(compiled, given)
     local space = compiled.space
@@ -118,6 +145,8 @@ local function add(compiled, given)
             add_clause(compiled, {kind = 'or'}, value)
         elseif key == '$not' then
             add_clause(compiled, {kind = 'not'}, {value})
+        elseif key == '$search' then
+            add_words(compiled, value)
         elseif key == '$related' then
             for _, relation in ipairs(value) do
                 add_clause(compiled, relations.parse(space, relation), {relation.filter or {}}, relation.access)

@@ -27,6 +27,7 @@ local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
+local word_schema = require('records.schema.word_schema')
 local write_pause = require('records.storage.write_pause')
 
 local schema = {}
@@ -209,6 +210,7 @@ local function ensure_spaces(on_served, found, ensure_again)
         stored.remove_others()
         enums.check_again()
     end
+    word_schema.ensure(found)
     enums.check_rows(spaces.declared(), found)
     remaining = left
     agreement.watch(schema.is_changing() and ensure_again or nil, stage)
@@ -224,6 +226,7 @@ function schema.ensure(function_names, renamed, ensure_again)
         report({})
         return false
     end
+    word_schema.take_over()
     wait_for_first_joins()
     if not shard.join() and not buckets.is_undivided() then
         -- The status says what this shard waits for.
