@@ -59,6 +59,8 @@ end
 
 -- An index stays for as long as a gateway can have its declaration. Adds problems to `found`.
 function word_schema.ensure(found)
+    -- Other nodes can have led during the earlier steps.
+    word_schema.take_over()
     local wanted = {}
     for _, catalog in ipairs({{declared = spaces.declared()}, unpack(spaces.other_catalogs())}) do
         for _, space in pairs(catalog.declared) do
