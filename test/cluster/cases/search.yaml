@@ -44,7 +44,7 @@ spaces:
     search: [text]
     fields:
       - { name: id, type: unsigned }
-      - { name: owner, type: string }
+      - { name: owner, type: string, index: true }
       - { name: text, type: string }
     rows: [[1, ann, dear diary], [2, bob, dear diary]]
   appraisals:

@@ -32,13 +32,14 @@ const numberOf = async (expression: string) => Number(await cluster().evaluate('
 const cpuMs = () => numberOf("1000 * require('clock').thread()");
 const usedBytes = () => numberOf('collectgarbage() and box.slab.info().arena_used');
 
-/** `often` and `meet` are in every third and fifth row, and `odd` and `even` never meet. */
+/** `often` and `meet` are in every third and fifth row, `new york` is in every hundredth, and `odd` and `even` never meet. */
 const insert = `local name, first, rare, step = ...
   for batch = first, first + 999, 100 do
       box.atomic(function()
           require('records.catalog.triggers').skip_transaction()
           for id = batch, batch + 99 do
               local title = {id % 3 == 0 and 'often' or 'x', id % 5 == 0 and 'meet' or 'y', id % 2 == 0 and 'even' or 'odd'}
+              if id % 100 == 1 then title[1], title[2] = 'new', 'york' end
               title[4] = id % step == 0 and rare or 'usual'
               local body = ('a%d b%d c%d d%d e%d f%d'):format(id % 97, id % 997, id % 9973, id % 49999, id % 99991, id)
               box.space[name]:insert({id, table.concat(title, ' '), body})
@@ -87,9 +88,11 @@ test.for(sizes)(
   async (size) => {
     await fill('articles', size);
     expect(await measure('often mee')).toBe(20);
+    expect(await measure('new york')).toBe(Math.min(20, size / 100));
+    expect(await measure(`rare${size}x nowhere`)).toBe(0);
+    expect(await measure(`rare${size}x usual`)).toBe(0);
     expect(await measure(`even rare${size}x`)).toBe(20);
     expect(await measure(`even rare${size}x`, 'DESC')).toBe(20);
-    expect(await measure('nowhere')).toBe(0);
     expect(await measure('odd even')).toBe(size > 1_000 ? 'FILTER_TOO_EXPENSIVE' : 0);
   },
 );

@@ -107,6 +107,34 @@ test('a common word fills a page, and its count is refused with advice', async (
   });
 });
 
+test('pages from both ends have the rows of a scan, for beginnings of few and of many words', async () => {
+  const titles = await onLeader(
+    cluster(),
+    'return box.space.articles:pairs():map(function(row) return row[2] end):totable()',
+  );
+  for (const [text, from] of [
+    ['story n12', 'first'],
+    ['story n12', 'last'],
+    ['n129', 'first'],
+    ['blank n77', 'last'],
+  ] as const) {
+    const beginning = ` ${text.split(' ').at(-1)}`;
+    const wanted = [titles]
+      .flat()
+      .flatMap((title, at) => (String(title).includes(beginning) ? String(at + 1) : []));
+    const [argument, end] = from === 'first' ? ['after', 'endCursor'] : ['before', 'startCursor'];
+    const query = `query ($cursor: String) { articles(filter: { search: "${text}" }, ${from}: 40, ${argument}: $cursor) { nodes { id } pageInfo { cursor: ${end} } } }`;
+    const pages: string[][] = [];
+    let cursor: unknown = null;
+    do {
+      const { nodes, pageInfo } = Object(await gateway.ask(query, { cursor })).articles;
+      pages.push(nodes.map(({ id }: { id: string }) => id));
+      cursor = pageInfo.cursor;
+    } while (pages.at(-1)?.length === 40);
+    expect((from === 'first' ? pages : pages.toReversed()).flat()).toEqual(wanted);
+  }
+});
+
 test('the index and a subscription follow direct writes, but not what is rolled back', async () => {
   const list = await gateway.ask('{ articles(first: 1) { changesCursor } }');
   const events = gateway.subscribe(

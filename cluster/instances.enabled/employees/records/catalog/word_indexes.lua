@@ -5,7 +5,7 @@
 -- keeps all stored indexes current (storage/word_entries.lua), whatever its config.yaml says. An older version does not, so each
 -- leader stores its term (schema/word_schema.lua): after a leader that has not, no index is valid.
 --
--- An index is {name, definition, space, key_definition}, with what read/iterators.lua needs of one in catalog/indexes.lua.
+-- An index is {name, definition, space, key_definition, key_number}, with what read/iterators.lua needs of one in catalog/indexes.lua.
 local binding = require('records.catalog.binding')
 local digest = require('digest')
 local fun = require('fun')
@@ -22,6 +22,8 @@ local word_indexes = {
 }
 
 local WORD_COLUMN = {number = 1, compare = function(a, b) return a == b and 0 or a < b and -1 or 1 end}
+
+local IS_PLAIN = {unsigned = true, integer = true, string = true, uuid = true}
 
 local function truncations_of(space_id)
     return (box.space._truncate:get(space_id) or {})[2] or 0
@@ -54,10 +56,25 @@ local function describe(name)
     local space = box.space[name]
     local definition = space and space.index[0] and space:format()[1].definition
     local source = definition and box.space[definition.space]
-    return source and source.id == definition.space_id and source.index[0] and {
-        name = name, definition = definition, space = space, key_definition = indexes.definition_of(source.index[0]),
+    local primary = source and source.id == definition.space_id and source.index[0]
+    return primary and {
+        name = name, definition = definition, space = space, key_definition = indexes.definition_of(primary),
+        key_number = #primary.parts == 1 and IS_PLAIN[primary.parts[1].type] and primary.parts[1].fieldno,
         handle = space.index[0], is_tree = true, width = #space.index[0].parts, columns = {WORD_COLUMN}, equal = 'EQ',
     }
+end
+
+-- For these three, a primary key is one plain value, or else a tuple: Lua would change other types, but tuples take three times as long.
+function word_indexes.key_of_row(index, row)
+    return index.key_number and row[index.key_number] or index.key_definition:extract_key(row)
+end
+
+function word_indexes.key_of_entry(index, entry)
+    return index.key_number and entry[2] or entry:transform(1, 1)
+end
+
+function word_indexes.entry_of(index, word, key)
+    return index.key_number and {word, key} or key:update({{'!', 1, word}})
 end
 
 -- The result of all(), and the version of the schema that it is from.

@@ -1,6 +1,7 @@
 -- Finds rows by indexes, regardless of their order. Candidates are a list of plans (read/iterators.lua) that together contain
 -- all matches of a filter. Its `size` estimates their rows. The plan of an index of words also has row_of(entry).
 local filter = require('records.read.filter')
+local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
 local msgpack = require('msgpack')
 local plans = require('records.read.plans')
@@ -12,6 +13,10 @@ local candidates = {}
 
 -- A probe cannot be interrupted, and vinyl skips rows slowly.
 local MAX_VINYL_ROWS = 2000
+-- Bytes. In a longer row, searching for a word takes longer than asking the index of words.
+local LONG_ROW = 1000
+-- Reading this many entries of words is cheaper than counting them more exactly.
+local FEW_ENTRIES = 16
 
 -- The result is less than twice the number of rows, and above `max` only if that number is.
 local function size_of_range(index, prefix, range, max)
@@ -97,39 +102,48 @@ local function of_relation(space, relation, max, meter)
     return nil
 end
 
--- Asks the index for the other words first: that is cheaper than searching a long text.
-local function row_finder(space, index, others, meter)
-    local primary = space.indexes[1].handle
+-- Returns row_of() for the entries of the lookup that is `used`.
+local function row_finder(space, index, lookups, used, meter)
+    local primary, others = space.indexes[1].handle, {}
+    for _, lookup in ipairs(lookups) do
+        others[#others + 1] = not lookup.is_prefix and lookup.key ~= used.key and lookup.key or nil
+    end
     return function(entry)
-        for _, other in ipairs(others) do
+        local key = word_indexes.key_of_entry(index, entry)
+        local row = primary:get(key)
+        for i = 1, row ~= nil and row:bsize() > LONG_ROW and #others or 0 do
             meter:step()
-            if index.handle:get(entry:update({{'=', 1, other.key}})) == nil then
+            if index.handle:get(word_indexes.entry_of(index, others[i], key)) == nil then
                 return nil
             end
         end
-        return primary:get(entry:transform(1, 1))
+        return row
     end
+end
+
+-- Like size_of_range(), but from above: one probe tells a common word.
+local function size_of_word(index, range, max)
+    local size = math.huge
+    while size > FEW_ENTRIES and not iterators.exceed(index, {}, range, max) do
+        size, max = max, math.floor(max / 2)
+    end
+    return size
 end
 
 -- The rows with the rarest word.
 local function of_words(space, clause, max, meter)
-    local index, lookups, best, rarest = word_indexes.find(space, clause.searched), words.lookups_of(clause.terms), nil, nil
+    local index, lookups, best = word_indexes.find(space, clause.searched), words.lookups_of(clause.terms), nil
     if #lookups == 0 then
         return {size = 0}
     end
     for _, lookup in ipairs(index and lookups or {}) do
         local range = {low = {value = lookup.key}, high = {value = lookup.is_prefix and lookup.key .. '\255' or lookup.key}}
-        local found = of_plan(space, {index = index, prefixes = {{}}, length = 0, ranges = {range}}, max, meter)
-        if found ~= nil and (best == nil or found.size < best.size) then
-            best, rarest, max = found, lookup, found.size
+        local size = size_of_word(index, range, max)
+        if size <= max then
+            local plan = {index = index, prefixes = {{}}, ranges = {range}, row_of = row_finder(space, index, lookups, lookup, meter)}
+            best, max = {plan, size = size}, math.floor(size / 2)
         end
-    end
-    if best ~= nil then
-        local others = {}
-        for _, lookup in ipairs(lookups) do
-            others[#others + 1] = not lookup.is_prefix and lookup.key ~= rarest.key and lookup or nil
-        end
-        best[1].row_of = row_finder(space, index, others, meter)
+        meter:check()
     end
     return best
 end
@@ -187,6 +201,45 @@ function candidates.each(space, found, meter, visit)
             end
         end
     end
+end
+
+-- The entries of one word are in the order of the primary key. Calls `visit` once for each row of a lookup after `search.after`;
+-- if it returns true, the later rows of that word are skipped. Returns false if that needs more than `max` entries.
+local function walk_lookup(search, walk, max, meter, visit)
+    local index, lookup, is_seen, last_step = walk.index, walk.lookup, {}, meter.steps + max
+    local row_of = row_finder(search.space, index, walk.lookups, lookup, meter)
+    local iterator = (search.descending and 'L' or 'G') .. (search.after and 'T' or 'E')
+    local word = (index.handle:select(lookup.key, {iterator = 'GE', limit = 1})[1] or {''})[1]
+    while word == lookup.key or (lookup.is_prefix and word:startswith(lookup.key)) do
+        local next_entry, is_done = indexes.open(index, {word, unpack(search.after or {})}, {iterator = iterator}), false
+        while not is_done do
+            meter:step()
+            if meter.steps > last_step then
+                return false
+            end
+            local entry = next_entry()
+            is_done = entry == nil or entry[1] ~= word
+            local row = not is_done and row_of(entry)
+            if row and not is_seen[id_of(search.space, row)] then
+                is_seen[id_of(search.space, row)], is_done = true, visit(row)
+            end
+        end
+        word = (index.handle:select(word, {iterator = 'GT', limit = 1})[1] or {''})[1]
+    end
+    return true
+end
+
+-- For a list in the order of its primary key: functions (max, meter, visit) like walk_lookup(), each of which finds all matches.
+function candidates.walks_of(search)
+    local walks = {}
+    for _, clause in ipairs(#search.order.fields == 0 and search.filter.clauses or {}) do
+        local index = clause.kind == 'words' and word_indexes.find(search.space, clause.searched)
+        local lookups = index and words.lookups_of(clause.terms) or {}
+        for _, lookup in ipairs(lookups) do
+            table.insert(walks, function(...) return walk_lookup(search, {index = index, lookups = lookups, lookup = lookup}, ...) end)
+        end
+    end
+    return walks
 end
 
 return candidates

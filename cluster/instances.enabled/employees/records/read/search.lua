@@ -18,6 +18,8 @@ local searches = {}
 local ROUNDS = {125, 500, 2000, 8000, 32000}
 -- After this many steps, a call returns the key from which the gateway continues.
 local STEPS_PER_CALL = 25000
+-- A page by id first tries the rows of this many words, and gives each up unless about every eighth row matches.
+local MAX_WALKS, ENTRIES_PER_MATCH = 3, 8
 
 -- Makes a search of a scan that has no plan yet.
 function searches.new(scan, request)
@@ -103,6 +105,23 @@ local function from_candidates(search, max, meter)
     return result
 end
 
+-- Nil unless the words of the filter often meet. Then the number of their rows does not matter.
+local function from_words(search, meter)
+    local walks = search.limit ~= nil and candidates.walks_of(search) or {}
+    for i = 1, math.min(#walks, MAX_WALKS) do
+        local result = new_result(search)
+        local is_complete = walks[i](math.min(ENTRIES_PER_MATCH * search.limit, ROUNDS[2]), meter, function(row)
+            local key, last = iterators.key_of(search.order, row), end_of(search, result)
+            offer(search, result, row, meter, key)
+            return last ~= nil and not iterators.is_before(search, key, last)
+        end)
+        if is_complete then
+            return result
+        end
+    end
+    return nil
+end
+
 local function find(search, meter)
     local result, next_row = new_result(search), nil
     local take = search.depth == #search.parts and take_sorted or take_grouped
@@ -125,7 +144,7 @@ end
 
 -- A search keeps the results of relations while it yields, so a right can have been withdrawn before a row was written.
 local function find_permitted(search, meter)
-    local result, rule = find(search, meter), search.filter.rule
+    local result, rule = from_words(search, meter) or find(search, meter), search.filter.rule
     if meter.slices > 0 and rule ~= nil and rule.has_relations then
         local done, holds = pcall(rules.hold, rule, result.rows)
         if done and not holds then

@@ -20,11 +20,6 @@ local MAX_MEMORY_SHARE = 0.9
 -- The rows that vshard moves in one transaction, in place of 1,000: each can have hundreds of words.
 local ROWS_PER_MOVE = 50
 
--- Keys stay tuples: Lua would change the types of some values.
-local function entry_of(key, word)
-    return key:update({{'!', 1, word}})
-end
-
 -- Returns the number of new entries.
 local function update(index, previous, row)
     local fields, added = index.definition.fields, 0
@@ -32,15 +27,15 @@ local function update(index, previous, row)
     if before == after then
         return 0
     end
-    local key, had, has = index.key_definition:extract_key(row or previous), words.keys_of(before), words.keys_of(after)
+    local key, had, has = word_indexes.key_of_row(index, row or previous), words.keys_of(before), words.keys_of(after)
     for word in pairs(had) do
         if not has[word] then
-            index.space:delete(entry_of(key, word))
+            index.space:delete(word_indexes.entry_of(index, word, key))
         end
     end
     for word in pairs(has) do
         if not had[word] then
-            index.space:replace(entry_of(key, word))
+            index.space:replace(word_indexes.entry_of(index, word, key))
             added = added + 1
         end
     end
@@ -116,7 +111,7 @@ local function fill_batch(index)
         box.space._schema:replace({index.name})
     end
     leadership.commit()
-    known[index.name] = rows[1] and index.key_definition:extract_key(last)
+    known[index.name] = rows[1] and word_indexes.key_of_row(index, last)
     garbage.collect_after(2 * count + #rows)
 end
 
