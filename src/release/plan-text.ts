@@ -7,8 +7,8 @@ const works = {
   pause: { microseconds: 7, text: 'writes wait' },
   rewrite: { microseconds: 50, text: 'rewrites rows' },
   erase: { microseconds: 95, text: 'ERASES values' },
-  // With ten words in a row.
-  words: { microseconds: 150, text: 'indexes the words of all rows' },
+  // With ten words in a row: docs/search.md.
+  words: { microseconds: 100, text: 'indexes the words of all rows' },
 };
 
 const titles = {

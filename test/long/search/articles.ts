@@ -8,7 +8,7 @@ export const fields = [
   { name: 'body', type: 'string', default: 'blank page' },
 ];
 
-/** Resolves to the name and the id of the one index of words that a node has for a space, when searches use it. */
+/** Resolves to the name of the one index of words that a node has for a space, when it has all words. */
 export const waitForIndex = (cluster: TestCluster, node: string, space = 'articles'): Promise<unknown> =>
   waitFor(
     `${node} has the index of ${space}`,
@@ -17,7 +17,7 @@ export const waitForIndex = (cluster: TestCluster, node: string, space = 'articl
         node,
         `local name, word_indexes = ..., require('records.catalog.word_indexes')
         local index = #(word_indexes.all()[name] or {}) == 1 and word_indexes.find({name = name}, {})
-        return index and not word_indexes.is_truncated(index) and index.name`,
+        return index and not word_indexes.is_truncated(index) and not word_indexes.has_pending(index) and index.name`,
         space,
       ),
     { timeoutMs: 280_000 },

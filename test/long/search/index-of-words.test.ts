@@ -167,6 +167,31 @@ test('the index and a subscription follow direct writes, but not what is rolled 
   await expectExactIndex(cluster(), await leader());
 });
 
+/** Half of its words change in each round. */
+const textOf = (round: number, id: number) =>
+  Array.from({ length: 1_500 }, (_, at) => `t${at + 700 * round}x${id}`).join(' ');
+
+test('long texts are found at once, and their words are entered later, also while they change', async () => {
+  const ids = [30_001, 30_002, 30_003];
+  for (const round of [0, 1, 2, 1]) {
+    const rows = ids.map((id) => [id, 'Long', textOf(round, id)]);
+    const postponed = await onLeader(
+      cluster(),
+      `local rows, word_indexes = ..., require('records.catalog.word_indexes')
+      box.begin()
+      for _, row in ipairs(rows) do box.space.articles:replace(row) end
+      box.commit()
+      return word_indexes.has_pending(word_indexes.all().articles[1])`,
+      rows,
+    );
+    expect(postponed).toBe(true);
+    expect(await gateway.ask(searchOf(`t${1_499 + 700 * round}x30003 long`))).toEqual(pageOf(30_003));
+  }
+  await onLeader(cluster(), 'box.space.articles:delete(30002)');
+  await expectExactIndex(cluster(), await leader());
+  expect(await gateway.ask(searchOf('long t700x30001 t701x'))).toEqual(pageOf(30_001));
+});
+
 test('the index stays through a failover, also to a node whose file lacks the key', async () => {
   const [first, name] = [await leader(), String(await waitForIndex(cluster(), await leader()))];
   await cluster().kill(first);

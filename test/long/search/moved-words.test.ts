@@ -23,7 +23,7 @@ const cluster = useShardedCluster({
 const gateway = useShardedGateway(cluster);
 
 test('words move with their bucket, and each stage of the move finds a row once', async () => {
-  const insert = `for n = 0, 199 do box.space.articles:insert({4 + n * ${bucketCount}, 'Story n' .. n, box.NULL, 5}) end`;
+  const insert = `for n = 0, 599 do box.space.articles:insert({4 + n * ${bucketCount}, 'Story n' .. n, box.NULL, 5}) end`;
   await cluster().evaluate('shard-a', insert);
   for (const [to, stage] of [
     ['shard-b', 'sending'],
@@ -32,9 +32,9 @@ test('words move with their bucket, and each stage of the move finds a row once'
   ] as const) {
     const finish = await cluster().pauseMove(5, to, stage);
     if (stage !== 'sent')
-      expect(await gateway().ask(searchOf('story n199'))).toEqual(pageOf(4 + 199 * bucketCount));
+      expect(await gateway().ask(searchOf('story n599'))).toEqual(pageOf(4 + 599 * bucketCount));
     await finish();
-    expect(await gateway().ask(searchOf('story n199'))).toEqual(pageOf(4 + 199 * bucketCount));
+    expect(await gateway().ask(searchOf('story n599'))).toEqual(pageOf(4 + 599 * bucketCount));
     for (const node of cluster().nodes.names) await expectExactIndex(cluster().nodes, node);
   }
 });
@@ -45,9 +45,17 @@ test('the index takes a key of any type', async () => {
   await gateway().ask(`mutation { addLabel(input: { ${key}, text: "red shoes" }) { bookmark } }`);
   const found = await gateway().ask('{ labels(filter: { search: "shoes red" }) { nodes { id text } } }');
   expect(found).toMatchObject({ labels: { nodes: [{ text: 'red shoes' }] } });
+  await cluster().evaluate(
+    'shard-a',
+    "local row = box.space.labels:select()[1] box.space.labels:replace(row:update({{'=', 7, ('blue '):rep(3000)}}))",
+  );
+  expect(await gateway().ask('{ labels(filter: { search: "blue" }) { totalCount } }')).toEqual({
+    labels: { totalCount: 1 },
+  });
   await gateway().ask(
     'mutation ($id: ID!) { removeLabel(input: { id: $id }) { bookmark } }',
     Object(found).labels.nodes[0],
   );
+  await waitForIndex(cluster().nodes, 'a1', 'labels');
   expect(await cluster().evaluate('shard-a', 'return box.space[...]:count()', name)).toBe(0);
 });

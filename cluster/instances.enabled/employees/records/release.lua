@@ -10,7 +10,7 @@ local problems = require('records.declaration.problems')
 local schema = require('records.schema.schema')
 local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
-local word_entries = require('records.storage.word_entries')
+local word_backlog = require('records.storage.word_backlog')
 
 -- Seconds.
 local TIMEOUT = 20
@@ -64,7 +64,7 @@ end
 
 -- Gateways that search must not get the declaration before the words have their index.
 local function is_ensured()
-    return schema.is_ensured() and not word_entries.is_filling()
+    return schema.is_ensured() and not word_backlog.is_filling()
 end
 
 steps.progress = on_leader(function()

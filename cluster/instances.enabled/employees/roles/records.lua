@@ -32,7 +32,7 @@ local validation = require('records.values.validation')
 local version_0_1 = require('records.compat.version_0_1')
 local version_0_2 = require('records.compat.version_0_2')
 local vinyl_writes = require('records.write.vinyl_writes')
-local word_entries = require('records.storage.word_entries')
+local word_backlog = require('records.storage.word_backlog')
 local write = require('records.write.write')
 
 -- The change log has no function of its own, because an existing config.yaml would not grant it.
@@ -74,7 +74,7 @@ local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {
     outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes, agreement = agreement,
-    word_indexes = word_entries,
+    word_backlog = word_backlog,
     declarations = {idle_pause = 0.1, sweep = function()
         agreement.publish()
         recorded_spaces.update()
@@ -138,7 +138,7 @@ local function configure(config)
     older_leaders.start()
     retention.configure(config.changes)
     recorded_spaces.configure(config.changes ~= false)
-    word_entries.configure(function() running.ensure_again() end)
+    word_backlog.configure(function() running.ensure_again() end)
     grants.configure(published, version_0_2.renamed)
 end
 

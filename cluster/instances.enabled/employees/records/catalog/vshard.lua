@@ -95,16 +95,6 @@ function vshard.shorten_waits()
     end
 end
 
-local usual_chunk_size
-
--- Sets the number of rows that a move writes in one transaction; nil for vshard's own.
-function vshard.limit_transactions(rows)
-    if storage ~= nil then
-        usual_chunk_size = usual_chunk_size or _G.vshard.consts.BUCKET_CHUNK_SIZE
-        _G.vshard.consts.BUCKET_CHUNK_SIZE = rows or usual_chunk_size
-    end
-end
-
 function vshard.is_on()
     return storage ~= nil
 end

@@ -1,5 +1,6 @@
 -- The indexes for `search`. Each is a space of its own, because MVCC allows no multikey index. An entry is a key of
 -- values/words.lua, followed by the primary key of a row. Entries only find candidates, so one too many is harmless.
+-- A row whose words are not entered yet has one entry PENDING, which makes it a candidate of every search.
 --
 -- The format of such a space has its definition, {space, space_id, truncations, fields}; a field is {number, default}. Every leader
 -- keeps all stored indexes current (storage/word_entries.lua), whatever its config.yaml says. An older version does not, so each
@@ -19,6 +20,8 @@ local word_indexes = {
     PREFIX = 'records.words.',
     -- In `_schema`: the term of the last leader that has kept the indexes.
     TERM = 'records_words_term',
+    -- No text has this key. Such an entry can end in the former texts of its row.
+    PENDING = '',
 }
 
 local WORD_COLUMN = {number = 1, compare = function(a, b) return a == b and 0 or a < b and -1 or 1 end}
@@ -70,7 +73,7 @@ function word_indexes.key_of_row(index, row)
 end
 
 function word_indexes.key_of_entry(index, entry)
-    return index.key_number and entry[2] or entry:transform(1, 1)
+    return index.key_number and entry[2] or (#entry > index.width and entry:transform(-1, 1) or entry):transform(1, 1)
 end
 
 function word_indexes.entry_of(index, word, key)
@@ -107,6 +110,10 @@ end
 
 function word_indexes.is_complete(name)
     return box.space._schema:get(name) ~= nil
+end
+
+function word_indexes.has_pending(index)
+    return index.handle:select(word_indexes.PENDING, {limit = 1})[1] ~= nil
 end
 
 -- True if the index has the entries of rows that were removed without a trigger.

@@ -17,6 +17,8 @@ local MAX_VINYL_ROWS = 2000
 local LONG_ROW = 1000
 -- Reading this many entries of words is cheaper than counting them more exactly.
 local FEW_ENTRIES = 16
+local PENDING = word_indexes.PENDING
+local PENDING_RANGE = {low = {value = PENDING}, high = {value = PENDING}}
 
 -- The result is less than twice the number of rows, and above `max` only if that number is.
 local function size_of_range(index, prefix, range, max)
@@ -111,7 +113,7 @@ local function row_finder(space, index, lookups, used, meter)
     return function(entry)
         local key = word_indexes.key_of_entry(index, entry)
         local row = primary:get(key)
-        for i = 1, row ~= nil and row:bsize() > LONG_ROW and #others or 0 do
+        for i = 1, row ~= nil and row:bsize() > LONG_ROW and entry[1] ~= PENDING and #others or 0 do
             meter:step()
             if index.handle:get(word_indexes.entry_of(index, others[i], key)) == nil then
                 return nil
@@ -130,18 +132,21 @@ local function size_of_word(index, range, max)
     return size
 end
 
--- The rows with the rarest word.
+-- The rows with the rarest word. Pending rows come first: they can get their entries during a yield.
 local function of_words(space, clause, max, meter)
     local index, lookups, best = word_indexes.find(space, clause.searched), words.lookups_of(clause.terms), nil
-    if #lookups == 0 then
-        return {size = 0}
+    if #lookups == 0 or index == nil then
+        return #lookups == 0 and {size = 0} or nil
     end
-    for _, lookup in ipairs(index and lookups or {}) do
+    local pending = word_indexes.has_pending(index) and size_of_word(index, PENDING_RANGE, max) or 0
+    max = max - pending
+    for _, lookup in ipairs(max >= 0 and lookups or {}) do
         local range = {low = {value = lookup.key}, high = {value = lookup.is_prefix and lookup.key .. '\255' or lookup.key}}
         local size = size_of_word(index, range, max)
         if size <= max then
-            local plan = {index = index, prefixes = {{}}, ranges = {range}, row_of = row_finder(space, index, lookups, lookup, meter)}
-            best, max = {plan, size = size}, math.floor(size / 2)
+            local row_of = row_finder(space, index, lookups, lookup, meter)
+            best = {{index = index, prefixes = {{}}, ranges = {PENDING_RANGE, range}, row_of = row_of}, size = pending + size}
+            max = math.floor(size / 2)
         end
         meter:check()
     end
@@ -203,14 +208,22 @@ function candidates.each(space, found, meter, visit)
     end
 end
 
+-- The word of a lookup that follows another, or PENDING. Nil after the last.
+local function next_word(index, lookup, previous)
+    local is_first = previous == PENDING
+    local entry = index.handle:select(is_first and lookup.key or previous, {iterator = is_first and 'GE' or 'GT', limit = 1})[1]
+    local word = entry and entry[1]
+    return word and (word == lookup.key or lookup.is_prefix and word:startswith(lookup.key)) and word or nil
+end
+
 -- The entries of one word are in the order of the primary key. Calls `visit` once for each row of a lookup after `search.after`;
 -- if it returns true, the later rows of that word are skipped. Returns false if that needs more than `max` entries.
 local function walk_lookup(search, walk, max, meter, visit)
     local index, lookup, is_seen, last_step = walk.index, walk.lookup, {}, meter.steps + max
     local row_of = row_finder(search.space, index, walk.lookups, lookup, meter)
     local iterator = (search.descending and 'L' or 'G') .. (search.after and 'T' or 'E')
-    local word = (index.handle:select(lookup.key, {iterator = 'GE', limit = 1})[1] or {''})[1]
-    while word == lookup.key or (lookup.is_prefix and word:startswith(lookup.key)) do
+    local word = PENDING
+    while word ~= nil do
         local next_entry, is_done = indexes.open(index, {word, unpack(search.after or {})}, {iterator = iterator}), false
         while not is_done do
             meter:step()
@@ -224,7 +237,7 @@ local function walk_lookup(search, walk, max, meter, visit)
                 is_seen[id_of(search.space, row)], is_done = true, visit(row)
             end
         end
-        word = (index.handle:select(word, {iterator = 'GT', limit = 1})[1] or {''})[1]
+        word = next_word(index, lookup, word)
     end
     return true
 end

@@ -1,4 +1,4 @@
--- Creates and drops the indexes of words (catalog/word_indexes.lua), on the leader. storage/word_entries.lua fills them.
+-- Creates and drops the indexes of words (catalog/word_indexes.lua), on the leader. storage/word_backlog.lua fills them.
 -- Each function is idempotent.
 local attempts = require('records.schema.attempts')
 local internal_spaces = require('records.storage.internal_spaces')
@@ -6,7 +6,7 @@ local leadership = require('replicaset.leadership')
 local log = require('log')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
-local word_entries = require('records.storage.word_entries')
+local word_backlog = require('records.storage.word_backlog')
 local word_indexes = require('records.catalog.word_indexes')
 local write_pause = require('records.storage.write_pause')
 
@@ -34,14 +34,14 @@ local function create(name, definition)
     end
     log.info('Building %s', name)
     commit(function(marks) marks:delete(name) end)
-    word_entries.start_over()
+    word_backlog.start_over()
     internal_spaces.create(name, {format = format}):create_index('word', {parts = parts})
 end
 
 local function store_term()
     local term = leadership.led_terms()
     if word_indexes.stored_term() ~= term then
-        word_entries.start_over()
+        word_backlog.start_over()
         commit(function(marks) marks:replace({word_indexes.TERM, term}) end)
     end
 end
@@ -79,7 +79,7 @@ function word_schema.ensure(found)
         if box.space[name] == nil or box.space[name].index[0] == nil then
             store_term()
             attempts.run(found, each.space, nil, name, function() create(name, each.definition) end)
-        elseif not word_indexes.is_complete(name) and word_entries.lacks_memory() then
+        elseif not word_indexes.is_complete(name) and word_backlog.lacks_memory() then
             table.insert(found, problems.new(each.space, nil, NO_MEMORY))
         end
     end
