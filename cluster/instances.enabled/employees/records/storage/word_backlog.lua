@@ -1,5 +1,6 @@
 -- Enters words in the background, on the leader: those that storage/word_entries.lua has postponed, and those of the rows that
 -- are older than their index. It is a job of storage/sweeper.lua.
+local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
@@ -14,11 +15,14 @@ local backlog = {idle_pause = 0.1}
 local MAX_ROWS, MAX_ENTRIES = 50, 500
 -- Of memtx, for a new index. The rest is left for writes.
 local MAX_MEMORY_SHARE = 0.9
+-- Seconds after an allocation has failed. Fragments can leave no room below that share.
+local MEMORY_PAUSE = 10
 
 -- {name of an index -> {last_key, job}} of the confirmed transactions. Replaced, so that one in flight changes nothing.
 local progress = {}
 -- Asks the leader to look at the schema again.
 local ensure_again
+local lacks_memory_until = 0
 
 function backlog.configure(on_outdated)
     ensure_again = on_outdated
@@ -32,7 +36,7 @@ end
 
 function backlog.lacks_memory()
     local slab = box.slab.info()
-    return slab.arena_used > MAX_MEMORY_SHARE * slab.quota_size
+    return slab.arena_used > MAX_MEMORY_SHARE * slab.quota_size or fiber.clock() < lacks_memory_until
 end
 
 -- Runs step(index, source, state) in a transaction. It can change `state`.
@@ -42,7 +46,11 @@ local function commit(index, step)
     -- Sees the writes that wait for their quorum: they have not added the words that a row had before.
     box.begin({txn_isolation = 'read-committed', is_sync = true})
     triggers.skip_all()
-    step(index, box.space[index.definition.space], state)
+    local done, err = pcall(step, index, box.space[index.definition.space], state)
+    if not done then
+        lacks_memory_until = type(err) == 'cdata' and err.type == 'OutOfMemory' and fiber.clock() + MEMORY_PAUSE or 0
+        error(err, 0)
+    end
     leadership.commit()
     known[index.name] = state
     garbage.collect_after(MAX_ENTRIES)
