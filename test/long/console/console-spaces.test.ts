@@ -11,6 +11,7 @@ const cluster = useCluster({
   adjust(config) {
     const { spaces } = Object(config).roles_cfg['roles.records'];
     spaces.departments = {
+      search: ['title'],
       fields: [
         { name: 'id', type: 'unsigned' },
         { name: 'title', type: 'string', unique: true },

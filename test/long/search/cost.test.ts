@@ -77,7 +77,7 @@ async function measure(text: string, direction = 'ASC'): Promise<unknown> {
     ((await cpuMs()) - cpuBefore) / runs,
   ];
   report(
-    `  "${text}" ${direction}: ${result} in ${median.toFixed(1)} ms; the node's CPU time is ${cpu.toFixed(1)} ms`,
+    `  "${text}" ${direction}: ${String(result)} in ${median.toFixed(1)} ms; the node's CPU time is ${cpu.toFixed(1)} ms`,
   );
   return result;
 }
@@ -107,5 +107,5 @@ test('an index that is added later has all words', async () => {
   report(
     `built in ${Math.round(performance.now() - startedAt)} ms; CPU time ${Math.round((await cpuMs()) - cpuBefore)} ms`,
   );
-  expect(await numberOf(`box.space['${index}']:len()`)).toBe(draftCount * wordsPerRow);
+  expect(await numberOf(`box.space['${String(index)}']:len()`)).toBe(draftCount * wordsPerRow);
 });
