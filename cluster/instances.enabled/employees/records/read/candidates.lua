@@ -1,15 +1,24 @@
 -- Finds rows by indexes, regardless of their order. Candidates are a list of plans (read/iterators.lua) that together contain
--- all matches of a filter. Its `size` estimates their rows.
+-- all matches of a filter. Its `size` estimates their rows. The plan of an index of words also has row_of(entry).
 local filter = require('records.read.filter')
+local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
 local msgpack = require('msgpack')
 local plans = require('records.read.plans')
 local relations = require('records.read.relations')
+local word_indexes = require('records.catalog.word_indexes')
+local words = require('records.values.words')
 
 local candidates = {}
 
 -- A probe cannot be interrupted, and vinyl skips rows slowly.
 local MAX_VINYL_ROWS = 2000
+-- Bytes. In a longer row, searching for a word takes longer than asking the index of words.
+local LONG_ROW = 1000
+-- Reading this many entries of words is cheaper than counting them more exactly.
+local FEW_ENTRIES = 16
+local PENDING = word_indexes.PENDING
+local PENDING_RANGE = {low = {value = PENDING}, high = {value = PENDING}}
 
 -- The result is less than twice the number of rows, and above `max` only if that number is.
 local function size_of_range(index, prefix, range, max)
@@ -95,7 +104,56 @@ local function of_relation(space, relation, max, meter)
     return nil
 end
 
-local OF_CLAUSE = {['or'] = of_branches, related = of_relation, ['not'] = function() return nil end}
+-- Returns row_of() for the entries of the lookup that is `used`.
+local function row_finder(space, index, lookups, used, meter)
+    local primary, others = space.indexes[1].handle, {}
+    for _, lookup in ipairs(lookups) do
+        others[#others + 1] = not lookup.is_prefix and lookup.key ~= used.key and lookup.key or nil
+    end
+    return function(entry)
+        local key = word_indexes.key_of_entry(index, entry)
+        local row = primary:get(key)
+        for i = 1, row ~= nil and row:bsize() > LONG_ROW and entry[1] ~= PENDING and #others or 0 do
+            meter:step()
+            if index.handle:get(word_indexes.entry_of(index, others[i], key)) == nil then
+                return nil
+            end
+        end
+        return row
+    end
+end
+
+-- Like size_of_range(), but from above: one probe tells a common word.
+local function size_of_word(index, range, max)
+    local size = math.huge
+    while size > FEW_ENTRIES and not iterators.exceed(index, {}, range, max) do
+        size, max = max, math.floor(max / 2)
+    end
+    return size
+end
+
+-- The rows with the rarest word. Pending rows come first: they can get their entries during a yield.
+local function of_words(space, clause, max, meter)
+    local index, lookups, best = word_indexes.find(space, clause.searched), words.lookups_of(clause.terms), nil
+    if #lookups == 0 or index == nil then
+        return #lookups == 0 and {size = 0} or nil
+    end
+    local pending = word_indexes.has_pending(index) and size_of_word(index, PENDING_RANGE, max) or 0
+    max = max - pending
+    for _, lookup in ipairs(max >= 0 and lookups or {}) do
+        local range = {low = {value = lookup.key}, high = {value = lookup.is_prefix and lookup.key .. '\255' or lookup.key}}
+        local size = size_of_word(index, range, max)
+        if size <= max then
+            local row_of = row_finder(space, index, lookups, lookup, meter)
+            best = {{index = index, prefixes = {{}}, ranges = {PENDING_RANGE, range}, row_of = row_of}, size = pending + size}
+            max = math.floor(size / 2)
+        end
+        meter:check()
+    end
+    return best
+end
+
+local OF_CLAUSE = {['or'] = of_branches, related = of_relation, words = of_words, ['not'] = function() return nil end}
 
 -- The candidates of the most selective part of a filter, or nil if each part has more than `max`.
 function candidates.find(compiled, max, meter)
@@ -128,14 +186,19 @@ end
 function candidates.each(space, found, meter, visit)
     local scan, is_seen = {examined = 0}, {}
     for _, plan in ipairs(found) do
+        -- Ids mostly follow the order of the list. Once a page is full, later rows need no test.
+        scan.descending = plan.row_of ~= nil and meter.search.descending
         for _, prefix in ipairs(plan.prefixes) do
             -- One range at a time: many empty ones take time, too.
             for _, range in ipairs(plan.ranges) do
                 meter:step()
                 for row in iterators.in_ranges(scan, {index = plan.index, ranges = {range, are_values = plan.ranges.are_values}}, prefix) do
                     meter:step()
-                    local id = id_of(space, row)
-                    if not is_seen[id] then
+                    if plan.row_of ~= nil then
+                        row = plan.row_of(row)
+                    end
+                    local id = row and id_of(space, row)
+                    if row ~= nil and not is_seen[id] then
                         is_seen[id] = true
                         visit(row)
                     end
@@ -143,6 +206,53 @@ function candidates.each(space, found, meter, visit)
             end
         end
     end
+end
+
+-- The word of a lookup that follows another, or PENDING. Nil after the last.
+local function next_word(index, lookup, previous)
+    local is_first = previous == PENDING
+    local entry = index.handle:select(is_first and lookup.key or previous, {iterator = is_first and 'GE' or 'GT', limit = 1})[1]
+    local word = entry and entry[1]
+    return word and (word == lookup.key or lookup.is_prefix and word:startswith(lookup.key)) and word or nil
+end
+
+-- The entries of one word are in the order of the primary key. Calls `visit` once for each row of a lookup after `search.after`;
+-- if it returns true, the later rows of that word are skipped. Returns false if that needs more than `max` entries.
+local function walk_lookup(search, walk, max, meter, visit)
+    local index, lookup, is_seen, last_step = walk.index, walk.lookup, {}, meter.steps + max
+    local row_of = row_finder(search.space, index, walk.lookups, lookup, meter)
+    local iterator = (search.descending and 'L' or 'G') .. (search.after and 'T' or 'E')
+    local word = PENDING
+    while word ~= nil do
+        local next_entry, is_done = indexes.open(index, {word, unpack(search.after or {})}, {iterator = iterator}), false
+        while not is_done do
+            meter:step()
+            if meter.steps > last_step then
+                return false
+            end
+            local entry = next_entry()
+            is_done = entry == nil or entry[1] ~= word
+            local row = not is_done and row_of(entry)
+            if row and not is_seen[id_of(search.space, row)] then
+                is_seen[id_of(search.space, row)], is_done = true, visit(row)
+            end
+        end
+        word = next_word(index, lookup, word)
+    end
+    return true
+end
+
+-- For a list in the order of its primary key: functions (max, meter, visit) like walk_lookup(), each of which finds all matches.
+function candidates.walks_of(search)
+    local walks = {}
+    for _, clause in ipairs(#search.order.fields == 0 and search.filter.clauses or {}) do
+        local index = clause.kind == 'words' and word_indexes.find(search.space, clause.searched)
+        local lookups = index and words.lookups_of(clause.terms) or {}
+        for _, lookup in ipairs(lookups) do
+            table.insert(walks, function(...) return walk_lookup(search, {index = index, lookups = lookups, lookup = lookup}, ...) end)
+        end
+    end
+    return walks
 end
 
 return candidates
