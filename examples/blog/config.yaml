@@ -25,6 +25,7 @@ roles_cfg:
       articles:
         read: &visible { or: [{ status: { eq: PUBLISHED } }, { author_id: { claim: sub } }] }
         write: { author_id: { claim: sub } }
+        search: [title, body]
         fields:
           - { name: id, type: unsigned }
           - { name: author_id, type: unsigned, references: users, default: { claim: sub } }

@@ -122,6 +122,7 @@ export function checkFilter(root: Space, given: Input, spaces: readonly Space[])
       if (value == null) throw missingValue(key.name);
       if (key.kind === 'field') checkConditions(value, key.field);
       else if (key.kind === 'id') checkConditions(value, idFieldOf(space));
+      else if (key.kind === 'search') checkSearch(value, key.name);
       else {
         const inner = key.kind === 'relation' ? findSpace(key.space, spaces) : space;
         for (const part of partsOf(value, key)) queue.push({ space: inner, filter: part });
@@ -137,6 +138,10 @@ function partsOf(value: unknown, { kind, name }: FilterKey): readonly Input[] {
     throw new TypeError(`${name} must be ${isList ? 'a list of filters' : 'a filter'}`);
   // `checkFilter` refuses a part that is no object.
   return Array.isArray(value) ? value : [asObject(value)];
+}
+
+function checkSearch(text: unknown, name: string): void {
+  if (typeof text !== 'string') throw new TypeError(`${name} must be a text`);
 }
 
 function checkConditions(conditions: unknown, field: SpaceField): void {

@@ -126,6 +126,7 @@ const newValueOf = (space: Space, field: SpaceField): string =>
 
 function filterKeyOf(space: Space, key: FilterKey): string | [] {
   if (key.kind === 'field') return operatorsOf(key.field).length > 0 ? conditionsOf(key.field) : [];
+  if (key.kind === 'search') return `${key.name}?: string;`;
   if (key.kind === 'id' && space.key.length > 1)
     return 'id?: { eq?: string; in?: readonly string[]; ne?: string };';
   if (key.kind === 'id') return conditionsOf({ ...idFieldOf(space), isSerial: false });

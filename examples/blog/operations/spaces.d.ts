@@ -102,6 +102,7 @@ interface _Spaces {
       and?: readonly _Spaces['articles']['filter'][];
       or?: readonly _Spaces['articles']['filter'][];
       not?: _Spaces['articles']['filter'];
+      search?: string;
     };
     order: 'id' | 'authorId' | 'status';
     permission: 'articles:read' | 'articles:write';

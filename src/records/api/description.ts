@@ -25,6 +25,8 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'> {
   readonly removeMany: { readonly name: string; readonly input: string };
   /** These keys of a filter give way to fields of the same name. */
   readonly filterKeys: { readonly and: string; readonly or: string };
+  /** The key of a filter that searches by words, and its fields. Absent if there is none, or the client may not use it. */
+  readonly search?: { readonly key: string; readonly fields: readonly string[] };
   /** The mutations that exist, and that the client may use. A rule can still refuse a single row. */
   readonly can: Readonly<Record<'add' | 'update' | 'remove' | 'removeMany', boolean>>;
   /** True if the client can use none of them. */
@@ -80,7 +82,7 @@ export interface ReferrerDescription {
   readonly field: string;
 }
 
-const filterKeyOf = (space: Space, kind: 'and' | 'or'): string =>
+const filterKeyOf = (space: Space, kind: 'and' | 'or' | 'search'): string =>
   filterKeysOf(space).find((key) => key.kind === kind)?.name ?? kind;
 
 interface Described {
@@ -149,10 +151,15 @@ function describeSpace(space: Space, view: View): SpaceDescription {
     remove: findMutation(`remove${names.type}`, view).isAllowed,
     removeMany: removeMany.isAllowed,
   };
+  const search = {
+    key: filterKeyOf(space, 'search'),
+    fields: space.search.map(({ graphqlName }) => graphqlName),
+  };
   return {
     ...names,
     removeMany: { name: removeMany.name, input: removeMany.input },
     filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
+    ...(space.search.length > 0 && view.allows(`${names.type}Filter.${search.key}`) && { search }),
     can,
     isReadOnly: !Object.values(can).includes(true),
     fields,

@@ -102,7 +102,11 @@ function parseKey(name: string, value: unknown, place: Place): Rule {
     return { kind: key.kind, rules: value.map((each, index) => parseRule(each, at(place, `[${index}]`))) };
   }
   const names = keys.flatMap((each) =>
-    each.kind === 'id' ? [] : each.kind === 'field' ? each.field.name : snakeCase(each.name),
+    each.kind === 'id' || each.kind === 'search'
+      ? []
+      : each.kind === 'field'
+        ? each.field.name
+        : snakeCase(each.name),
   );
   return mistake(place, `is unknown; use ${names.join(', ')}, permission`);
 }

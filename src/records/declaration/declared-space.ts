@@ -192,7 +192,11 @@ function parseSearch(
   const positions = positionsOf(given['search'], given);
   const searched = fieldsAt(positions ?? [], fields);
   const isValid = positions !== null && searched.every(({ type }) => type === 'string');
-  report(`${path}.search`, !isValid && 'must be a list of different fields of type string');
+  const texts = fields.flatMap(({ name, type }) => (type === 'string' ? name : [])).join(', ');
+  report(
+    `${path}.search`,
+    !isValid && `must be a list of different fields of type string; the space has ${texts || 'none'}`,
+  );
   return searched;
 }
 

@@ -156,18 +156,33 @@ export class RuleTooExpensiveError extends StoreError {
   }
 }
 
+const wordsAdvice = {
+  common: 'search for a rarer word, or select fewer rows by a field with an index',
+  unindexed:
+    'its words have no index, as in an existing space or while one is built; select fewer rows by a field with an index',
+} as const;
+
 /** A list or count has spent its budget of rows. Takes `too_expensive` of a node, which has the names of config.yaml. */
 export class FilterTooExpensiveError extends GraphQLError {
-  constructor(refusal: { space: string; fields: readonly string[]; can_index: boolean; is_order: boolean }) {
-    const { space, fields, can_index: canIndex, is_order: isOrder } = refusal;
+  constructor(refusal: {
+    space: string;
+    fields: readonly string[];
+    can_index: boolean;
+    is_order: boolean;
+    words?: keyof typeof wordsAdvice | undefined;
+  }) {
+    const { space, fields, can_index: canIndex, is_order: isOrder, words } = refusal;
     const names = fields.join(', ');
     const index = isOrder ? `indexes: [[${names}]]` : `index: true for ${names}`;
     const advice = canIndex
       ? `declare ${index} in config.yaml, or narrow the filter`
       : `no index can serve it${names && ` on ${names}`}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
-    super(`This ${isOrder ? 'order' : 'filter'} examines too many rows of ${space}: ${advice}`, {
-      extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
-    });
+    super(
+      `This ${isOrder ? 'order' : 'filter'} examines too many rows of ${space}: ${words ? wordsAdvice[words] : advice}`,
+      {
+        extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
+      },
+    );
   }
 }
 

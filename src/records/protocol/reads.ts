@@ -99,6 +99,7 @@ const listFields = z.object({
       fields: z.array(z.string()).default([]),
       can_index: z.boolean().default(false),
       is_order: z.boolean().default(false),
+      words: z.enum(['common', 'unindexed']).optional(),
     })
     .nullish(),
 });

@@ -14,7 +14,15 @@ import {
   type SpaceField,
 } from '../model/space.js';
 import { parseValue } from '../model/values.js';
-import { allOf, everyRow, combined, relationsIn, replaceRelations, type RowFilter } from '../query/filter.js';
+import {
+  allOf,
+  everyRow,
+  combined,
+  relationsIn,
+  replaceRelations,
+  testedFieldsOf,
+  type RowFilter,
+} from '../query/filter.js';
 import { fieldsOfGrouping } from '../query/grouping.js';
 import type { Read, ReadKind } from '../query/read.js';
 import { filterOfRule, inputsOfClaim } from '../query/rule-filter.js';
@@ -132,10 +140,7 @@ export class Access {
   #restrictFilter(space: Space, filter: RowFilter): RowFilter {
     if (filter === everyRow) return filter;
     const assertVisible = (part: RowFilter): void => {
-      this.#assertVisible(
-        space,
-        space.fields.filter(({ name }) => name in part),
-      );
+      this.#assertVisible(space, testedFieldsOf(space, part));
       for (const inner of [part.$and ?? [], part.$or ?? [], part.$not ?? []].flat()) assertVisible(inner);
     };
     assertVisible(filter);

@@ -55,9 +55,9 @@ const declarations: readonly Story[] = [
   ds: {search: title, fields: [${id}, ${title}]}
   `,
     [
-      'spaces.as.search: must be a list of different fields of type string',
-      'spaces.bs.search: must be a list of different fields of type string',
-      'spaces.cs.search: must be a list of different fields of type string',
+      'spaces.as.search: must be a list of different fields of type string; the space has none',
+      'spaces.bs.search: must be a list of different fields of type string; the space has title',
+      'spaces.cs.search: must be a list of different fields of type string; the space has none',
       'spaces.ds.search: must be a list',
     ],
   ],

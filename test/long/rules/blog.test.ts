@@ -12,7 +12,7 @@ import { Launched, Place } from '../../support/processes/launched.js';
 const example = join(packageRoot, 'examples/blog');
 const program = [process.execPath, join(packageRoot, 'dist/src/cli/employee-gateway.js')];
 const readme = await readFile(join(example, 'README.md'), 'utf8');
-const [setup = '', signUp = '', feed = '', publishing = '', clap = ''] = Array.from(
+const [setup = '', signUp = '', feed = '', browse = '', publishing = '', clap = ''] = Array.from(
   readme.matchAll(/^```\w+\n(.*?)^```/gms),
   ([, text]) => text,
 );
@@ -98,6 +98,23 @@ test('the feed has the articles of those whom a user follows', async () => {
   const article = { title: 'First', author: { username: 'ann' }, favorites: { totalCount: 1 } };
   expect(await bob.post(feed, { me: bob.id })).toEqual({ data: { articles: { nodes: [article] } } });
   expect(await ann.post(feed, { me: ann.id })).toEqual({ data: { articles: { nodes: [] } } });
+});
+
+test('a visitor finds published articles by their words, with page numbers and tags', async () => {
+  const draft = 'title: "First draft", body: "Text", tags: [{ name: "secret" }, { name: "travel" }]';
+  expect(await bob.codesOf(`mutation { addArticle(input: { ${draft} }) { bookmark } }`)).toEqual([]);
+  expect(await visitor.post(browse, { words: 'FIR' })).toEqual({
+    data: {
+      articles: { totalCount: 1, nodes: [{ title: 'First' }] },
+      tags: { groups: [{ by: { name: 'travel' }, count: 1 }] },
+    },
+  });
+  expect(await bob.post(browse, { words: 'fir', offset: 1 })).toMatchObject({
+    data: {
+      articles: { totalCount: 2, nodes: [{ title: 'First' }] },
+      tags: { groups: [{ count: 2 }, { by: { name: 'secret' } }] },
+    },
+  });
 });
 
 test('its own tests pass', async () => {

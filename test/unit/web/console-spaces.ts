@@ -6,6 +6,7 @@ import { declare } from '../../support/spaces.js';
 /** People with a field of every kind, and the departments that they refer to. */
 export const spaces = declare({
   departments: {
+    search: ['title'],
     fields: [
       { name: 'id', type: 'unsigned' },
       { name: 'title', type: 'string', unique: true, max: 10, is_nullable: true },

@@ -23,6 +23,16 @@ test('the first request reads the first page, ordered by id', () => {
   });
 });
 
+test('the search box uses a declared search by words', () => {
+  const filters = spaces.flatMap((each) =>
+    each.many === 'departments'
+      ? variablesOf({ space: each, spaces, address: { ...first, search: 'night tra' } }, searchesOf(each)[0])
+          .filter
+      : [],
+  );
+  expect(filters).toEqual([{ search: 'night tra' }]);
+});
+
 test('further pages start at a cursor', () => {
   expect(variablesAt('#after=c')).toMatchObject({ first: 10, after: 'c' });
   expect(variablesAt('#before=c')).toMatchObject({ last: 10, before: 'c' });

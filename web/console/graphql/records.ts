@@ -25,7 +25,7 @@ export const isInvalid = (row: Row, { name }: FieldDescription): boolean => inva
 
 /** Where and how the text of the search box is looked for. */
 export interface Search {
-  readonly operator: 'contains' | 'startsWith';
+  readonly operator: 'words' | 'contains' | 'startsWith';
   readonly fields: readonly FieldDescription[];
 }
 

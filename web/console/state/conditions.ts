@@ -91,7 +91,7 @@ export function problemOfCondition(fields: readonly FilterField[], condition: Co
     : problemOf(resolved.field, text);
 }
 
-export type Filter = Readonly<Record<string, object>>;
+export type Filter = Readonly<Record<string, object | string>>;
 
 /** Null while the condition has no valid value. */
 export function filterOfCondition(fields: readonly FilterField[], condition: Condition): Filter | null {

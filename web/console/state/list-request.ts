@@ -12,8 +12,10 @@ export interface ListRequest {
   readonly address: Address;
 }
 
-/** The search inside all texts; then the one that indexes serve, if there are any. Pure. */
+/** The declared search by words. Otherwise the search inside all texts; then the one that indexes serve, if there are any. Pure. */
 export function searchesOf(space: SpaceDescription): readonly [Search, ...Search[]] {
+  const searched = space.fields.filter(({ name }) => space.search?.fields.includes(name));
+  if (searched.length > 0) return [{ operator: 'words', fields: searched }];
   const fields = space.fields.filter(({ operators }) => operators.includes('contains'));
   const indexed = fields.filter(({ order }) => order !== null);
   const inside: Search = { operator: 'contains', fields };
@@ -53,20 +55,25 @@ function filterOf({ spaces, space, address }: ListRequest, search: Search): Filt
   const text = address.search.trim();
   const parts = [
     ...(address.match === 'any' && conditions.length > 1 ? [{ [or]: conditions }] : conditions),
-    ...(text === ''
-      ? []
-      : [{ [or]: search.fields.map(({ name }) => ({ [name]: { [search.operator]: text } })) }]),
+    ...(text === '' ? [] : [filterOfText(space, search, text)]),
   ];
   return merge(parts) ?? { [and]: parts };
 }
 
+function filterOfText(space: SpaceDescription, { operator, fields }: Search, text: string): Filter {
+  if (space.search !== undefined) return { [space.search.key]: text };
+  return { [space.filterKeys.or]: fields.map(({ name }) => ({ [name]: { [operator]: text } })) };
+}
+
 /** One object is preferred to `and`, which a large space can refuse. Null if a part would overwrite another. */
 function merge(parts: readonly Filter[]): Filter | null {
-  const merged = new Map<string, object>();
+  const merged = new Map<string, object | string>();
   for (const [key, part] of parts.flatMap((each) => Object.entries(each))) {
     const known = merged.get(key);
-    if (known !== undefined && Object.keys(part).some((name) => Object.hasOwn(known, name))) return null;
-    merged.set(key, known === undefined ? part : { ...known, ...part });
+    if (known === undefined) merged.set(key, part);
+    else if (typeof known === 'string' || typeof part === 'string') return null;
+    else if (Object.keys(part).some((name) => Object.hasOwn(known, name))) return null;
+    else merged.set(key, { ...known, ...part });
   }
   return Object.fromEntries(merged);
 }

@@ -185,7 +185,13 @@ local function add_search(space, given, report)
     for _, field in ipairs(space.search) do
         are_texts = are_texts and field.type_name == 'string'
     end
-    report(('spaces.%s.search'):format(space.name), not (numbers and are_texts) and 'must be a list of different fields of type string')
+    local texts = {}
+    for _, field in ipairs(space.fields) do
+        texts[#texts + 1] = field.type_name == 'string' and field.name or nil
+    end
+    local known = texts[1] and table.concat(texts, ', ') or 'none'
+    local problem = 'must be a list of different fields of type string; the space has ' .. known
+    report(('spaces.%s.search'):format(space.name), not (numbers and are_texts) and problem)
 end
 
 local function add_sharding(space, given, all, report)
