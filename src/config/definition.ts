@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Isolation } from '../operations/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
-import { withServableRules } from '../records/declaration/declared-rules.js';
 import { hashOfDeclaration } from '../records/declaration/hash.js';
 import { declaredOf, type Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
@@ -131,10 +130,7 @@ function defineRecords(
   // Nodes without the role do not read the declaration.
   const ofTemplates = isPlain ? [] : warnOfTemplates(declared[0], 'spaces');
   const declaration = { given: declared[0], hash: hashOfDeclaration(declared[0]) };
-  const served = spaces.map((space) => ({
-    ...withServableRules(space, spaces, { isPlain }),
-    declarationHash: declaration.hash,
-  }));
+  const served = spaces.map((space) => ({ ...space, declarationHash: declaration.hash }));
   const closed = declaredOf(served).flatMap(({ name, ruleMistakes }) =>
     ruleMistakes.map((mistake) => `${mistake}; ${name} is closed`),
   );

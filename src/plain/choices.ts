@@ -1,33 +1,28 @@
 /* Chooses the ranges of indexes that have all rows of a filter. */
-import type { Space, SpaceField } from '../records/model/space.js';
+import type { SpaceField } from '../records/model/space.js';
 import type { RowFilter } from '../records/query/filter.js';
 import { narrownessOf, type Range, rangesOf } from './ranges.js';
-import { addRole, Refusal } from './session.js';
-import { createIndex, type Table } from './table.js';
+import type { Table } from './table.js';
 
 export type Ranges = readonly Range[];
 
-/** The fields with a condition, at any depth. @throws Refusal for a relation */
-function filteredFields(space: Space, filter: RowFilter): readonly SpaceField[] {
-  const { $and = [], $or = [], $not, $related: [related] = [] } = filter;
-  if (related !== undefined)
-    throw new Refusal(
-      `The gateway cannot filter ${space.name} by a relation: read ${related.space} first and filter by ids, or ${addRole}`,
-    );
+/** The fields with a condition, at any depth, and whether an index can serve it. */
+export function filteredFields(
+  table: Table,
+  filter: RowFilter,
+): readonly { readonly field: SpaceField; readonly isIndexed: boolean; readonly canIndex: boolean }[] {
+  const { $and = [], $or = [], $not } = filter;
+  const own = table.space.fields
+    .filter(({ name }) => Object.keys(filter[name] ?? {}).length > 0)
+    .map((field) => ({
+      field,
+      isIndexed: table.indexes.some(({ parts }) => parts.some((part) => part.field === field.index)),
+      canIndex: Object.keys(filter[field.name] ?? {}).some((operator) => operator !== 'contains'),
+    }));
   return [
-    ...space.fields.filter(({ name }) => Object.keys(filter[name] ?? {}).length > 0),
-    ...[...$and, ...$or, ...($not ? [$not] : [])].flatMap((part) => filteredFields(space, part)),
+    ...own,
+    ...[...$and, ...$or, ...($not ? [$not] : [])].flatMap((part) => filteredFields(table, part)),
   ];
-}
-
-/** @throws Refusal for a relation, or if no filtered field is in an index */
-export function assertServed({ space, indexes }: Table, filter: RowFilter): void {
-  const fields = filteredFields(space, filter);
-  const indexed = new Set(indexes.flatMap(({ parts }) => parts.map(({ field }) => field)));
-  if (fields.length > 0 && !fields.some(({ index }) => indexed.has(index)))
-    throw new Refusal(
-      `This filter of ${space.name} needs an index: run ${createIndex(space, fields.slice(0, 1))}, or ${addRole}`,
-    );
 }
 
 const narrowestFirst = (a: Ranges, b: Ranges): number => narrownessOf(b) - narrownessOf(a);

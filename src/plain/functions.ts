@@ -14,12 +14,11 @@ import type {
 import { allOf } from '../records/query/filter.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { Tuple } from '../tarantool/msgpack.js';
-import { assertServed } from './choices.js';
-import { countRows, isEmpty, matchesOf, readList } from './lists.js';
+import { countRows, matchesOf, readList } from './lists.js';
 import { isCollated, sortKeys } from './merging.js';
 import { addRole, Refusal } from './session.js';
 import type { TableReader } from './table-reader.js';
-import { equalIteratorOf, type Table } from './table.js';
+import { equalIteratorOf } from './table.js';
 import { toKeyPart, toRow } from './wire.js';
 
 export type OpenReader = (target: Target) => Promise<TableReader>;
@@ -54,19 +53,16 @@ async function get(request: RowsRequest | ChangesRequest, open: OpenReader): Pro
   return rowsOf(reader, found);
 }
 
-/** Adds the rule of the caller to the filter. A rule alone needs no index: the reader limits the examined rows. @throws Refusal */
-function withAccess<Request extends ListRequest>(request: Request, table: Table): Request {
-  const filter = request.access === undefined ? request.filter : allOf([request.filter, request.access]);
-  if (!isEmpty(request.filter)) assertServed(table, filter);
-  return { ...request, filter };
-}
+/** Adds the rule of the caller to the filter. The store has taken the relations out of both. */
+const withAccess = <Request extends ListRequest>(request: Request): Request =>
+  request.access === undefined ? request : { ...request, filter: allOf([request.filter, request.access]) };
 
 /** With `merge`, the keys of the pages of several shards, it reads no rows. */
 async function readPage(scan: Scan, open: OpenReader) {
   const reader = await open(scan);
   const { table, buckets } = reader;
   if (scan.merge) return { ...rowsOf(reader, []), merged: sortKeys(table, scan, scan.merge.flat()) };
-  const rows = rowsOf(reader, await readList(reader, withAccess(scan, table)));
+  const rows = rowsOf(reader, await readList(reader, withAccess(scan)));
   return buckets === null ? rows : { ...rows, is_collated: isCollated(table, scan) };
 }
 
@@ -84,7 +80,7 @@ async function pages(scans: readonly Scan[], open: OpenReader): Promise<Replies[
 
 async function count(request: CountRequest, open: OpenReader): Promise<Replies['records.count']> {
   const reader = await open(request);
-  const { filter } = withAccess(request, reader.table);
+  const { filter } = withAccess(request);
   if (request.groups === undefined) return { ...coverageOf(reader), count: await countRows(reader, filter) };
   const { space } = reader.table;
   const [partOf, Row] = [partialGroupMakerOf(space, request.groups), rowClassOf(space)];

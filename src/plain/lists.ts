@@ -7,14 +7,16 @@ import type { Key } from '../records/query/order.js';
 import { encodeValue, type Tuple } from '../tarantool/msgpack.js';
 import { bucketIn } from './buckets.js';
 import { choicesOf, narrowestOf, type Ranges } from './choices.js';
+import { readFew, scanAll, scanEach } from './many-ranges.js';
 import { comparatorOf } from './order.js';
 import { scanRange } from './range-scan.js';
 import { narrownessOf, type Range } from './ranges.js';
-import { addRole, Refusal } from './session.js';
+import { Refusal } from './session.js';
+import { readSorted } from './sorted-list.js';
 import { withSpellings } from './spellings.js';
 import type { TableReader } from './table-reader.js';
 import { createIndex, orderOf, type Table } from './table.js';
-import { canUseIndex, thenByComparatorOf } from './then-by.js';
+import { canUseIndex } from './then-by.js';
 import { toKeyPart, toRow } from './wire.js';
 
 /** Up to this many rows of another index are read and sorted. With more, the index of the order is likely to fill a page sooner. */
@@ -24,7 +26,8 @@ const maxSorted = 2_000;
 export async function readList(reader: TableReader, scan: Scan): Promise<readonly Tuple[]> {
   const matches = tupleMatcherOf(reader.table.space, scan.filter);
   const found: Tuple[] = [];
-  for await (const tuple of candidatesOf(reader, scan)) {
+  reader.limitFor(scan.filter);
+  for await (const tuple of candidatesOf(reader, scan, matches)) {
     if (matches(tuple) && found.push(tuple) === scan.limit) break;
   }
   return found;
@@ -33,6 +36,7 @@ export async function readList(reader: TableReader, scan: Scan): Promise<readonl
 /** In no order. Rejects like the reader. */
 export async function* matchesOf(reader: TableReader, filter: RowFilter): AsyncGenerator<Tuple> {
   const matches = tupleMatcherOf(reader.table.space, filter);
+  reader.limitFor(filter);
   const ranges = narrowestOf(reader.table, await withSpellings(reader, filter));
   for await (const tuple of scanAll(reader, ranges)) if (matches(tuple)) yield tuple;
 }
@@ -68,26 +72,17 @@ function tupleMatcherOf(space: Space, filter: RowFilter): (tuple: Tuple) => bool
   return (tuple) => matches(new Row(toRow(space, tuple)));
 }
 
-export const isEmpty = (filter: RowFilter): boolean =>
+const isEmpty = (filter: RowFilter): boolean =>
   Object.entries(filter).every(
-    ([key, conditions]) => !key.startsWith('$') && Object.keys(conditions).length === 0,
+    ([key, conditions]) => (key === '$and' || !key.startsWith('$')) && Object.keys(conditions).length === 0,
   );
 
-/** Each row once, also if ranges overlap. */
-async function* scanAll(reader: TableReader, ranges: Ranges): AsyncGenerator<Tuple> {
-  const seen = new Set<string>();
-  const isNew = (tuple: Tuple): boolean => {
-    const key = reader.table.primary.parts.map(({ field }) => tuple[field]?.toString('latin1')).join();
-    return seen.size < seen.add(key).size;
-  };
-  for (const range of ranges) {
-    for await (const tuple of scanRange(reader, { ...range, descending: false, after: null, wanted: 100 }))
-      if (ranges.length === 1 || isNew(tuple)) yield tuple;
-  }
-}
-
 /** The rows between the cursors that can match, in the order of the scan. */
-async function* candidatesOf(reader: TableReader, given: Scan): AsyncGenerator<Tuple> {
+async function* candidatesOf(
+  reader: TableReader,
+  given: Scan,
+  matches: (tuple: Tuple) => boolean,
+): AsyncGenerator<Tuple> {
   const { table } = reader;
   const scan = { ...given, filter: await withSpellings(reader, given.filter) };
   const narrowest = narrowestOf(table, scan.filter);
@@ -95,18 +90,17 @@ async function* candidatesOf(reader: TableReader, given: Scan): AsyncGenerator<T
   const ordered = orderedRangesOf(table, scan);
   // An index has the order only within each spelling.
   const isSplit = ordered === undefined && orderedRangesOf(table, given) !== undefined;
-  const needsSorting = isSplit || (scan.then_by && !(ordered && canUseIndex(table, scan)));
-  if (needsSorting) yield* await readSorted(reader, narrowest, scan);
-  else if (ordered !== undefined) yield* readInOrder(reader, { ordered, narrowest }, scan);
-  else if (orderFieldsOf(table.space, scan) !== table.space.key) throw needsTree(table.space, scan);
-  else if (narrownessOf(narrowest) > 0) yield* readInOrder(reader, { ordered, narrowest }, scan);
+  if (isSplit || needsSorting(table, scan, ordered))
+    yield* await readSorted(reader, { ...sortedListOf(table, scan), narrowest, matches });
+  else if (ordered !== undefined || narrownessOf(narrowest) > 0)
+    yield* readInOrder(reader, { ordered, narrowest }, scan);
   else yield* scanHash(reader, scan);
 }
 
 /** The primary index is a hash, which has an order of its own, and another on each shard. */
 function scanHash(reader: TableReader, scan: Scan): AsyncGenerator<Tuple> {
   const { space, primary } = reader.table;
-  if (scan.descending || scan.before !== null || reader.buckets !== null) throw needsTree(space, scan);
+  if (scan.descending || scan.before !== null || reader.buckets !== null) throw needsTree(space);
   const range = { index: primary, prefix: [] };
   const after = scan.after && positionOf(scan.after, { fields: space.key, range });
   return scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
@@ -125,50 +119,36 @@ async function* readInOrder(
   );
   const compare = comparatorOf(orderOf(table, range.index), scan);
   const isWider = ordered === undefined || narrownessOf(ordered) < narrownessOf(narrowest);
-  const few = isWider ? await readFew(reader, narrowest) : null;
+  const few = isWider ? await readFew(reader, narrowest, Math.max(maxSorted, 3 * scan.limit)) : null;
   const rows = few?.toSorted(compare) ?? (ordered && scanInOrder(reader, ordered, { ...scan, after }));
-  if (rows === undefined) throw needsTree(table.space, scan);
+  if (rows === undefined) throw needsTree(table.space);
   for await (const tuple of rows) {
     if (before !== null && compare(tuple, before) >= 0) return;
     if (after === null || few === null || compare(tuple, after) > 0) yield tuple;
   }
 }
 
-async function readSorted(reader: TableReader, ranges: Ranges, scan: Scan): Promise<readonly Tuple[]> {
-  const { table } = reader;
-  const [named, few] = [namedFieldsOf(table.space, scan), await readFew(reader, ranges)];
-  if (few === null) {
-    const index = canUseIndex(table, scan) ? `run ${createIndex(table.space, named)}, ` : '';
-    throw new Refusal(
-      `This order of ${table.space.name} sorts more than ${maxSorted} rows: narrow the filter, ${index}or ${addRole}`,
-    );
-  }
-  const compare = thenByComparatorOf(table, scan, named);
-  const place = { fields: orderFieldsOf(table.space, scan), range: { index: table.primary, prefix: [] } };
-  const [after, before] = [scan.after, scan.before].map((key) => key && positionOf(key, place));
-  return few
-    .filter((row) => (!after || compare(row, after) > 0) && (!before || compare(row, before) < 0))
-    .toSorted(compare);
-}
-
-/** Null if there are too many to sort. */
-async function readFew(reader: TableReader, ranges: Ranges): Promise<readonly Tuple[] | null> {
-  const found: Tuple[] = [];
-  for await (const tuple of scanAll(reader, ranges)) if (found.push(tuple) > maxSorted) return null;
-  return found;
-}
-
-async function* scanInOrder(
+function scanInOrder(
   reader: TableReader,
   ranges: Ranges,
   { descending, limit, after }: Pick<Scan, 'descending' | 'limit'> & { after: Tuple | null },
 ): AsyncGenerator<Tuple> {
-  for (const range of descending ? ranges.toReversed() : ranges) {
+  const scans = (descending ? ranges.toReversed() : ranges).flatMap((range) => {
     const compare = comparatorOf(range.index.parts.slice(0, range.prefix.length), { descending });
     const distance = after === null ? 1 : compare(positionOf([], { fields: [], range }), after);
-    if (distance >= 0)
-      yield* scanRange(reader, { ...range, descending, after: distance === 0 ? after : null, wanted: limit });
-  }
+    return distance < 0 ? [] : { ...range, descending, after: distance === 0 ? after : null, wanted: limit };
+  });
+  return scanEach(reader, scans);
+}
+
+/** True if no index has the order. Without `ordered` ranges, that of the primary key is a hash. */
+export const needsSorting = (table: Table, scan: Scan, ordered: Ranges | undefined): boolean =>
+  ordered === undefined ? orderFieldsOf(table.space, scan) !== table.space.key : !canUseIndex(table, scan);
+
+function sortedListOf({ space, primary }: Table, scan: Scan) {
+  const place = { fields: orderFieldsOf(space, scan), range: { index: primary, prefix: [] } };
+  const [after = null, before = null] = [scan.after, scan.before].map((key) => key && positionOf(key, place));
+  return { scan, fields: namedFieldsOf(space, scan), after, before };
 }
 
 export const namedFieldsOf = (
@@ -185,10 +165,8 @@ export const orderFieldsOf = (space: Space, scan: Scan): readonly SpaceField[] =
     ? space.key
     : [...namedFieldsOf(space, scan), ...space.key];
 
-function needsTree(space: Space, scan: Scan): Refusal {
-  const fields = scan.order === space.key[0].name ? space.key : namedFieldsOf(space, scan);
-  return new Refusal(`This order of ${space.name} needs a tree index: run ${createIndex(space, fields)}`);
-}
+const needsTree = (space: Space): Refusal =>
+  new Refusal(`This order of ${space.name} needs a tree index: run ${createIndex(space, space.key)}`);
 
 export function orderedRangesOf(table: Table, scan: Scan): Ranges | undefined {
   const fields = orderFieldsOf(table.space, scan);

@@ -18,6 +18,7 @@ const compareBytes = (a: string | Buffer, b: string | Buffer): number =>
 
 /** By id: none, `unicode`, `unicode_ci`, `binary`. Tarantool and Node.js both use ICU. */
 const collations = [null, 'variant', 'base', null] as const;
+export const unicodeCi = collations.indexOf('base');
 const collators: Intl.Collator[] = [];
 
 export const isComparable = ({ collation }: Part): boolean => collation < collations.length;

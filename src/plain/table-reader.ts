@@ -1,3 +1,5 @@
+import type { SpaceField } from '../records/model/space.js';
+import type { RowFilter } from '../records/query/filter.js';
 import { maxResponseBytes } from '../records/store/operation.js';
 import { isPortableDecimal, maxPortableDigits } from '../records/values/exact-number.js';
 import type { BucketSet } from '../shards/bucket-set.js';
@@ -5,13 +7,16 @@ import { Extension, isExtension } from '../tarantool/extensions.js';
 import { decodeScalar, nil, type Tuple } from '../tarantool/msgpack.js';
 import type { Select } from '../tarantool/plain-requests.js';
 import { bucketIn } from './buckets.js';
+import { filteredFields } from './choices.js';
 import { addRole, isAtLeast, type NodeInfo, Refusal, type Session, TooLarge } from './session.js';
-import type { Table } from './table.js';
+import { createIndex, type Table } from './table.js';
 
 /** As for the role (read/query.lua): the rows and bytes of one reply, and the rows of one linearizable list. */
 const maxBatchRows = 500;
 const batchBytes = 2 ** 20;
 const maxExamined = 10_000;
+/** In memtx, if no further index would help. */
+const maxExaminedWithIndexes = 100_000;
 /** Until the size of the rows is known: Tarantool's default allows 1 MiB for each. */
 const firstBatchRows = 4;
 
@@ -41,6 +46,9 @@ export class TableReader {
   readonly #session: Session;
   #examined = 0;
   #bytes = 0;
+  #maxExamined = maxExamined;
+  /** The fields of an index that would spare rows. */
+  #missingIndex: readonly SpaceField[] = [];
 
   constructor(
     table: Table,
@@ -64,9 +72,29 @@ export class TableReader {
     );
   }
 
+  /** Sets the limit for a list. Only a small space is read without the indexes of its filter, and that of an `order`. */
+  limitFor(filter: RowFilter, order: readonly SpaceField[] = []): void {
+    const fields = filteredFields(this.table, filter);
+    const missing = fields
+      .filter(({ isIndexed, canIndex }) => canIndex && !isIndexed)
+      .map(({ field }) => field);
+    this.#missingIndex = order.length > 0 ? order : missing.slice(0, 1);
+    const isServed = this.#missingIndex.length === 0 && fields.every(({ canIndex }) => canIndex);
+    this.#maxExamined =
+      isServed && this.table.stored.engine === 'memtx' ? maxExaminedWithIndexes : maxExamined;
+  }
+
+  /** Runs an attempt that has a limit of its own. If it gives up, its rows do not count. */
+  async attempt<T>(read: () => Promise<T | null>): Promise<T | null> {
+    const before = this.#examined;
+    const result = await read();
+    if (result === null) this.#examined = before;
+    return result;
+  }
+
   /** Returns fewer rows than `wanted` if they are large. */
   async select(search: Search, wanted: number): Promise<Batch> {
-    if (this.#examined > maxExamined) throw this.#tooMany(maxExamined);
+    if (this.#examined > this.#maxExamined) throw this.#tooMany(this.#maxExamined);
     if (this.#bytes > maxResponseBytes) throw new TooLarge(maxResponseBytes);
     if (!isAtLeast(this.node, '3.5') && [...search.key, ...(search.after ?? [])].some(isLongDecimal)) {
       if (search.iterator.endsWith('EQ')) return { tuples: [], isLast: true };
@@ -109,8 +137,13 @@ export class TableReader {
   }
 
   #tooMany(max: number): Refusal {
+    const { space } = this.table;
+    const index =
+      this.#missingIndex.length > 0
+        ? `run ${createIndex(space, this.#missingIndex)}`
+        : 'order by the filtered field';
     return new Refusal(
-      `This read of ${this.table.space.name} examines more than ${max} rows: narrow the filter, order by the filtered field, or ${addRole}`,
+      `This read of ${space.name} examines more than ${max} rows: narrow the filter, ${index}, or ${addRole}`,
     );
   }
 }

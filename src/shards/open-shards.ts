@@ -13,7 +13,11 @@ interface ShardMembers {
 }
 
 interface ShardsOptions extends Omit<ReplicaSetOptions, 'nodes' | 'openNode'> {
-  readonly cluster: { readonly replicaSets: readonly ShardMembers[]; readonly bucketCount: number | null };
+  readonly cluster: {
+    readonly replicaSets: readonly ShardMembers[];
+    readonly bucketCount: number | null;
+    readonly isPlain?: boolean;
+  };
   /** Called once for each shard. */
   readonly createNodeOpener?: () => NonNullable<ReplicaSetOptions['openNode']>;
 }
@@ -21,6 +25,7 @@ interface ShardsOptions extends Omit<ReplicaSetOptions, 'nodes' | 'openNode'> {
 /** The shards with their connections, of which none is opened before `start()`. Each has its own queue, so none holds up another. */
 export class OpenShards implements Shards<OpenReplicaSet> {
   readonly bucketCount: number | null;
+  readonly isPlain: boolean;
   readonly #options: ShardsOptions;
   readonly #listeners = new Set<() => void>();
   #all: readonly Shard<OpenReplicaSet>[];
@@ -28,6 +33,7 @@ export class OpenShards implements Shards<OpenReplicaSet> {
   constructor(options: ShardsOptions) {
     this.#options = options;
     this.bucketCount = options.cluster.bucketCount;
+    this.isPlain = options.cluster.isPlain ?? false;
     this.#all = options.cluster.replicaSets.map((members) => this.#open(members));
   }
 

@@ -11,6 +11,8 @@ export interface Shard<R = WholeReplicaSet> {
 export interface Shards<R = WholeReplicaSet> {
   /** Null without `sharding`: then there is one shard, for ever. */
   readonly bucketCount: number | null;
+  /** True if the nodes lack the role: the gateway then answers its calls itself. */
+  readonly isPlain?: boolean;
   /** In the order of config.yaml; never empty. A change replaces the array. */
   readonly all: readonly Shard<R>[];
   /** Notifies when `all` has changed, before removed shards are closed. Returns a function that removes the listener. */

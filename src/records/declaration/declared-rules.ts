@@ -1,7 +1,7 @@
 import { asObject } from '../../json.js';
 import { camelCase, snakeCase } from '../model/names.js';
-import { partsOf, type Rule } from '../model/rule.js';
-import { findSpace, ruleKinds, type Space, type SpaceField } from '../model/space.js';
+import type { Rule } from '../model/rule.js';
+import { ruleKinds, type Space, type SpaceField } from '../model/space.js';
 import { filterKeysOf, type RelationKey } from '../query/filter-keys.js';
 import { operatorsOf } from '../query/filter.js';
 import { filterLimits } from '../query/parse-filter.js';
@@ -42,24 +42,6 @@ export function withRules(space: Space, given: Entry, spaces: readonly Space[]):
   }
   const hasRules = [given, ...entries].some((entry) => ruleKinds.some((kind) => kind in entry));
   return { ...space, rules, hasRules, ruleMistakes: mistakes };
-}
-
-/** Adds a mistake for each rule with a relation that the nodes cannot follow. `isPlain`: they lack the role. */
-export function withServableRules(
-  space: Space,
-  spaces: readonly Space[],
-  { isPlain }: { isPlain: boolean },
-): Space {
-  const mistakes = [...space.rules].flatMap(([path, rule]) => {
-    const related = partsOf(rule).flatMap((part) =>
-      part.kind === 'relation' ? findSpace(part.space, spaces) : [],
-    );
-    const sharded = [space, ...related].find(({ shardingKey }) => shardingKey !== null);
-    if (related.length === 0 || !(isPlain || sharded)) return [];
-    const reason = isPlain ? 'the nodes lack the role roles.records' : `${sharded?.name} is sharded`;
-    return `${path}: cannot have a relation, because ${reason}: copy the field that it tests into this space`;
-  });
-  return mistakes.length === 0 ? space : { ...space, ruleMistakes: [...space.ruleMistakes, ...mistakes] };
 }
 
 function mistake({ path, mistakes }: Place, problem: string): Rule {

@@ -148,6 +148,14 @@ export class ScanTooLongError extends StoreError {
   }
 }
 
+/** The gateway has read too many rows to test the relations of a list. */
+export class TooManyRelatedRowsError extends StoreError {
+  constructor(max: number) {
+    const message = `The gateway reads ${max} rows at most to test the relations of a list: ${narrowing}, on either side of a relation`;
+    super('LIMIT_EXCEEDED', message, { limit: 'relatedRows', max });
+  }
+}
+
 /** The relations in the rules of a write lead to more rows than a transaction may examine. Nothing was applied. */
 export class RuleTooExpensiveError extends StoreError {
   constructor(max: number) {

@@ -67,7 +67,7 @@ export const writeArgumentsOf = ({ spaces, reads }: Write, request: WriteRequest
   argumentsOf(spaces[0] ?? reads?.[0]?.read.space, request);
 
 /** Equal rules of steps are sent once. `rows` has the number of each step's rule, from 1; for an upsert, a list of two. */
-function encodeAccess({ read, write }: NonNullable<Write['access']>) {
+export function encodeAccess({ read, write }: NonNullable<Write['access']>) {
   const distinct = new Map<string, { rule: RowFilter; number: number }>();
   const numberOf = (rule: RowFilter): number => {
     const text = JSON.stringify(rule);

@@ -5,14 +5,16 @@ import type { Space } from '../model/space.js';
 import { countRequestOf, pageRequestOf, type Lists, type PageReply } from '../protocol/reads.js';
 import { everyRow } from '../query/filter.js';
 import { ownLog, parsePosition, type Position, type Positions } from '../query/position.js';
-import { asPage, isEmpty, type Read, type ReadKind, type Results } from '../query/read.js';
+import { asPage, isEmpty, type Read, type ReadKind, type Results, type Selection } from '../query/read.js';
 import { joinGroups } from './groups.js';
+import { Join } from './joins/join.js';
+import { Reach } from './joins/reach.js';
 import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part } from './lists.js';
 import { skipRows } from './offsets.js';
 import type { Operation } from './operation.js';
 import { compile } from './row-tests.js';
 import { ShardReader, type ListRead } from './shard-reader.js';
-import { ShardedReads } from './sharded/sharded-reads.js';
+import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js';
 
 export interface Cluster {
   readonly spaces: readonly Space[];
@@ -21,6 +23,8 @@ export interface Cluster {
   /** Null without sharding. */
   readonly router: BucketRouter | null;
   readonly clock: Clock;
+  /** True if the nodes lack the role. */
+  readonly isPlain?: boolean | undefined;
 }
 
 type Readers = {
@@ -32,11 +36,14 @@ export class Reader {
   readonly #home: ShardReader<Row | null>;
   readonly #clock: Clock;
   readonly #sharded: ShardedReads | null;
+  /** Null if the nodes test all relations. */
+  readonly #reach: Reach | null;
 
-  constructor({ spaces, home, router, clock }: Cluster) {
+  constructor({ spaces, home, router, clock, isPlain = false }: Cluster) {
     this.#home = new ShardReader(home, { clock, target: {}, resultOf: (row) => row });
     this.#clock = clock;
-    this.#sharded = router && new ShardedReads(router, { spaces, clock, readPage: this.#readers.page });
+    this.#sharded = router && new ShardedReads(router, { clock });
+    this.#reach = router !== null || isPlain ? new Reach(spaces, { isPlain }) : null;
   }
 
   read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
@@ -54,6 +61,8 @@ export class Reader {
         : this.read(asPage(read), operation).then(({ rows }) => rows[0] ?? null);
     },
     page: async (given, operation) => {
+      const join = this.#joinFor(given, operation);
+      if (join !== null) return given.offset === undefined ? join.page(given) : this.#skip(given, operation);
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       if (isEmpty(read)) return { rows: [], answeredBy: null, position: null };
       if (this.#sharded !== null && read.space.shardingKey !== null)
@@ -69,10 +78,14 @@ export class Reader {
       return { rows, answeredBy: last.answeredBy, position };
     },
     count: async (given, operation) => {
+      const join = this.#joinFor(given, operation);
+      if (join !== null) return join.count(given);
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       return isEmpty(read) ? 0 : sumCounts(await this.#ask(read, countRequestOf(read), operation));
     },
     groups: async (given, operation) => {
+      const join = this.#joinFor(given, operation);
+      if (join !== null) return join.groups(given);
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       return joinGroups(
         read.grouping,
@@ -83,6 +96,19 @@ export class Reader {
 
   #skip(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
     return skipRows(read, (longer) => this.read(longer, operation));
+  }
+
+  /** Null if the nodes can answer the read alone. */
+  #joinFor(selection: Selection, operation: Operation): Join | null {
+    const reach = this.#reach;
+    if (reach === null || reach.covers(selection)) return null;
+    if (this.#sharded !== null) assertNotLinearizable(selection);
+    return new Join({
+      reach,
+      operation,
+      mode: selection.mode,
+      read: (read, inner) => this.read(read, inner),
+    });
   }
 
   #find(read: Read<'row'>, operation: Operation): Promise<Row | null> {

@@ -22,7 +22,12 @@ export interface Operator {
 
 const isOneOf: Operator['test'] = (operand, { compare, forms = (value) => [value], isEqual }) => {
   const wanted = [operand].flat().flatMap(forms);
-  return (value) => wanted.some((each) => isEqual?.(value, each) ?? compare(value, each) === 0);
+  // The ids of a relation are long lists.
+  const integers = wanted.every(Number.isSafeInteger) ? new Set<unknown>(wanted) : null;
+  return (value) =>
+    integers !== null && Number.isSafeInteger(value)
+      ? integers.has(value)
+      : wanted.some((each) => isEqual?.(value, each) ?? compare(value, each) === 0);
 };
 
 const byOrder =

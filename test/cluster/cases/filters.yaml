@@ -138,11 +138,9 @@ cases:
   a part of or that has only null is ignored:
     list: 'books(filter: { or: [{ shelf: { eq: null } }, { floor: { eq: 0 } }] })'
     ids: [3, 6, 9, 12]
-  a field without an index is tested row by row, which needs the role:
+  a field without an index is tested row by row:
     list: 'books(filter: { note: { eq: "m" } })'
     ids: [3, 7, 10]
-    except:
-      plain: { errors: [{ code: NOT_AVAILABLE, message: "create_index('by_note'" }] }
   the filter is a variable:
     request: 'query ($filter: BookFilter) { books(filter: $filter) { nodes { id shelf } } }'
     variables: { filter: { id: { in: ['4', 5] } } }

@@ -28,24 +28,20 @@ cases:
   string:
     - list: 'stringNodes(filter: { parent: { id: { eq: "a" } } })'
       ids: [b, c]
-      except: &needsRole { plain: { errors: [{ code: NOT_AVAILABLE }] } }
-    - { list: 'stringNodes(filter: { not: { subs: {} } })', ids: [b, c], except: *needsRole }
+    - { list: 'stringNodes(filter: { not: { subs: {} } })', ids: [b, c] }
     - { list: stringNodes, orderedBy: { 'PARENT_ID, ID DESC': [a, c, b] } }
   decimal:
     - list: 'decimalNodes(filter: { parent: { id: { eq: "1.5" } } })'
       ids: ['2.5', '3.5']
-      except: *needsRole
-    - { list: 'decimalNodes(filter: { not: { subs: {} } })', ids: ['2.5', '3.5'], except: *needsRole }
+    - { list: 'decimalNodes(filter: { not: { subs: {} } })', ids: ['2.5', '3.5'] }
     - { list: decimalNodes, orderedBy: { 'PARENT_ID, ID DESC': ['1.5', '3.5', '2.5'] } }
   varbinary:
     - list: 'varbinaryNodes(filter: { parent: { id: { eq: "YQ==" } } })'
       ids: [Yg==, Yw==]
-      except: *needsRole
-    - { list: 'varbinaryNodes(filter: { not: { subs: {} } })', ids: [Yg==, Yw==], except: *needsRole }
+    - { list: 'varbinaryNodes(filter: { not: { subs: {} } })', ids: [Yg==, Yw==] }
     - { list: varbinaryNodes, orderedBy: { 'PARENT_ID, ID DESC': [YQ==, Yw==, Yg==] } }
   uuid:
     - list: 'uuidNodes(filter: { parent: { id: { eq: "6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1231" } } })'
       ids: [*b, *c]
-      except: *needsRole
-    - { list: 'uuidNodes(filter: { not: { subs: {} } })', ids: [*b, *c], except: *needsRole }
+    - { list: 'uuidNodes(filter: { not: { subs: {} } })', ids: [*b, *c] }
     - { list: uuidNodes, orderedBy: { 'PARENT_ID, ID DESC': [*a, *c, *b] } }

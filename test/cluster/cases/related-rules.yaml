@@ -1,4 +1,3 @@
-without: plain
 spaces:
   clubs:
     read: { seats: { login: { claim: sub } } }

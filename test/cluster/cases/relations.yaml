@@ -57,56 +57,38 @@ cases:
   a reference is filtered as a field:
     - { list: 'players(filter: { teamId: { eq: "a" } })', ids: [1, 2, 4], orderedBy: { RANK: [2, 4, 1] } }
     - { list: 'players(filter: { coachId: { isNull: true } })', ids: [1] }
-  a filter by a relation needs the role, unless the gateway follows it to other shards:
+  an empty filter by a relation matches the rows that have one:
     list: 'players(filter: { team: {} })'
     ids: [1, 2, 3, 4, 6]
-    except: &needsRole
-      plain-unsharded: { errors: [{ code: NOT_AVAILABLE, message: first }] }
   not of a relation matches the rows without one:
     list: 'players(filter: { not: { team: {} } })'
     ids: [5]
-    except:
-      plain-unsharded: { errors: [{ code: NOT_AVAILABLE, message: read teams first }] }
   a filter by a field of the related row:
-    - { list: 'players(filter: { team: { floor: { ne: 1 } } })', ids: [1, 2, 4, 6], except: *needsRole }
-    - {
-        list: 'players(filter: { not: { team: { floor: { eq: 1 } } } })',
-        ids: [1, 2, 4, 5, 6],
-        except: *needsRole,
-      }
-    - { list: 'players(filter: { team: { id: { gte: "b:1" } } })', ids: [3, 6], except: *needsRole }
+    - { list: 'players(filter: { team: { floor: { ne: 1 } } })', ids: [1, 2, 4, 6] }
+    - { list: 'players(filter: { not: { team: { floor: { eq: 1 } } } })', ids: [1, 2, 4, 5, 6] }
+    - { list: 'players(filter: { team: { id: { gte: "b:1" } } })', ids: [3, 6] }
   a relation is a part of or:
     list: 'players(filter: { or: [{ team: { floor: { eq: 9 } } }, { rank: { eq: 2 } }] })'
     ids: [3, 4]
-    except: *needsRole
   a filter by a list matches if one of its rows does:
-    - { list: 'teams(filter: { players: { rank: { eq: 3 } } })', ids: [a, c], except: *needsRole }
-    - { list: 'teams(filter: { not: { players: {} } })', ids: [d], except: *needsRole }
+    - { list: 'teams(filter: { players: { rank: { eq: 3 } } })', ids: [a, c] }
+    - { list: 'teams(filter: { not: { players: {} } })', ids: [d] }
   a relation within one space:
     - list: 'players(filter: { coach: { rank: { eq: 3 } } })'
       orderedBy: { RANK DESC: [6, 3, 2] }
-      except: *needsRole
-    - { list: 'players(filter: { pupils: {} })', ids: [1, 2, 3], except: *needsRole }
+    - { list: 'players(filter: { pupils: {} })', ids: [1, 2, 3] }
   a relation between rows with the same sharding key:
     - list: 'goals(filter: { player: { id: { gt: 1 } } })'
       ids: ['2:45', '6:10']
-      except: &onNodes
-        plain: { errors: [{ code: NOT_AVAILABLE, message: first }] }
-    - { list: 'players(filter: { goals: { minute: { ne: 45 } } })', ids: [1, 6], except: *onNodes }
+    - { list: 'players(filter: { goals: { minute: { ne: 45 } } })', ids: [1, 6] }
   relations are nested:
     - list: 'players(filter: { team: { players: { id: { eq: 2 }, team: {} } } })'
       ids: [1, 2, 4]
-      except: *needsRole
     - list: 'teams(filter: { players: { rank: { eq: 2 }, team: { floor: { ne: 1 } } } })'
       ids: [a]
-      except: *needsRole
   the list of a relation takes a filter by a relation:
     request: '{ teams(first: 2) { nodes { players(filter: { coach: { rank: { ne: 3 } } }) { totalCount } } } }'
     data: { teams: { nodes: [{ players: { totalCount: 1 } }, { players: { totalCount: 0 } }] } }
-    except:
-      plain-unsharded:
-        data: { teams: { nodes: [{ players: null }, { players: null }] } }
-        errors: [{ code: NOT_AVAILABLE }, { code: NOT_AVAILABLE }]
   a relation that has only null is ignored:
     list: 'players(filter: { rank: { eq: 1 }, team: { floor: { eq: null } } })'
     ids: [2, 5]

@@ -114,11 +114,9 @@ cases:
     - claims: *ann
       list: 'postings(filter: { ledger: { id: { in: [1, 3] } } })'
       ids: [1]
-      except: &withoutRelations { plain-unsharded: { errors: [{ code: NOT_AVAILABLE }] } }
     - claims: *ann
       list: 'postings(filter: { id: { lt: 5 }, not: { ledger: { id: { gt: 0 } } } })'
       ids: [2, 3]
-      except: *withoutRelations
   a field is null, without an error, in the rows that hide it:
     claims: *ann
     request: '{ own: ledger(id: 1) { note } other: ledger(id: 2) { note } }'

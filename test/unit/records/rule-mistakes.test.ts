@@ -1,6 +1,5 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { withServableRules } from '../../../src/records/declaration/declared-rules.js';
 import { decideRule } from '../../../src/records/model/rule.js';
 import { declare } from '../../support/spaces.js';
 
@@ -46,16 +45,6 @@ test('mistakes in the rules and the preset of a field have its path', () => {
   expect(mistakesOf({}, { write: { owner: 1 }, default: { claims: 'sub' } })).toEqual([
     expect.stringContaining('spaces.notes.fields[1].write.owner: '),
     expect.stringContaining('spaces.notes.fields[1].default: '),
-  ]);
-});
-
-test.each([
-  { keys: {}, isPlain: true, reason: 'the nodes lack the role' },
-  { keys: { sharding_key: ['id'] }, isPlain: false, reason: 'notes is sharded' },
-])('a relation is a mistake if $reason', ({ keys, isPlain, reason }) => {
-  const spaces = declareWith({ ...keys, read: { team: {} }, write: { owner: { claim: 'sub' } } });
-  expect(spaces.flatMap((space) => withServableRules(space, spaces, { isPlain }).ruleMistakes)).toEqual([
-    expect.stringContaining(`spaces.notes.read: cannot have a relation, because ${reason}`),
   ]);
 });
 

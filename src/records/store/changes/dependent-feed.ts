@@ -1,4 +1,5 @@
 import { createGenerator, type ClosableGenerator } from '../../../closable-generator.js';
+import { NotAvailableError } from '../../../replicaset/errors.js';
 import type { Row } from '../../model/row.js';
 import { findSpace, type Space } from '../../model/space.js';
 import type { Entry } from '../../protocol/changes.js';
@@ -43,12 +44,20 @@ const maxEntries = 500;
 /** Beyond so many changes that a subscriber has not taken, loading its list again is cheaper than the proof. */
 const maxUnsent = 10_000;
 
-/** Like `ChangeFeed.subscribe`. */
+/** Like `ChangeFeed.subscribe`. @throws NotAvailableError if one of the spaces is sharded */
 export function followDependent<T>(
   feed: ChangeFeed,
   subscription: Subscription<T>,
   scope: TestScope,
 ): ClosableGenerator<T> {
+  const { space, dependencies } = subscription;
+  const related = dependencies.map((name) => findSpace(name, scope.spaces));
+  const sharded = [space, ...related].find(({ shardingKey }) => shardingKey !== null);
+  // The proof needs one order of all changes, which the logs of several shards do not have.
+  if (sharded !== undefined) {
+    const message = `The changes of ${space.name} cannot be followed, because its rules have a relation, and ${sharded.name} is sharded: read the list again instead, or copy the field that the relation tests into ${space.name}`;
+    throw new NotAvailableError({ message });
+  }
   const follower = new Follower(feed, subscription, scope);
   const events = follower.run();
   return createGenerator(

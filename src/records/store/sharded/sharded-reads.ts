@@ -8,22 +8,17 @@ import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import type { Lists } from '../../protocol/reads.js';
 import { everyRow } from '../../query/filter.js';
-import { keyOfReadMode } from '../../query/read-mode.js';
-import { firstRows, type Read, type Results, type Selection } from '../../query/read.js';
+import type { Read, Results, Selection } from '../../query/read.js';
 import { assertCanContinue, type Part } from '../lists.js';
 import type { Operation } from '../operation.js';
 import { ShardReader, type ListRead } from '../shard-reader.js';
 import { bucketOfId, bucketOfSelection } from './bucket-of.js';
-import { crossesShards, RelationResolver } from './related-filter.js';
 import { modeOnShard } from './shard-mode.js';
 import { readShardedPage } from './sharded-page.js';
 import { assertSameSharding } from './sharding-conflict.js';
 
 interface Options {
-  readonly spaces: readonly Space[];
   readonly clock: Clock;
-  /** For the rows of a relation in a filter. */
-  readonly readPage: (read: Read<'page'>, operation: Operation) => Promise<Results['page']>;
 }
 
 /** A missing row means something only for the buckets that the node has covered. */
@@ -32,13 +27,20 @@ interface Found {
   readonly buckets: string | undefined;
 }
 
+/** Several calls are no snapshot. @throws BadInputError */
+export function assertNotLinearizable({ mode }: Selection): void {
+  if (mode.assurance !== 'linearizable') return;
+  throw new BadInputError(
+    'read.consistency',
+    'must not be LINEARIZABLE for a list or a rule that reads a sharded space: use LEADER',
+  );
+}
+
 /** What reads need in a cluster with `sharding`. */
 export class ShardedReads {
   readonly #router: BucketRouter;
   readonly #options: Options;
   readonly #readers = new WeakMap<Shard, ShardReader<Found>>();
-  /** The reads of related rows in progress, which the lists below each row of a page share. */
-  readonly #related = new WeakMap<Operation, Map<string, Promise<Results['page']>>>();
 
   constructor(router: BucketRouter, options: Options) {
     this.#router = router;
@@ -100,16 +102,9 @@ export class ShardedReads {
 
   /** The same read of a list, as the nodes can serve it. */
   async prepare<T extends Selection>(read: T, operation: Operation): Promise<T> {
-    const { space, filter, mode } = read;
-    const isCrossing = crossesShards(space, filter, this.#options.spaces);
-    if (mode.assurance === 'linearizable' && (isCrossing || space.shardingKey !== null)) {
-      throw new BadInputError(
-        'read.consistency',
-        'must not be LINEARIZABLE for a list that reads a sharded space: use LEADER',
-      );
-    }
-    const local = isCrossing ? { ...read, filter: await this.#resolveRelations(read, operation) } : read;
-    return space.shardingKey === null ? this.atHome(local, operation) : local;
+    if (read.space.shardingKey === null) return this.atHome(read, operation);
+    assertNotLinearizable(read);
+    return read;
   }
 
   /** The same read, in the mode of the home shard. */
@@ -118,20 +113,6 @@ export class ShardedReads {
     const router = this.#router;
     const shard = await router.retry(operation, async () => router.map.ownerOf(homeBucket) ?? undefined);
     return { ...read, mode: modeOnShard(read.mode, { shard }, router) };
-  }
-
-  #resolveRelations({ space, filter, mode }: Selection, operation: Operation): Promise<Selection['filter']> {
-    const { spaces, readPage } = this.#options;
-    const reading = this.#related.get(operation) ?? new Map<string, Promise<Results['page']>>();
-    this.#related.set(operation, reading);
-    const resolver = new RelationResolver(spaces, async (other, limit) => {
-      const read = firstRows({ ...other, mode }, limit);
-      const key = JSON.stringify([keyOfReadMode(mode), other.space.name, other.filter, other.rule, limit]);
-      const result = reading.get(key) ?? readPage(read, operation).finally(() => reading.delete(key));
-      reading.set(key, result);
-      return (await result).rows;
-    });
-    return resolver.resolve(space, filter);
   }
 
   #callerOf<Kind extends keyof Lists>(

@@ -8,13 +8,17 @@ import type { Id } from '../../model/ids.js';
 import type { Space } from '../../model/space.js';
 import { repetitionOf } from '../../protocol/reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
-import { writeArgumentsOf, type WriteRequest } from '../../protocol/writes.js';
+import { encodeAccess, writeArgumentsOf, type WriteRequest } from '../../protocol/writes.js';
+import { leaderMode } from '../../query/read-mode.js';
 import type { Readable, SeenRead } from '../../query/read.js';
 import { isComputed, type Write } from '../../query/write.js';
+import { Join, type JoinScope } from '../joins/join.js';
+import { Reach } from '../joins/reach.js';
 import type { Operation } from '../operation.js';
 import { bucketOfRead, bucketOfRow, bucketOfStep } from './bucket-of.js';
 import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
+import { needsOtherShards, solveRules } from './write-rules.js';
 
 /** Repeats `draw` until the id is on the shard of the steps and reads so far, or of the earlier ids. */
 export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
@@ -28,10 +32,12 @@ interface Source {
 export class ShardedWrites {
   readonly #buckets: BucketRouter;
   readonly #source: Source;
+  readonly #reach: Reach;
 
   constructor(buckets: BucketRouter, source: Source) {
     this.#buckets = buckets;
     this.#source = source;
+    this.#reach = new Reach(source.spaces, { isPlain: false });
   }
 
   /** Rejects like `ReplicaSet.write`, like a read, and with SeveralShardsError. */
@@ -46,12 +52,22 @@ export class ShardedWrites {
         })
       : null;
     const reads = write.reads?.map((seen) => this.#placeRead(seen));
-    const placed = { ...request, findings, ...(reads?.[0] && { reads }) };
+    const access =
+      needsOtherShards(write, { spaces, reach: this.#reach }) && (await this.#solveRules(write, options));
+    const placed = { ...request, findings, ...(reads?.[0] && { reads }), ...(access && { access }) };
     const sendTo = (bucket: number) => this.#call({ ...placed, bucket }, write, options);
     const first = await sendTo(this.#firstBucket(request, write));
     const reply = isRejected(first, 'FORWARDED') ? await sendTo(parseRejection(first).bucket) : first;
     if (!isRejected(reply, 'SEVERAL_SHARDS')) return reply;
     throw this.#severalShards(parseRejection(reply).row_buckets, write);
+  }
+
+  async #solveRules({ access, steps }: Write, options: WriteOptions) {
+    const [{ spaces, openUnrestricted }, reach] = [this.#source, this.#reach];
+    const read: JoinScope['read'] = (wanted, operation) => openUnrestricted(operation).read(wanted);
+    const join = new Join({ reach, read, operation: { ...options }, mode: leaderMode });
+    const store = openUnrestricted({ ...options });
+    return access && encodeAccess(await solveRules(access, steps, { spaces, reach, join, store }));
   }
 
   /** `buckets` has those of the steps, then those of the reads. */
