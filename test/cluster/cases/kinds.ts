@@ -88,6 +88,8 @@ async function startSharded(spaces: Spaces, keep: Keep): Promise<TestCluster> {
 
 const withoutRoles: Adjust = (config) => void delete config['roles'];
 
+const moreMemory = 'box.cfg{memtx_memory = 256 * 2 ^ 20}';
+
 const createReader = `
   box.schema.user.create('gateway', {password = 'gateway'})
   box.schema.user.grant('gateway', 'read', 'universe')`;
@@ -105,9 +107,12 @@ async function startPlain(
   for (const { name, port } of cluster.definition.nodes) {
     const buckets = shards?.[name];
     keep(
-      await RealTarantool.start(`${creationOf(spaces, { ...(buckets && { buckets }) })} ${createReader}`, {
-        port,
-      }),
+      await RealTarantool.start(
+        `${moreMemory} ${creationOf(spaces, { ...(buckets && { buckets }) })} ${createReader}`,
+        {
+          port,
+        },
+      ),
     );
   }
   return cluster;
