@@ -34,7 +34,7 @@ const coverageOf = ({ buckets }: TableReader) => buckets && { buckets: String(bu
 const rowsOf = (reader: TableReader, tuples: readonly Tuple[]): Rows => ({
   ...coverageOf(reader),
   rows: tuples.map((tuple) => toRow(reader.table.space, tuple)),
-  bytes: tuples.flat().reduce((sum, field) => sum + (field?.length ?? 0), 0),
+  bytes: tuples.reduce((all, tuple) => tuple.reduce((sum, field) => sum + (field?.length ?? 0), all), 0),
 });
 
 async function get(request: RowsRequest | ChangesRequest, open: OpenReader): Promise<Rows> {

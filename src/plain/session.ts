@@ -46,8 +46,10 @@ export interface NodeInfo extends Ballot {
   readonly schemaVersion: number;
 }
 
+const versions = new Intl.Collator('en', { numeric: true });
+
 export const isAtLeast = ({ version }: NodeInfo, wanted: string): boolean =>
-  version.localeCompare(wanted, 'en', { numeric: true }) >= 0;
+  versions.compare(version, wanted) >= 0;
 
 /** Plain requests to one node, with one deadline and one version of its schema. Methods reject with Refusal or NodeError. */
 export class Session {

@@ -96,7 +96,7 @@ export class TableReader {
   async select(search: Search, wanted: number): Promise<Batch> {
     if (this.#examined > this.#maxExamined) throw this.#tooMany(this.#maxExamined);
     if (this.#bytes > maxResponseBytes) throw new TooLarge(maxResponseBytes);
-    if (!isAtLeast(this.node, '3.5') && [...search.key, ...(search.after ?? [])].some(isLongDecimal)) {
+    if ([...search.key, ...(search.after ?? [])].some(isLongDecimal) && !isAtLeast(this.node, '3.5')) {
       if (search.iterator.endsWith('EQ')) return { tuples: [], isLast: true };
       throw new Refusal(`A bound or cursor of more than ${maxPortableDigits} digits needs Tarantool 3.5`);
     }

@@ -82,6 +82,9 @@ export function decodeValue(bytes: Buffer = nil, depth = 0): Value {
 /** Throws like {@link decodeValue}. */
 export function decodeScalar(bytes: Buffer = nil): Scalar {
   const marker = bytes.readUInt8(0);
+  // Ids, which the unpacker would take several times as long for.
+  if (marker < 0x80) return marker;
+  if (marker >= 0xcc && marker <= 0xce) return bytes.readUIntBE(1, 2 ** (marker - 0xcc));
   const afterLength = (first: number) => bytes.subarray(1 + 2 ** (marker - first));
   if (marker >= 0xa0 && marker < 0xc0) return decodeText(bytes.subarray(1));
   if (marker >= 0xd9 && marker <= 0xdb) return decodeText(afterLength(0xd9));

@@ -36,6 +36,7 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
     return BigInt(value) >= from && BigInt(value) <= to ? null : rangeRule('whole number', from, to);
   };
   const accepts = (value: unknown): boolean => {
+    if (Number.isSafeInteger(value)) return lowest < 0 || Number(value) >= 0;
     const text = typeof value === 'number' && Math.abs(value) <= 2 ** 53 ? String(value) : value;
     return typeof text === 'string' && /^-?\d{1,20}$/.test(text) && check(text, noLimits) === null;
   };

@@ -60,6 +60,18 @@ cases:
   a filter by a relation has the rule of the other space, with its relations:
     - { claims: *ann, list: 'agencies(filter: { deals: { agent: { eq: "eve" } } })', ids: [1] }
     - { claims: *ann, list: 'deals(filter: { not: { memos: {} } })', ids: [4] }
+  groups and offsets know only these rows:
+    claims: *ann
+    request: '{ deals(offset: 1, first: 2) { nodes { id } groups(by: [AGENT]) { by { agent } count } } }'
+    data:
+      deals:
+        nodes: [{ id: '2' }, { id: '4' }]
+        groups:
+          [
+            { by: { agent: ann }, count: 1 },
+            { by: { agent: eve }, count: 1 },
+            { by: { agent: fay }, count: 2 },
+          ]
   the rule of a field follows such a relation:
     claims: *ann
     request: '{ deals { nodes { margin } } }'

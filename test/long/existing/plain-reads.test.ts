@@ -128,8 +128,15 @@ test('pages follow a collation, a hash index, a composite key, and rows that sud
   expect(await walk('scans(first: 20')).toHaveLength(20);
 });
 
+test('an order that no index has is sorted by the gateway', async () => {
+  const query =
+    '{ events(first: 2 orderBy: {field: KIND thenBy: {field: ID direction: DESC}}) { nodes { id } } }';
+  expect(await ask(gateway, query)).toEqual({
+    data: { events: { nodes: [{ id: '12000' }, { id: '11999' }] } },
+  });
+});
+
 test.each([
-  ['{ events(orderBy: {field: KIND thenBy: {field: ID direction: DESC}}) { nodes { id } } }', '2000 rows'],
   ['{ kvs(last: 1) { nodes { id } } }', 'needs a tree index'],
   ['{ events(filter: {kind: {contains: "x"}}) { nodes { id } } }', 'more than 10000 rows'],
 ])('%s is refused with what it needs', async (query, need) => {
@@ -148,30 +155,24 @@ test('a tree continues after the row of a cursor is removed, and a hash index sa
   );
 });
 
-test('check and requests name a dropped index, and the printed statement restores it', async () => {
+test('a small space is read without its index, which check names', async () => {
   await onNode('box.space.authors.index[1]:drop()');
   const { code, output } = await run(['check'], environment);
   const [statement = 'none'] = /box\.space.*create_index.*/.exec(output) ?? [];
   expect(code).toBe(1);
-  await expect(walk('authors(first: 9 orderBy: {field: FULL_NAME}')).rejects.toThrow(statement);
+  expect(await walk('authors(first: 1 orderBy: {field: FULL_NAME}')).toEqual(['1', '0', '2', '3']);
+  expect(await walk('authors(last: 1 filter: {fullName: {eq: "BÖ"}}')).toEqual(['0', '2']);
   await onNode(statement);
-  expect(await walk('authors(first: 9 orderBy: {field: FULL_NAME}')).toEqual(['1', '0', '2', '3']);
   expect(await run(['check'], environment)).toMatchObject({ code: 0 });
 });
 
-test('the gateway is ready, topology has a leader, and start starts no nodes', async () => {
-  expect((await fetch(`${gateway.url}/readyz`)).status).toBe(200);
-  expect(await run(['topology'], environment)).toMatchObject({ code: 0 });
-  expect(await run(['start'], environment)).toEqual({
-    code: 1,
-    output: expect.stringContaining('runs elsewhere'),
-  });
-});
-
-test('adopt reports a wrong password, and guest needs none', async () => {
-  await expect(adopt([node.port], { ...login, password: 'wrong' })).rejects.toThrow('as user "reader"');
-  await onNode("box.schema.user.grant('guest', 'read', 'space', 'authors')");
-  const path = join(folder, 'guest.yaml');
-  await writeFile(path, (await adopt([node.port], { user: 'guest', password: '' })).stdout);
-  expect((await run(['check'], { CLUSTER_CONFIG: path })).output).toContain('guest can read authors\n');
+test('requests for a large space name a dropped index, and the printed statement restores it', async () => {
+  await onNode('box.space.events.index[1]:drop()');
+  const query = '{ a: events(first: 1 orderBy: {field: KIND}) { nodes { id } } }';
+  const count = '{ events(filter: {kind: {eq: "seen"}}) { totalCount } }';
+  const [statement = 'none'] = /box\.space.*\}\)/.exec((await ask(gateway, query)).errors[0].message) ?? [];
+  expect((await ask(gateway, count)).errors[0].message).toContain(statement);
+  await onNode(statement);
+  expect(await ask(gateway, query)).toEqual({ data: { a: { nodes: [{ id: '1' }] } } });
+  expect(await ask(gateway, count)).toEqual({ data: { events: { totalCount: 12_000 } } });
 });

@@ -74,6 +74,39 @@ test('with shards, a subscription has the rows of its tenant, also after a bucke
   expect(await bolt.post('{ notes { totalCount } }')).toEqual({ data: { notes: { totalCount: 2 } } });
 });
 
+test('a rule with a relation to another shard holds after a bucket has moved, and has no subscription', async () => {
+  const teams = {
+    fields: [id, tenant],
+    rows: [
+      [1, 'acme'],
+      [2, 'bolt'],
+    ],
+  };
+  const team = { name: 'team_id', type: 'unsigned', references: 'teams' };
+  const ruled = { sharding_key: ['id'], read: { team: { tenant: { claim: 'tenant' } } }, fields: [id, team] };
+  const cluster = await ShardedCluster.prepare({ spaces: { teams, notes: ruled } });
+  onTestFinished(() => cluster.nodes.stop());
+  await cluster.start();
+  const gateway = await serve(cluster.nodes);
+  const [acme, bolt] = await Promise.all([gateway.as({ tenant: 'acme' }), gateway.as({ tenant: 'bolt' })]);
+  const addTo = (teamId: number, key: number) =>
+    `mutation { addNote(input: { id: ${key}, teamId: ${teamId} }) { bookmark } }`;
+  expect([await acme.codesOf(addTo(1, 2)), await bolt.codesOf(addTo(2, 32))]).toEqual([[], []]);
+  const owner = await cluster.ownerOf(3);
+  await cluster.moveBucket(3, cluster.shards.find((shard) => shard !== owner) ?? '');
+
+  expect(await acme.codesOf(addTo(2, 62))).toEqual(['NOTE_FORBIDDEN']);
+  expect(await acme.post('{ notes { nodes { id } } }')).toEqual({
+    data: { notes: { nodes: [{ id: '2' }] } },
+  });
+  expect(await acme.codesOf('{ note(id: 2, read: { consistency: LINEARIZABLE }) { id } }')).toEqual([
+    'BAD_USER_INPUT',
+  ]);
+  const { events, stop } = acme.subscribe('subscription { noteChanged { id } }');
+  onTestFinished(stop);
+  expect(await waitFor('the subscription has ended', () => events[0] ?? null)).toBe('NOT_AVAILABLE');
+});
+
 const archive = spawnSync('git', ['archive', '7051bdf', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
 
 const serializable = `import { mutation, t } from 'employee-gateway';

@@ -100,12 +100,13 @@ test.each([
   },
 );
 
-test('a relation that matches too many rows of other shards is refused', async () => {
-  await expect(ask('{ shops(filter: { items: { id: { gt: 1 } } }) { nodes { id } } }')).rejects.toMatchObject(
-    {
-      extensions: { code: 'LIMIT_EXCEEDED', limit: 'relatedRows' },
-    },
-  );
+test('a relation can match any number of rows of other shards', async () => {
+  const { shops, same } = await ask(`{
+    shops(filter: { items: { id: { gt: 1 } } }) { totalCount nodes { id } }
+    same: shops(filter: { twins: { id: { gt: 1 } } }) { totalCount nodes { id } }
+  }`);
+  expect(shops).toEqual(same);
+  expect(shops.totalCount).toBeGreaterThan(0);
 });
 
 test('a changesCursor has all shards, also if its list has asked one', async () => {

@@ -127,10 +127,9 @@ export class Join {
   }
 
   async #find(read: Read<'page'>): Promise<readonly Row[]> {
-    const search = new Search(
-      { ...read, limit: Math.min(Math.max(read.limit, batchRows.first), batchRows.max) },
-      this.#searchScope,
-    );
+    if (this.#scope.reach.covers(read)) return (await this.#readPage(read)).rows;
+    const size = Math.min(Math.max(read.limit, batchRows.first), batchRows.max);
+    const search = new Search({ ...read, limit: size }, this.#searchScope);
     const found: Row[] = [];
     while (found.length < read.limit) {
       const [next, limit] = [await search.next(), read.limit - found.length];

@@ -12,6 +12,9 @@ import type { Link } from './reach.js';
 import { isRefusal, type Batch } from './scan.js';
 import { oneOf, slicesOf } from './substitution.js';
 
+/** With more matching rows for each value, a read of one row for each is cheaper than a page for all. */
+const maxRowsPerValue = 10;
+
 /** Reads the other space, whose filter can have relations too. */
 export interface FarSide {
   readonly mode: ReadMode;
@@ -85,23 +88,21 @@ export class Relation {
   }
 
   /** One row is enough for a value, so each page omits the values that the earlier ones have found. */
-  async #probeSome(values: readonly StoredValue[]): Promise<void> {
+  async #probeSome(values: readonly StoredValue[], after: Key | null = null): Promise<unknown> {
     const [{ far, other }, { mode, page }] = [this.link, this.#source];
     const order =
       ordersBy(other.space, far).find(({ fixed }) => fixed.length === 0) ?? keyOrderOf(other.space);
-    const limit = 2 * maxListLength;
-    for (let open = values, after: Key | null = null; open.length > 0;) {
-      const filter = allOf([oneOf(far, open), other.filter]);
-      const rows: readonly Row[] = await page({
-        ...firstRows({ ...other, filter, mode }, limit),
-        order,
-        after,
-      });
-      this.#note(rows);
-      const last = rows[limit - 1];
-      if (last === undefined) return;
-      [open, after] = [open.filter((value) => !this.holdsFor(value)), keyOf(last, order)];
-    }
+    const [filter, limit] = [
+      allOf([oneOf(far, values), other.filter]),
+      values.length > 1 ? 2 * values.length : 1,
+    ];
+    const rows = await page({ ...firstRows({ ...other, filter, mode }, limit), order, after });
+    this.#note(rows);
+    const [last, open] = [rows[limit - 1], values.filter((value) => !this.holdsFor(value))];
+    if (last === undefined) return undefined;
+    const hasManyRows = limit > maxRowsPerValue * (values.length - open.length);
+    const next = slicesOf(open, hasManyRows ? 1 : maxListLength);
+    return Promise.all(next.map((some) => this.#probeSome(some, keyOf(last, order))));
   }
 
   #note(rows: readonly Row[]): void {

@@ -84,6 +84,8 @@ export class Search {
       return this.next();
     }
     if (!batch.isLast) await this.#listMore();
+    // A probe costs more than a listed row, so the relations get ahead.
+    if (!batch.isLast && this.#scan.passed > 0) await this.#listMore();
     const plan = batch.isLast ? null : this.#plan();
     if (plan !== null) return plan;
     this.#scan.pass(batch);
@@ -114,7 +116,7 @@ export class Search {
     if (large === undefined) return { parts: [[]], readOf: () => ({ ...rest, ...this.#select() }) };
     const [related, relation] = large;
     const isRequired = this.#clauses.some(({ filter }) => filter.$related?.[0] === related);
-    const isFewer = relation.size <= (this.#isRefused ? Number.MAX_VALUE : this.#scan.passed);
+    const isFewer = this.#isRefused ? relation.size < Infinity : 2 * relation.size <= this.#scan.passed;
     if (others.length > 0 || !isRequired || !isFewer) return null;
     const { near } = relation.link;
     return {

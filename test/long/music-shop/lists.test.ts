@@ -3,8 +3,8 @@ import { SeededRandom } from '../../../tools/testkit/random.js';
 import { type Keep, kinds } from '../../cluster/cases/kinds.js';
 import { GraphQLFailure, startGateway, type TestGateway } from '../../support/gateway.js';
 import { seed } from '../../support/setup/seed.js';
-import { camel, ListGenerator, type List } from './music-requests.js';
-import { createShop, startShop, type Item, type Table } from './music-shop.js';
+import { camel, ListGenerator, type List } from './generated-lists.js';
+import { createShop, startShop, type Item, type Table } from './shop.js';
 
 /*
  * Ordinary lists on every kind of space: up to two conditions, two relations and one `thenBy`. With FULL_SIZE, the shop is ten
@@ -39,8 +39,10 @@ const visibleTables = tables.map((table) => ({
   rows: table.rows.filter(isVisible[table.name] ?? (() => true)),
 }));
 
+/** The rate of refusals must not depend on the load of the machine. */
+const settings = { RATE_LIMIT: '0', REQUEST_TIMEOUT_MS: '120000' };
 const pageSize = 20;
-const refusals = new Set(['FILTER_TOO_EXPENSIVE', 'LIMIT_EXCEEDED', 'NOT_AVAILABLE', 'DEADLINE_EXCEEDED']);
+const refusals = new Set(['FILTER_TOO_EXPENSIVE', 'LIMIT_EXCEEDED', 'NOT_AVAILABLE']);
 
 /** Reads the count and two pages, from either end. */
 async function compareList(
@@ -77,17 +79,10 @@ async function compareLists(
   const refused: string[] = [];
   for (let at = 0; at < count; at++) {
     const list = generator.next();
-    const T0 = performance.now();
     await compareList(gateway, list, at % 4 === 0 ? 'last' : 'first').catch((error: unknown) => {
       if (!(error instanceof GraphQLFailure) || !error.codes.every((code) => refusals.has(code))) throw error;
       refused.push(`${JSON.stringify([list.table.name, list.filter, list.orderBy])}: ${error.message}`);
     });
-    if (performance.now() - T0 > 700 * Math.sqrt(scale))
-      console.log(
-        'SLOW',
-        Math.round(performance.now() - T0),
-        JSON.stringify([list.table.name, list.filter, list.orderBy]),
-      );
   }
   return refused;
 }
@@ -104,8 +99,8 @@ describe.each(kinds)('$name', (kind) => {
   beforeAll(async () => {
     const cluster = await startShop(tables, { kind, keep, rules });
     const permissions = tables.map(({ name }) => `${name}:read`).join();
-    gateway = keep(await startGateway(cluster, { RATE_LIMIT: '0' }));
-    forVisitors = keep(await startGateway(cluster, { RATE_LIMIT: '0', ANONYMOUS_PERMISSIONS: permissions }));
+    gateway = keep(await startGateway(cluster, settings));
+    forVisitors = keep(await startGateway(cluster, { ...settings, ANONYMOUS_PERMISSIONS: permissions }));
   });
   afterAll(async () => {
     for (const each of running) await each.stop();
@@ -115,7 +110,7 @@ describe.each(kinds)('$name', (kind) => {
     const refused = await compareLists(gateway, tables, listCount);
     console.log([`${kind.name}: ${refused.length} of ${listCount} lists are refused`, ...refused].join('\n'));
     expect(refused.length / listCount).toBeLessThan(0.005);
-  }, 900_000);
+  }, 3_600_000);
 
   test.runIf(scale === 1)('they have only the rows that rules with relations show', async () => {
     expect(await compareLists(forVisitors, visibleTables, listCount / 3)).toEqual([]);

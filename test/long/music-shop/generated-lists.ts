@@ -1,5 +1,5 @@
 import type { SeededRandom } from '../../../tools/testkit/random.js';
-import type { Column, Item, Table, Value } from './music-shop.js';
+import type { Column, Item, Table, Value } from './shop.js';
 
 /* Random lists of the music shop, each with its rows, which are computed here without code of the gateway. */
 
