@@ -1,29 +1,33 @@
 /* Chooses the ranges of indexes that have all rows of a filter. */
-import type { SpaceField } from '../records/model/space.js';
+import type { Space, SpaceField } from '../records/model/space.js';
 import type { RowFilter } from '../records/query/filter.js';
 import { narrownessOf, type Range, rangesOf } from './ranges.js';
 import type { Table } from './table.js';
 
 export type Ranges = readonly Range[];
 
-/** The fields with a condition, at any depth, and whether an index can serve it. */
-export function filteredFields(
-  table: Table,
-  filter: RowFilter,
-): readonly { readonly field: SpaceField; readonly isIndexed: boolean; readonly canIndex: boolean }[] {
-  const { $and = [], $or = [], $not } = filter;
-  const own = table.space.fields
-    .filter(({ name }) => Object.keys(filter[name] ?? {}).length > 0)
-    .map((field) => ({
-      field,
-      isIndexed: table.indexes.some(({ parts }) => parts.some((part) => part.field === field.index)),
-      canIndex: Object.keys(filter[field.name] ?? {}).some((operator) => operator !== 'contains'),
-    }));
-  return [
-    ...own,
-    ...[...$and, ...$or, ...($not ? [$not] : [])].flatMap((part) => filteredFields(table, part)),
-  ];
+/** A filter, and all filters inside it. */
+function partsOf(filter: RowFilter): readonly RowFilter[] {
+  const { $and = [], $or = [], $not = [] } = filter;
+  return [filter, ...[$and, $or, $not].flat().flatMap(partsOf)];
 }
+
+/** The filtered fields that an index would serve, and that are in none. */
+export function unindexedFieldsOf({ space, indexes }: Table, filter: RowFilter): readonly SpaceField[] {
+  const indexed = new Set(indexes.flatMap(({ parts }) => parts.map(({ field }) => field)));
+  return partsOf(filter).flatMap((part) =>
+    space.fields.filter(
+      ({ name, index }) =>
+        !indexed.has(index) && Object.keys(part[name] ?? {}).some((operator) => operator !== 'contains'),
+    ),
+  );
+}
+
+/** True if it looks inside texts, which no index does. */
+export const searchesTexts = ({ fields }: Space, filter: RowFilter): boolean =>
+  partsOf(filter).some(
+    (part) => '$search' in part || fields.some(({ name }) => part[name]?.['contains'] !== undefined),
+  );
 
 const narrowestFirst = (a: Ranges, b: Ranges): number => narrownessOf(b) - narrownessOf(a);
 

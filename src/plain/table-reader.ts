@@ -7,7 +7,7 @@ import { Extension, isExtension } from '../tarantool/extensions.js';
 import { decodeScalar, nil, type Tuple } from '../tarantool/msgpack.js';
 import type { Select } from '../tarantool/plain-requests.js';
 import { bucketIn } from './buckets.js';
-import { filteredFields } from './choices.js';
+import { searchesTexts, unindexedFieldsOf } from './choices.js';
 import { addRole, isAtLeast, type NodeInfo, Refusal, type Session, TooLarge } from './session.js';
 import { createIndex, type Table } from './table.js';
 
@@ -74,12 +74,8 @@ export class TableReader {
 
   /** Sets the limit for a list. Only a small space is read without the indexes of its filter, and that of an `order`. */
   limitFor(filter: RowFilter, order: readonly SpaceField[] = []): void {
-    const fields = filteredFields(this.table, filter);
-    const missing = fields
-      .filter(({ isIndexed, canIndex }) => canIndex && !isIndexed)
-      .map(({ field }) => field);
-    this.#missingIndex = order.length > 0 ? order : missing.slice(0, 1);
-    const isServed = this.#missingIndex.length === 0 && fields.every(({ canIndex }) => canIndex);
+    this.#missingIndex = order.length > 0 ? order : unindexedFieldsOf(this.table, filter).slice(0, 1);
+    const isServed = this.#missingIndex.length === 0 && !searchesTexts(this.table.space, filter);
     this.#maxExamined =
       isServed && this.table.stored.engine === 'memtx' ? maxExaminedWithIndexes : maxExamined;
   }

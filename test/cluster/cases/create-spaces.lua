@@ -88,7 +88,11 @@ end
 
 for name, declared in pairs(given.spaces) do
     local space = create(name, declared)
-    for _, row in ipairs(declared.rows or {}) do
+    for place, row in ipairs(declared.rows or {}) do
+        -- Tarantool 3 ends a fiber that does not yield for a second.
+        if place % 500 == 0 then
+            require('fiber').yield()
+        end
         local bucket = 1
         if declared.sharding_key ~= nil then
             bucket = bucket_of(space, declared.sharding_key, row)

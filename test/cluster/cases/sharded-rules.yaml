@@ -2,6 +2,7 @@
 spaces:
   agencies:
     read: { or: [&owner { owner: { claim: sub } }, { deals: { agent: { claim: sub } } }] }
+    add: { not: { deals: {} } }
     remove: { not: { deals: { is_open: { eq: true } } } }
     fields:
       - { name: id, type: unsigned }

@@ -20,6 +20,9 @@ export const camel = (name: string): string =>
 const compare = (a: Value = null, b: Value = null): number =>
   a === b ? 0 : a === null || (b !== null && a < b) ? -1 : 1;
 
+const isOrdered = ({ name, index, references }: Column) =>
+  index === true || references !== undefined || name === 'id';
+
 /** At most: conditions on fields, and relations. */
 interface Size {
   readonly conditions: number;
@@ -121,8 +124,6 @@ export class ListGenerator {
   }
 
   #order({ columns, key }: Table) {
-    const isOrdered = ({ name, index, references }: Column) =>
-      index === true || references !== undefined || name === 'id';
     const names = [this.#pick(columns.filter(isOrdered)).name];
     const others = columns.filter((column) => isOrdered(column) && column.name !== names[0]);
     if (this.#random.next() < 0.4) names.push(this.#pick(others).name);

@@ -108,7 +108,8 @@ describe.each(kinds)('$name', (kind) => {
 
   test('generated lists have the right rows, and under 0.5 % are refused', async () => {
     const refused = await compareLists(gateway, tables, listCount);
-    console.log([`${kind.name}: ${refused.length} of ${listCount} lists are refused`, ...refused].join('\n'));
+    const lines = [`${kind.name}: ${refused.length} of ${listCount} lists are refused`, ...refused];
+    process.stdout.write(`${lines.join('\n')}\n`);
     expect(refused.length / listCount).toBeLessThan(0.005);
   }, 3_600_000);
 

@@ -167,8 +167,13 @@ export function createShop(random: SeededRandom, scale: number): readonly Table[
 
 const valuesOf = ({ rows }: Table): Value[][] => rows.map((row) => Object.values(row));
 
+function fieldOf(column: Column): Field {
+  const { draw: _, ...field } = column;
+  return field;
+}
+
 const declarationOf = ({ name, columns, key }: Table): Space => ({
-  fields: columns.map(({ draw: _, ...field }): Field => field),
+  fields: columns.map(fieldOf),
   ...(key.length > 1 && { key }),
   ...(!onHomeShard.has(name) && { sharding_key: key.slice(0, 1) }),
 });

@@ -74,6 +74,9 @@ test('with shards, a subscription has the rows of its tenant, also after a bucke
   expect(await bolt.post('{ notes { totalCount } }')).toEqual({ data: { notes: { totalCount: 2 } } });
 });
 
+const addTo = (teamId: number, key: number) =>
+  `mutation { addNote(input: { id: ${key}, teamId: ${teamId} }) { bookmark } }`;
+
 test('a rule with a relation to another shard holds after a bucket has moved, and has no subscription', async () => {
   const teams = {
     fields: [id, tenant],
@@ -89,8 +92,6 @@ test('a rule with a relation to another shard holds after a bucket has moved, an
   await cluster.start();
   const gateway = await serve(cluster.nodes);
   const [acme, bolt] = await Promise.all([gateway.as({ tenant: 'acme' }), gateway.as({ tenant: 'bolt' })]);
-  const addTo = (teamId: number, key: number) =>
-    `mutation { addNote(input: { id: ${key}, teamId: ${teamId} }) { bookmark } }`;
   expect([await acme.codesOf(addTo(1, 2)), await bolt.codesOf(addTo(2, 32))]).toEqual([[], []]);
   const owner = await cluster.ownerOf(3);
   await cluster.moveBucket(3, cluster.shards.find((shard) => shard !== owner) ?? '');
