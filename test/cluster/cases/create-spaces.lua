@@ -90,7 +90,7 @@ for name, declared in pairs(given.spaces) do
     local space = create(name, declared)
     for place, row in ipairs(declared.rows or {}) do
         -- Tarantool 3 ends a fiber that does not yield for a second.
-        if place % 500 == 0 then
+        if place % 500 == 1 then
             require('fiber').yield()
         end
         local bucket = 1
