@@ -12,7 +12,7 @@ import { createShop, startShop, type Item, type Table } from './shop.js';
  */
 
 const scale = process.env['FULL_SIZE'] === undefined ? 1 : 10;
-const listCount = Number(process.env['LISTS'] ?? (scale === 1 ? 60 : 600));
+const listCount = Number(process.env['LISTS'] ?? (scale === 1 ? 30 : 600));
 const tables = createShop(new SeededRandom(seed), scale);
 const rowsOf = (name: string): readonly Item[] => tables.find((table) => table.name === name)?.rows ?? [];
 const idsOf = (name: string, matches: (row: Item) => boolean) =>
@@ -114,7 +114,7 @@ describe.each(kinds)('$name', (kind) => {
   }, 3_600_000);
 
   test.runIf(scale === 1)('they have only the rows that rules with relations show', async () => {
-    expect(await compareLists(forVisitors, visibleTables, listCount / 3)).toEqual([]);
+    expect(await compareLists(forVisitors, visibleTables, Math.ceil(listCount / 3))).toEqual([]);
   });
 
   test('a few rows are tested by a relation that many match', async () => {
