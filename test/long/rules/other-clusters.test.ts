@@ -103,9 +103,11 @@ test('a rule with a relation to another shard holds after a bucket has moved, an
   expect(await acme.codesOf('{ note(id: 2, read: { consistency: LINEARIZABLE }) { id } }')).toEqual([
     'BAD_USER_INPUT',
   ]);
-  const { events, stop } = acme.subscribe('subscription { noteChanged { id } }');
-  onTestFinished(stop);
-  expect(await waitFor('the subscription has ended', () => events[0] ?? null)).toBe('NOT_AVAILABLE');
+  const subscription = acme.subscribe('subscription { noteChanged { id } }');
+  onTestFinished(() => subscription.stop());
+  expect(await waitFor('the subscription has ended', () => subscription.events[0] ?? null)).toBe(
+    'NOT_AVAILABLE',
+  );
 });
 
 const archive = spawnSync('git', ['archive', '7051bdf', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
