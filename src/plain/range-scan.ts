@@ -36,8 +36,11 @@ async function* scanBatches(reader: TableReader, first: RangeScan): AsyncGenerat
     const { tuples, isLast } = await (scan.after === null
       ? selectFirst(reader, scan)
       : selectAfter(reader, scan, scan.after));
-    for (const tuple of tuples) {
-      if (isBeyond(scan, tuple)) return;
+    for (const [at, tuple] of tuples.entries()) {
+      if (isBeyond(scan, tuple)) {
+        reader.discard(tuples.length - at - 1);
+        return;
+      }
       if (reader.covers(tuple)) yield tuple;
     }
     if (isLast) return;

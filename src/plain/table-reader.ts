@@ -88,6 +88,11 @@ export class TableReader {
     return result;
   }
 
+  /** A SELECT has no end, so its last rows can be beyond the range. These do not count: many ranges would spend the limit on them. */
+  discard(rows: number): void {
+    this.#examined -= rows;
+  }
+
   /** Returns fewer rows than `wanted` if they are large. */
   async select(search: Search, wanted: number): Promise<Batch> {
     if (this.#examined > this.#maxExamined) throw this.#tooMany(this.#maxExamined);
