@@ -2,33 +2,32 @@
 import type { Space, SpaceField } from '../records/model/space.js';
 import type { RowFilter } from '../records/query/filter.js';
 import { narrownessOf, type Range, rangesOf } from './ranges.js';
-import { addRole, Refusal } from './session.js';
-import { createIndex, type Table } from './table.js';
+import type { Table } from './table.js';
 
 export type Ranges = readonly Range[];
 
-/** The fields with a condition, at any depth. @throws Refusal for a relation */
-function filteredFields(space: Space, filter: RowFilter): readonly SpaceField[] {
-  const { $and = [], $or = [], $not, $related: [related] = [] } = filter;
-  if (related !== undefined)
-    throw new Refusal(
-      `The gateway cannot filter ${space.name} by a relation: read ${related.space} first and filter by ids, or ${addRole}`,
-    );
-  return [
-    ...space.fields.filter(({ name }) => Object.keys(filter[name] ?? {}).length > 0),
-    ...[...$and, ...$or, ...($not ? [$not] : [])].flatMap((part) => filteredFields(space, part)),
-  ];
+/** A filter, and all filters inside it. */
+function partsOf(filter: RowFilter): readonly RowFilter[] {
+  const { $and = [], $or = [], $not = [] } = filter;
+  return [filter, ...[$and, $or, $not].flat().flatMap(partsOf)];
 }
 
-/** @throws Refusal for a relation, or if no filtered field is in an index */
-export function assertServed({ space, indexes }: Table, filter: RowFilter): void {
-  const fields = filteredFields(space, filter);
+/** The filtered fields that an index would serve, and that are in none. */
+export function unindexedFieldsOf({ space, indexes }: Table, filter: RowFilter): readonly SpaceField[] {
   const indexed = new Set(indexes.flatMap(({ parts }) => parts.map(({ field }) => field)));
-  if (fields.length > 0 && !fields.some(({ index }) => indexed.has(index)))
-    throw new Refusal(
-      `This filter of ${space.name} needs an index: run ${createIndex(space, fields.slice(0, 1))}, or ${addRole}`,
-    );
+  return partsOf(filter).flatMap((part) =>
+    space.fields.filter(
+      ({ name, index }) =>
+        !indexed.has(index) && Object.keys(part[name] ?? {}).some((operator) => operator !== 'contains'),
+    ),
+  );
 }
+
+/** True if it looks inside texts, which no index does. */
+export const searchesTexts = ({ fields }: Space, filter: RowFilter): boolean =>
+  partsOf(filter).some(
+    (part) => '$search' in part || fields.some(({ name }) => part[name]?.['contains'] !== undefined),
+  );
 
 const narrowestFirst = (a: Ranges, b: Ranges): number => narrownessOf(b) - narrownessOf(a);
 
