@@ -72,7 +72,7 @@ export function createContextFactory(
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
   const router = createBucketRouter(shards, clock);
   const openStore = createStores(
-    { spaces, router, clock, home: router?.home ?? firstShard(shards).replicaSet },
+    { spaces, router, clock, isPlain: shards.isPlain, home: router?.home ?? firstShard(shards).replicaSet },
     { permissions: permissionsWith(spaces), isReplaced },
   );
   const leadership = createLeadershipFeed(shards, clock);

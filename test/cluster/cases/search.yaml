@@ -105,7 +105,6 @@ cases:
   it works in relations:
     - list: 'stories(filter: { search: "train", gazette: { search: "rail" } })'
       ids: [1, 3]
-      except: { plain-unsharded: { errors: [{ code: NOT_AVAILABLE }] } }
     - request: '{ gazette(id: 2) { stories(filter: { search: "night" }) { totalCount nodes { id } } } }'
       data: { gazette: { stories: { totalCount: 1, nodes: [{ id: '4' }] } } }
   it follows writes:
@@ -144,3 +143,6 @@ cases:
     variables:
       text: night night night night night night night night night night night night night night night night night night night night night night night night night night night night night night night night night night train
     errors: [{ code: BAD_USER_INPUT, message: 200 characters }]
+  it works with groups and offsets:
+    request: '{ stories(filter: { search: "night" }, offset: 1, first: 2) { nodes { id } groups { count sum { year } } } }'
+    data: { stories: { nodes: [{ id: '2' }, { id: '3' }], groups: [{ count: 4, sum: { year: '8010' } }] } }

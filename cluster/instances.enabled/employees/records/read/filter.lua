@@ -82,7 +82,7 @@ function filter.examine(compiled, row, meter)
     if compiled.rule ~= nil and not filter.matches(compiled.rule, row, meter) then
         return false
     end
-    meter:charge('filter', compiled.is_rule and 0 or math.max(1, compiled.size / CONDITIONS_PER_ROW))
+    meter:charge('filter', compiled.is_rule and 0 or math.max(1, compiled.size / CONDITIONS_PER_ROW), compiled.space)
     return filter.matches(compiled, row, meter)
 end
 

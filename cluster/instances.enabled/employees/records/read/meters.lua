@@ -92,11 +92,14 @@ function Meter:step()
     end
 end
 
--- Charges rows to the budget, unless the `cause`, 'filter' or 'order', has all of its indexes.
-function Meter:charge(cause, count)
+-- Charges rows of a space to the budget, unless the `cause`, 'filter' or 'order', has all of its indexes. Each space of a filter
+-- has the whole budget, so a relation between two small ones needs no index.
+function Meter:charge(cause, count, space)
     local advice = self.search.advice[cause]
     if advice ~= nil then
-        self.charged = self.charged + count
+        local account = self:cache(space or self.search.space)
+        account.charged = (account.charged or 0) + count
+        self.charged = math.max(self.charged, account.charged)
         if self.charged > self.search.budget then
             error({too_expensive = advice}, 0)
         end
