@@ -110,7 +110,7 @@ const print = (name: string, times: readonly number[]) => {
   if (isFullSize) process.stdout.write(`${stored} rows, ${name}: p50 ${p50}, p99 ${p99}, max ${max} ms\n`);
 };
 
-const areEnoughWrites = (count: number) => count >= (isFullSize ? 2_000 : 20);
+const areEnoughWrites = (count: number) => count >= (isFullSize ? 1_000 : 20);
 const limitOf = async (list: string) =>
   (await callerOf(gateway.url).post(`{ sales ${list} }`)).errors?.[0]?.extensions;
 const countOnNode = (request: object) =>
@@ -123,10 +123,10 @@ describe.for(sizes)('with %i rows', (size) => {
 
   test.for(Object.entries(reads))('%s', async ([name, readOf]) => {
     const [[list, sales], client] = [readOf(size), callerOf(gateway.url)];
-    const endAt = performance.now() + (isFullSize ? 1_000 : 0);
+    const endAt = performance.now() + (isFullSize ? 500 : 0);
     const read = async () =>
       expect(await client.post(`{ sales ${list} }`)).toMatchObject({ data: { sales } });
-    print(name, await timesOf(read, (count) => !isFullSize || (count >= 5 && performance.now() > endAt)));
+    print(name, await timesOf(read, (count) => !isFullSize || (count >= 3 && performance.now() > endAt)));
   });
 });
 

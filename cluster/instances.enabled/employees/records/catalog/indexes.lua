@@ -5,6 +5,7 @@
 -- It also has `is_vinyl`, `equal` from equal_of() below, and `has_time_hints` from catalog/time_hints.lua.
 -- A column is {field, number, is_nullable, collation, compare(a, b)}.
 local binary = require('records.values.binary')
+local ffi = require('ffi')
 local fiber = require('fiber')
 local key_def = require('key_def')
 local time_hints = require('records.catalog.time_hints')
@@ -12,6 +13,8 @@ local time_hints = require('records.catalog.time_hints')
 local indexes = {
     -- Follows the name of a field with a collation, in the name of an index of this project.
     COLLATED = ':ci',
+    -- Tarantool Enterprise can return a copy of a row, such as of a compressed one, which the next step frees.
+    CAN_BORROW = require('tarantool').package == 'Tarantool',
 }
 
 -- {type -> the next type that has all of its values}; `scalar` for the others.
@@ -190,9 +193,28 @@ function indexes.stored_names_of(fields, separator)
     return join(fields, 'stored_name', separator)
 end
 
+-- The same index of memtx, whose rows are valid only until the fiber yields: they have no reference, and so no finalizer, which is
+-- most of the cost of reading a row. Using one after a yield can crash the node.
+function indexes.borrowing(index)
+    return setmetatable({is_borrowing = true}, {__index = index})
+end
+
+local next_tuple, tuple_type = ffi.new('box_tuple_t *[1]'), ffi.typeof('box_tuple_t &')
+
+local function borrow_next(iterator)
+    if ffi.C.box_iterator_next(iterator, next_tuple) ~= 0 then
+        box.error()
+    end
+    return next_tuple[0] ~= nil and ffi.cast(tuple_type, next_tuple[0]) or nil
+end
+
 -- Returns a function that returns the next row, or nil at the end. In vinyl, it yields.
 function indexes.open(index, key, options)
     local step, parameter, state = index.handle:pairs(binary.pack(key), options):unwrap()
+    if index.is_borrowing then
+        -- The iterator points into `parameter`, its key, which must not be collected.
+        return function() return parameter and borrow_next(state) end
+    end
     return function()
         local row
         state, row = step(parameter, state)

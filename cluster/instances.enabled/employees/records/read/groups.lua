@@ -17,6 +17,8 @@ local REQUEST = validation.set({'by', 'sum', 'min', 'max', 'offsets'})
 local BY = validation.set({'field', 'period'})
 local ADD = {unsigned = sums.add, integer = sums.add, decimal = sums.add, number = sums.add_float, double = sums.add_float}
 local MAX_KEYS = 3
+-- Decoding and comparing a decimal takes as long as reading this many rows.
+local COMPARISON = 4
 -- Of the rows of one call: each can be a group with a long text.
 local MAX_BYTES = 4 * 2 ^ 20
 -- About a millisecond.
@@ -40,7 +42,8 @@ local function fields_of(space, names, what)
     return fields
 end
 
--- Returns {by, sum, min, max} with fields, `periods` by the place in `by`, the `order` of the scan, and the `plan` of read/ranks.lua.
+-- Returns {by, sum, min, max} with fields, `periods` by the place in `by`, the `order` of the scan, the `plan` of read/ranks.lua,
+-- and the `work` for each row, in units of reading it.
 function groups.parse(compiled, given)
     validation.check_keys(given, REQUEST, 'groups')
     local space = compiled.space
@@ -56,6 +59,7 @@ function groups.parse(compiled, given)
             parsed.periods[i] = periods.of(parsed.by[i], key.period, given.offsets) or validation.refuse('groups by %s', key.period)
         end
     end
+    parsed.work = 1 + #parsed.by + #parsed.sum + COMPARISON * (#parsed.min + #parsed.max)
     local only_counts = #parsed.sum + #parsed.min + #parsed.max == 0 and next(parsed.periods) == nil
     parsed.plan = only_counts and ranks.plan(compiled, parsed.by) or nil
     -- The groups of a reference are many. In its order, each is sent once.
@@ -184,21 +188,24 @@ function groups.add(result, row)
     return result.bytes >= MAX_BYTES
 end
 
--- The rows are read, and never change, so it can yield.
+-- A search can bring tens of thousands of rows. They are read, and never change, so it can yield.
+local function pause(scan, done)
+    if scan.is_search and done % ROWS_PER_YIELD == 0 then
+        fiber.yield()
+    end
+end
+
 function groups.finish(result, scan, scanned_to, examined)
     local rows = scan.coverage and scan.coverage:finish_rows(result.rows) or result.rows
     local found, list = {tree = {}, sum = {}, min = {}, max = {}}, {}
     for first = 1, #rows, ROWS_PER_YIELD do
-        add_rows(scan, found, table.move(rows, first, math.min(#rows, first + ROWS_PER_YIELD - 1), 1, {}))
-        if first + ROWS_PER_YIELD <= #rows then
-            fiber.yield()
-        end
+        local last = math.min(#rows, first + ROWS_PER_YIELD - 1)
+        add_rows(scan, found, table.move(rows, first, last, 1, {}))
+        pause(scan, last)
     end
     for i, group in ipairs(found) do
         list[i] = to_wire(scan, found, group)
-        if i % ROWS_PER_YIELD == 0 then
-            fiber.yield()
-        end
+        pause(scan, i)
     end
     return {groups = list, scanned_to = scanned_to, examined = examined}
 end

@@ -33,8 +33,8 @@ local MAX_IDS = 500
 local SHORT = {rows = 500, seconds = 2e-3, bytes = 2 ^ 20}
 -- For a linearizable read that exceeds SHORT: about 10 ms. Gateways accept replies of 8 MiB, and the last row can exceed `bytes`.
 local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
--- Groups send no rows, and each call sends each group again.
-local GROUPS = {rows = 2000, seconds = SHORT.seconds}
+-- Of a count that borrows its rows, and so leaves no garbage. Groups divide it by their work for each row.
+local BORROWED_ROWS = 8000
 local ROWS_PER_CLOCK_CHECK = 16
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
@@ -235,11 +235,23 @@ local function length_of(scan)
     return scan.coverage == nil and box.space[scan.space.name]:len() or scan.coverage:count_all()
 end
 
+-- A count uses its rows before it yields. Merging prefixes can yield, and so do searches and vinyl.
+local function borrow_rows(scan)
+    if not indexes.CAN_BORROW or scan.is_search or scan.space.is_vinyl or #scan.plan.prefixes ~= 1 then
+        return false
+    end
+    scan.plan = table.copy(scan.plan)
+    scan.plan.index, scan.is_borrowing = indexes.borrowing(scan.plan.index), true
+    return true
+end
+
 local function count(scan, limits, is_linearizable)
     local length = scan.groups == nil and length_of(scan)
     local reply, examined = length and {count = length, examined = 0} or scan.groups and groups.by_ranks(scan), 0
     if reply == nil or (is_linearizable and reply.scanned_to ~= nil) then
-        limits = scan.groups and limits == SHORT and GROUPS or limits
+        if not is_linearizable and borrow_rows(scan) then
+            limits = {rows = math.ceil(BORROWED_ROWS / (scan.groups and scan.groups.work or 1)), seconds = limits.seconds}
+        end
         reply, examined = collect(scan, limits, clock.thread() + limits.seconds, is_linearizable)
     end
     return reply, examined, reply.exceeded or reply.scanned_to and 'rows'
@@ -278,7 +290,7 @@ local function stored_function(parse, read)
             return consistency.read(function()
                 local reply, examined
                 reply, examined, exceeded = coverage.read(read, parsed, limits, is_linearizable)
-                garbage.collect_after(examined)
+                garbage.collect_after(parsed.is_borrowing and 0 or examined)
                 if exceeded ~= nil and is_linearizable then
                     return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded]}
                 end
