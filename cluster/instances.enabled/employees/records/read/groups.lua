@@ -118,14 +118,14 @@ end
 -- The next two take the group of each row, and return a result by group. One field at a time keeps their loops simple.
 
 local function sum_by_group(space, field, rows, group_at, results)
-    local add, is_decimal, convert = ADD[field.type_name], field.type_name == 'decimal', field.type.convert
+    local add, convert = ADD[field.type_name], field.type.convert
     for i, group in ipairs(group_at) do
         local sum = results[group]
         if sum == nil then
             sum = sums.new()
             results[group] = sum
         end
-        if not (is_decimal and sums.add_short_decimal(sum, rows[i], field.number)) then
+        if not sums.add_short(sum, rows[i], field) then
             local value = value_of(space, field, rows[i])
             if is_value(value) then
                 add(sum, convert and convert(value) or value)

@@ -34,7 +34,7 @@ local SHORT = {rows = 500, seconds = 2e-3, bytes = 2 ^ 20}
 -- For a linearizable read that exceeds SHORT: about 10 ms. Gateways accept replies of 8 MiB, and the last row can exceed `bytes`.
 local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
 -- Of a count that borrows its rows, and so leaves no garbage. Groups divide it by their work for each row.
-local BORROWED_ROWS = 8000
+local BORROWED_ROWS = 5000
 local ROWS_PER_CLOCK_CHECK = 16
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
