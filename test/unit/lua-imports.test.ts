@@ -62,3 +62,8 @@ test('no Lua file requires itself through others', () => {
   });
   expect(inCycles).toEqual([]);
 });
+
+test('no text is joined with the byte 255, at which LuaJIT of Tarantool 2.6 crashes', () => {
+  const joins = /\.\. ?'\\(255|xff)'|'\\(255|xff)' ?\.\./i;
+  expect(files.filter((file) => joins.test(readFileSync(application + file, 'utf8')))).toEqual([]);
+});

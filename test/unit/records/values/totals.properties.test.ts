@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareExactly } from '../../../../src/records/values/exact-number.js';
@@ -17,7 +18,7 @@ const exact = fc.record({
 
 test('a number is parsed as it was formatted', () => {
   fc.assert(
-    fc.property(exact, (number) => expect(parseExact(formatExact(number))).toEqual(number)),
+    fc.property(exact, (number) => isDeepStrictEqual(parseExact(formatExact(number)), { ...number })),
     seeded,
   );
 });

@@ -141,7 +141,7 @@ local function of_words(space, clause, max, meter)
     local pending = word_indexes.has_pending(index) and size_of_word(index, PENDING_RANGE, max) or 0
     max = max - pending
     for _, lookup in ipairs(max >= 0 and lookups or {}) do
-        local range = {low = {value = lookup.key}, high = {value = lookup.is_prefix and lookup.key .. '\255' or lookup.key}}
+        local range = {low = {value = lookup.key}, high = {value = lookup.is_prefix and lookup.key .. '\254' or lookup.key}}
         local size = size_of_word(index, range, max)
         if size <= max then
             local row_of = row_finder(space, index, lookups, lookup, meter)
