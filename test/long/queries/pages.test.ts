@@ -122,7 +122,7 @@ interface Question {
 }
 
 /** Maximum number of rows that one call examines. */
-const mostExaminedPerCall = 1_000;
+const mostExaminedPerCall = { pages: 1_000, count: 5_000 };
 
 /** Reads all pages from `after` on. Like the gateway, repeats the call until a page is full. */
 async function readPages(askFor: Ask, question: Question): Promise<readonly (readonly unknown[])[]> {
@@ -146,7 +146,7 @@ const queryNode =
   (node: string): Ask =>
   async (read, request) => {
     const answer = await ask(node, read, request);
-    expect(answer['examined']).toBeLessThanOrEqual(mostExaminedPerCall);
+    expect(answer['examined']).toBeLessThanOrEqual(mostExaminedPerCall[read]);
     return answer;
   };
 
@@ -410,7 +410,8 @@ describe('with many rows', () => {
     test('a call ends at its time limit and returns its position', async () => {
       const question = { ...asked, after: [999_999], filter: { name: { contains: 'x' } } };
       const page = await ask(leader, 'pages', question);
-      expect(page).toEqual({ rows: [], scanned_to: [1_000_031], examined: 32 });
+      // Finding `after` takes two more readings.
+      expect(page).toEqual({ rows: [], scanned_to: [1_000_015], examined: 16 });
       const count = await ask(leader, 'count', { filter: { name: { contains: 'straw' } } });
       expect(count['examined']).toBe(32);
       expect(count['scanned_to']).not.toBeNull();

@@ -150,7 +150,7 @@ test('the nodes accept the largest filter of the gateway', async () => {
   expect(await walk('first', { filter })).toMatchObject({ totalCount: 8 });
 });
 
-const list = (args: string) => ask(`{ ticks(${args}) { totalCount } }`);
+const list = (args: string) => ask(`{ ticks(${args}) { totalCount nodes { id } } }`);
 
 test('a long scan is refused with the index that it needs, unless version 0.3.0 accepts its filter', async () => {
   const fill = `box.begin() for id = ..., ... + 4999 do box.space.ticks:insert({id, 1, id % 2, 1}) end

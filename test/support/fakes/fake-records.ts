@@ -1,5 +1,7 @@
 import { formatId, type Id } from '../../../src/records/model/ids.js';
+import { parseRows } from '../../../src/records/model/row.js';
 import { uniqueKeysOf, type Space, type SpaceField } from '../../../src/records/model/space.js';
+import { partialGroupMakerOf, type GroupsRequest } from '../../../src/records/protocol/groups.js';
 import type { Conditions, RowFilter } from '../../../src/records/query/filter.js';
 import { collatedSearch, compareCollated, exactSearch } from '../../../src/records/values/collation.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
@@ -221,16 +223,19 @@ export class FakeRecords {
     return { status: 'ok', pages, positions };
   }
 
-  #count({ space, filter, after }: Scan): Reply {
-    let count = 0;
+  #count({ space, filter, after, groups }: Scan & { readonly groups?: GroupsRequest }): Reply {
+    const rows: Row[] = [];
     const scannedTo = this.#scan(
       { space, after, order: this.space(space).space.key[0].name, descending: false },
       (row) => {
-        if (this.matches(space, row, filter)) count += 1;
+        if (this.matches(space, row, filter)) rows.push(row);
         return false;
       },
     );
-    return { status: 'ok', count, scanned_to: scannedTo };
+    if (groups === undefined) return { status: 'ok', count: rows.length, scanned_to: scannedTo };
+    const declared = this.space(space).space;
+    const parts = parseRows(declared, rows).map(partialGroupMakerOf(declared, groups));
+    return { status: 'ok', groups: parts, scanned_to: scannedTo };
   }
 
   /** Returns the place of the last row that was examined; null if there are no more. */
