@@ -7,7 +7,7 @@ const works = {
   pause: { microseconds: 7, text: 'writes wait' },
   rewrite: { microseconds: 50, text: 'rewrites rows' },
   erase: { microseconds: 95, text: 'ERASES values' },
-  // With ten words in a row: docs/search.md.
+  // With ten words in a row: docs/performance.md#search.
   words: { microseconds: 100, text: 'indexes the words of all rows' },
 };
 

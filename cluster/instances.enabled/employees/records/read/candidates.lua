@@ -13,8 +13,8 @@ local candidates = {}
 
 -- A probe cannot be interrupted, and vinyl skips rows slowly.
 local MAX_VINYL_ROWS = 2000
--- Bytes. In a longer row, searching for a word takes longer than asking the index of words.
-local LONG_ROW = 1000
+-- With more words that have a beginning, reading a row is cheaper than asking for each.
+local MAX_ENDINGS = 4
 -- Reading this many entries of words is cheaper than counting them more exactly.
 local FEW_ENTRIES = 16
 local PENDING = word_indexes.PENDING
@@ -104,22 +104,52 @@ local function of_relation(space, relation, max, meter)
     return nil
 end
 
--- Returns row_of() for the entries of the lookup that is `used`.
-local function row_finder(space, index, lookups, used, meter)
-    local primary, others = space.indexes[1].handle, {}
+-- The word of a lookup that follows another, or PENDING. Nil after the last.
+local function next_word(index, lookup, previous)
+    local is_first = previous == PENDING
+    local entry = index.handle:select(is_first and lookup.key or previous, {iterator = is_first and 'GE' or 'GT', limit = 1})[1]
+    local word = entry and entry[1]
+    return word and (word == lookup.key or lookup.is_prefix and word:startswith(lookup.key)) and word or nil
+end
+
+-- For each lookup but the one that is `used`, the list of its words; unless it is the beginning of too many.
+local function other_words(index, lookups, used)
+    local lists = {}
     for _, lookup in ipairs(lookups) do
-        others[#others + 1] = not lookup.is_prefix and lookup.key ~= used.key and lookup.key or nil
+        local list, word = {}, lookup.key ~= used.key and (lookup.is_prefix and next_word(index, lookup, PENDING) or lookup.key)
+        while word and #list < MAX_ENDINGS do
+            list[#list + 1], word = word, lookup.is_prefix and next_word(index, lookup, word)
+        end
+        lists[#lists + 1] = #list > 0 and not word and list or nil
     end
+    return lists
+end
+
+local function has_any(index, list, key)
+    for i = 1, #list do
+        if index.handle:get(word_indexes.entry_of(index, list[i], key)) ~= nil then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns row_of() for the entries of the lookup that is `used`. Asking the index for the other words is cheaper than reading a row.
+local function row_finder(space, index, lookups, used, meter)
+    local primary, others = space.indexes[1].handle, nil
     return function(entry)
-        local key = word_indexes.key_of_entry(index, entry)
-        local row = primary:get(key)
-        for i = 1, row ~= nil and row:bsize() > LONG_ROW and entry[1] ~= PENDING and #others or 0 do
-            meter:step()
-            if index.handle:get(word_indexes.entry_of(index, others[i], key)) == nil then
+        local key, is_pending = word_indexes.key_of_entry(index, entry), entry[1] == PENDING
+        -- Only after the pending rows, which can get their words during a yield.
+        others = others or not is_pending and other_words(index, lookups, used)
+        for i = 1, is_pending and 0 or #others do
+            if i > 1 then
+                meter:step()
+            end
+            if not has_any(index, others[i], key) then
                 return nil
             end
         end
-        return row
+        return primary:get(key)
     end
 end
 
@@ -206,14 +236,6 @@ function candidates.each(space, found, meter, visit)
             end
         end
     end
-end
-
--- The word of a lookup that follows another, or PENDING. Nil after the last.
-local function next_word(index, lookup, previous)
-    local is_first = previous == PENDING
-    local entry = index.handle:select(is_first and lookup.key or previous, {iterator = is_first and 'GE' or 'GT', limit = 1})[1]
-    local word = entry and entry[1]
-    return word and (word == lookup.key or lookup.is_prefix and word:startswith(lookup.key)) and word or nil
 end
 
 -- The entries of one word are in the order of the primary key. Calls `visit` once for each row of a lookup after `search.after`;
