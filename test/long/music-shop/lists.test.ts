@@ -117,6 +117,15 @@ describe.each(kinds)('$name', (kind) => {
     expect(await compareLists(forVisitors, visibleTables, Math.ceil(listCount / 3))).toEqual([]);
   });
 
+  test('a list goes on when a relation turns out to have one value, which its cursor lacks', async () => {
+    const track = Number(rowsOf('invoice_lines')[0]?.['track_id']);
+    const lines = rowsOf('invoice_lines').filter((line) => line['track_id'] === track);
+    const filter = `{ track: { id: { eq: ${track} } }, invoice: {} }`;
+    const query = `{ invoiceLines(filter: ${filter}, orderBy: { field: ID, direction: DESC }) { nodes { invoiceId } } }`;
+    const nodes = lines.toReversed().map((line) => ({ invoiceId: String(line['invoice_id']) }));
+    expect(await gateway.ask(query)).toEqual({ invoiceLines: { nodes } });
+  });
+
   test('a few rows are tested by a relation that many match', async () => {
     const ofGenre = idsOf('tracks', (track) => track['genre_id'] === 1);
     const lines = rowsOf('invoice_lines').filter(

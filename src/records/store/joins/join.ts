@@ -10,6 +10,7 @@ import type { Reach } from './reach.js';
 import { Relation } from './relation.js';
 import { batchRows, Scan, type Batch } from './scan.js';
 import { Search, type Plan, type SearchScope } from './search.js';
+import { withForeignCursor } from './substitution.js';
 
 /** The rows of all spaces that the gateway reads for one list: docs/filters.md#relations-that-the-gateway-tests. */
 const maxRows = 250_000;
@@ -157,7 +158,8 @@ export class Join {
     return count;
   }
 
-  async #readPage(read: Read<'page'>): Promise<Results['page']> {
+  async #readPage(given: Read<'page'>): Promise<Results['page']> {
+    const read = withForeignCursor(given);
     const { space } = read;
     if (this.#rowsRead > maxRows) throw new TooManyRelatedRowsError(maxRows);
     // The rows of a batch are not kept, so they do not count for the response.

@@ -102,7 +102,9 @@ export class Relation {
     if (last === undefined) return undefined;
     const hasManyRows = limit > maxRowsPerValue * (values.length - open.length);
     const next = slicesOf(open, hasManyRows ? 1 : maxListLength);
-    return Promise.all(next.map((some) => this.#probeSome(some, keyOf(last, order))));
+    return Promise.all(
+      next.map((some) => this.#probeSome(some, some.length > 1 ? keyOf(last, order) : null)),
+    );
   }
 
   #note(rows: readonly Row[]): void {

@@ -7,9 +7,11 @@ import {
   noRow,
   notOf,
   relationsIn,
+  type Conditions,
   type Related,
   type RowFilter,
 } from '../../query/filter.js';
+import type { Read } from '../../query/read.js';
 import { maxListLength } from '../../values/operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
 
@@ -58,3 +60,29 @@ export const oneOf = ({ name, type }: SpaceField, values: readonly StoredValue[]
       [name]: list.length > 1 ? { in: list } : { eq: list[0] ?? null },
     })),
   );
+
+/**
+ * A node that reads the index of a field with `eq` takes it for granted that the cursor has that value, too. Here the cursor can be
+ * older than the condition, so such a condition goes into an `or`, by which a node only finds candidates.
+ */
+export function withForeignCursor(read: Read<'page'>): Read<'page'> {
+  const keys = [read.after, read.before].filter((key) => key !== null);
+  const isForeign = (name: string, eq: unknown): boolean =>
+    eq !== undefined &&
+    read.order.parts.some((field, at) => field.name === name && keys.some((key) => key[at] !== eq));
+  const loosen = (filter: RowFilter): RowFilter =>
+    allOf(
+      Object.entries<Conditions>(filter).flatMap(([name, conditions]) => {
+        if (name === '$and') return (filter.$and ?? []).map(loosen);
+        const part = { [name]: conditions };
+        return isForeign(name, conditions['eq']) ? combined({ $or: [part, part] }) : part;
+      }),
+    );
+  return keys.length === 0
+    ? read
+    : {
+        ...read,
+        filter: loosen(read.filter),
+        rule: read.rule === noRow ? noRow : read.rule && loosen(read.rule),
+      };
+}
