@@ -118,11 +118,14 @@ describe.each(kinds)('$name', (kind) => {
   });
 
   test('a list goes on when a relation turns out to have one value, which its cursor lacks', async () => {
-    const track = Number(rowsOf('invoice_lines')[0]?.['track_id']);
+    const early = rowsOf('invoice_lines').slice(0, 1_000);
+    const track = Math.max(...early.map((line) => Number(line['track_id'])));
     const lines = rowsOf('invoice_lines').filter((line) => line['track_id'] === track);
     const filter = `{ track: { id: { eq: ${track} } }, invoice: {} }`;
-    const query = `{ invoiceLines(filter: ${filter}, orderBy: { field: ID, direction: DESC }) { nodes { invoiceId } } }`;
-    const nodes = lines.toReversed().map((line) => ({ invoiceId: String(line['invoice_id']) }));
+    const order = '{ field: INVOICE_ID, direction: DESC, thenBy: { field: TRACK_ID, direction: DESC } }';
+    const query = `{ invoiceLines(filter: ${filter}, orderBy: ${order}) { nodes { invoiceId } } }`;
+    const ids = lines.map((line) => Number(line['invoice_id'])).toSorted((a, b) => b - a);
+    const nodes = ids.map((id) => ({ invoiceId: String(id) }));
     expect(await gateway.ask(query)).toEqual({ invoiceLines: { nodes } });
   });
 
