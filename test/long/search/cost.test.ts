@@ -1,7 +1,10 @@
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
-import { GraphQLFailure, startGateway, type TestGateway } from '../../support/gateway.js';
+import { startGateway, type TestGateway } from '../../support/gateway.js';
 import { fields, waitForIndex } from './articles.js';
 
 /* What a search costs on one node. With FULL_SIZE, it prints the figures of docs/performance.md. */
@@ -24,7 +27,9 @@ let gateway: TestGateway;
 beforeAll(async () => {
   await waitForIndex(cluster(), await cluster().waitForLeader());
   gateway = await startGateway(cluster(), { RATE_LIMIT: '0' });
-});
+  // Until V8 has optimized the gateway and its client, they take longer than most searches.
+  for (let left = isFullSize ? 5_000 : 0; left > 0; left -= 1) await find('warm up', 'ASC');
+}, 120_000);
 afterAll(() => gateway?.stop());
 
 const report = (line: string) => isFullSize && process.stdout.write(`${line}\n`);
@@ -59,17 +64,24 @@ async function fill(name: string, size: number): Promise<void> {
   );
 }
 
-/** Resolves to the number of rows of a page, or the code of the error. */
-async function measure(text: string, direction = 'ASC'): Promise<unknown> {
+/** Resolves to the number of rows of a page, or the code of the error. Unlike `ask`, it keeps its connection, as clients do. */
+async function find(text: string, direction: string): Promise<unknown> {
   const query = `{ articles(filter: { search: "${text}" }, first: 20, orderBy: { field: ID, direction: ${direction} }) { nodes { id title } } }`;
+  const sent = request(`${gateway.url}/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+  });
+  const [response] = await once(sent.end(JSON.stringify({ query })), 'response');
+  const { data, errors } = Object(await json(response));
+  return errors?.[0].extensions.code ?? data.articles.nodes.length;
+}
+
+async function measure(text: string, direction = 'ASC'): Promise<unknown> {
   const [times, cpuBefore] = [new Array<number>(), await cpuMs()];
   let result: unknown;
   while (times.length < runs) {
     const startedAt = performance.now();
-    result = await gateway.ask(query).then(
-      (data) => Object(data).articles.nodes.length,
-      (error: unknown) => (error instanceof GraphQLFailure ? error.codes.join() : error),
-    );
+    result = await find(text, direction);
     times.push(performance.now() - startedAt);
   }
   const [median = 0, cpu] = [

@@ -22,11 +22,11 @@ local word_indexes = {
     TERM = 'records_words_term',
     -- No text has this key. Such an entry can end in the former texts of its row.
     PENDING = '',
+    -- Types of primary keys that Lua does not change, and whose equal values have equal hashes.
+    IS_PLAIN = {unsigned = true, integer = true, string = true, uuid = true},
 }
 
 local WORD_COLUMN = {number = 1, compare = function(a, b) return a == b and 0 or a < b and -1 or 1 end}
-
-local IS_PLAIN = {unsigned = true, integer = true, string = true, uuid = true}
 
 local function truncations_of(space_id)
     return (box.space._truncate:get(space_id) or {})[2] or 0
@@ -62,9 +62,15 @@ local function describe(name)
     local primary = source and source.id == definition.space_id and source.index[0]
     return primary and {
         name = name, definition = definition, space = space, key_definition = indexes.definition_of(primary),
-        key_number = #primary.parts == 1 and IS_PLAIN[primary.parts[1].type] and primary.parts[1].fieldno,
+        key_number = #primary.parts == 1 and word_indexes.IS_PLAIN[primary.parts[1].type] and primary.parts[1].fieldno,
         handle = space.index[0], is_tree = true, width = #space.index[0].parts, columns = {WORD_COLUMN}, equal = 'EQ',
+        by_entry = space.index[1] or space.index[0],
     }
+end
+
+-- A hash index is four times as fast at this: the entries of a common word are scattered over the memory.
+function word_indexes.has(index, word, key)
+    return index.by_entry:get(word_indexes.entry_of(index, word, key)) ~= nil
 end
 
 -- For these three, a primary key is one plain value, or else a tuple: Lua would change other types, but tuples take three times as long.

@@ -1,5 +1,6 @@
 -- Finds rows by indexes, regardless of their order. Candidates are a list of plans (read/iterators.lua) that together contain
--- all matches of a filter. Its `size` estimates their rows. The plan of an index of words also has row_of(entry).
+-- all matches of a filter. Its `size` estimates their rows. The plan of an index of words also has row_of(entry),
+-- and its list has the `walk` of that word.
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
@@ -127,7 +128,7 @@ end
 
 local function has_any(index, list, key)
     for i = 1, #list do
-        if index.handle:get(word_indexes.entry_of(index, list[i], key)) ~= nil then
+        if word_indexes.has(index, list[i], key) then
             return true
         end
     end
@@ -137,8 +138,8 @@ end
 -- Returns row_of() for the entries of the lookup that is `used`. Asking the index for the other words is cheaper than reading a row.
 local function row_finder(space, index, lookups, used, meter)
     local primary, others = space.indexes[1].handle, nil
-    return function(entry)
-        local key, is_pending = word_indexes.key_of_entry(index, entry), entry[1] == PENDING
+    return function(entry, word)
+        local key, is_pending = word_indexes.key_of_entry(index, entry), (word or entry[1]) == PENDING
         -- Only after the pending rows, which can get their words during a yield.
         others = others or not is_pending and other_words(index, lookups, used)
         for i = 1, is_pending and 0 or #others do
@@ -176,6 +177,7 @@ local function of_words(space, clause, max, meter)
         if size <= max then
             local row_of = row_finder(space, index, lookups, lookup, meter)
             best = {{index = index, prefixes = {{}}, ranges = {PENDING_RANGE, range}, row_of = row_of}, size = pending + size}
+            best.walk = {index = index, lookups = lookups, lookup = lookup}
             max = math.floor(size / 2)
         end
         meter:check()
@@ -240,7 +242,7 @@ end
 
 -- The entries of one word are in the order of the primary key. Calls `visit` once for each row of a lookup after `search.after`;
 -- if it returns true, the later rows of that word are skipped. Returns false if that needs more than `max` entries.
-local function walk_lookup(search, walk, max, meter, visit)
+function candidates.walk(search, walk, max, meter, visit)
     local index, lookup, is_seen, last_step = walk.index, walk.lookup, {}, meter.steps + max
     local row_of = row_finder(search.space, index, walk.lookups, lookup, meter)
     local iterator = (search.descending and 'L' or 'G') .. (search.after and 'T' or 'E')
@@ -254,7 +256,7 @@ local function walk_lookup(search, walk, max, meter, visit)
             end
             local entry = next_entry()
             is_done = entry == nil or entry[1] ~= word
-            local row = not is_done and row_of(entry)
+            local row = not is_done and row_of(entry, word)
             if row and not is_seen[id_of(search.space, row)] then
                 is_seen[id_of(search.space, row)], is_done = true, visit(row)
             end
@@ -264,14 +266,14 @@ local function walk_lookup(search, walk, max, meter, visit)
     return true
 end
 
--- For a list in the order of its primary key: functions (max, meter, visit) like walk_lookup(), each of which finds all matches.
-function candidates.walks_of(search)
+-- For candidates.walk(): each finds all matches of the filter.
+function candidates.walks_of(compiled)
     local walks = {}
-    for _, clause in ipairs(#search.order.fields == 0 and search.filter.clauses or {}) do
-        local index = clause.kind == 'words' and word_indexes.find(search.space, clause.searched)
+    for _, clause in ipairs(compiled.clauses or {}) do
+        local index = clause.kind == 'words' and word_indexes.find(compiled.space, clause.searched)
         local lookups = index and words.lookups_of(clause.terms) or {}
         for _, lookup in ipairs(lookups) do
-            table.insert(walks, function(...) return walk_lookup(search, {index = index, lookups = lookups, lookup = lookup}, ...) end)
+            table.insert(walks, {index = index, lookups = lookups, lookup = lookup})
         end
     end
     return walks

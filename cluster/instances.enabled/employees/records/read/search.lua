@@ -18,7 +18,9 @@ local searches = {}
 local ROUNDS = {125, 500, 2000, 8000, 32000}
 -- After this many steps, a call returns the key from which the gateway continues.
 local STEPS_PER_CALL = 25000
--- A page by id first tries the rows of this many words, and gives each up unless about every eighth row matches.
+-- A word in so few rows needs no rounds.
+local RARE = 1000
+-- Without one, a page by id tries the rows of this many words, and gives each up unless about every eighth row matches.
 local MAX_WALKS, ENTRIES_PER_MATCH = 3, 8
 
 -- Makes a search of a scan that has no plan yet.
@@ -91,13 +93,13 @@ local function take_grouped(search, result, row, meter)
     return false
 end
 
--- Nil if there are more than `max` candidates. The order of a hash index is unknown, so only a whole count can do without it.
-local function from_candidates(search, max, meter)
+-- Nil if there are more than `max`. The order of a hash index is unknown, so only a whole count can do without it.
+local function find_candidates(search, max, meter)
     local can_sort = not search.plan.is_hash_order or (search.limit == nil and search.after == nil)
-    local found = can_sort and candidates.find(search.filter, max, meter)
-    if not found then
-        return nil
-    end
+    return can_sort and candidates.find(search.filter, max, meter) or nil
+end
+
+local function from_candidates(search, found, meter)
     local result, needs_key = new_result(search), search.limit ~= nil or search.after ~= nil
     candidates.each(search.space, found, meter, function(row)
         offer(search, result, row, meter, needs_key and iterators.key_of(search.order, row))
@@ -105,17 +107,27 @@ local function from_candidates(search, max, meter)
     return result
 end
 
--- Nil unless the words of the filter often meet. Then the number of their rows does not matter.
+-- For a page by id. Nil if it needs more than `max` entries.
+local function from_walk(search, walk, max, meter)
+    local result = new_result(search)
+    local is_complete = candidates.walk(search, walk, max, meter, function(row)
+        local key, last = iterators.key_of(search.order, row), end_of(search, result)
+        offer(search, result, row, meter, key)
+        return last ~= nil and not iterators.is_before(search, key, last)
+    end)
+    return is_complete and result or nil
+end
+
+-- Nil unless a word of the filter is rare, or its words often meet. Then the number of their rows does not matter.
 local function from_words(search, meter)
-    local walks = search.limit ~= nil and candidates.walks_of(search) or {}
-    for i = 1, math.min(#walks, MAX_WALKS) do
-        local result = new_result(search)
-        local is_complete = walks[i](math.min(ENTRIES_PER_MATCH * search.limit, ROUNDS[2]), meter, function(row)
-            local key, last = iterators.key_of(search.order, row), end_of(search, result)
-            offer(search, result, row, meter, key)
-            return last ~= nil and not iterators.is_before(search, key, last)
-        end)
-        if is_complete then
+    local walks, is_page_by_id = candidates.walks_of(search.filter), search.limit ~= nil and #search.order.fields == 0
+    local found = #walks > 0 and find_candidates(search, RARE, meter)
+    if found then
+        return found.walk and is_page_by_id and from_walk(search, found.walk, math.huge, meter) or from_candidates(search, found, meter)
+    end
+    for i = 1, is_page_by_id and math.min(#walks, MAX_WALKS) or 0 do
+        local result = from_walk(search, walks[i], math.min(ENTRIES_PER_MATCH * search.limit, ROUNDS[2]), meter)
+        if result ~= nil then
             return result
         end
     end
@@ -126,9 +138,9 @@ local function find(search, meter)
     local result, next_row = new_result(search), nil
     local take = search.depth == #search.parts and take_sorted or take_grouped
     for round, max in ipairs(ROUNDS) do
-        local sorted = from_candidates(search, max, meter)
-        if sorted ~= nil then
-            return sorted
+        local found = find_candidates(search, max, meter)
+        if found ~= nil then
+            return from_candidates(search, found, meter)
         end
         next_row = next_row or sorting.open(search)
         local last_step = round < #ROUNDS and meter.steps + max / 4 or math.huge

@@ -35,7 +35,13 @@ local function create(name, definition)
     log.info('Building %s', name)
     commit(function(marks) marks:delete(name) end)
     word_backlog.start_over()
-    internal_spaces.create(name, {format = format}):create_index('word', {parts = parts})
+    local space = internal_spaces.create(name, {format = format})
+    commit(function()
+        space:create_index('word', {parts = parts})
+        if #parts == 2 and word_indexes.IS_PLAIN[parts[2][2]] then
+            space:create_index('entry', {parts = parts, type = 'hash'})
+        end
+    end)
 end
 
 local function store_term()
