@@ -1,4 +1,7 @@
 import { execute, type ExecutionResult } from 'graphql';
+import type { CancelSignal } from '../replicaset/replica-set.js';
+import { DeniedFields } from './authorization/field-authorization.js';
+import type { GatewayContext } from './context.js';
 import { executePlan } from './execution/execute-plan.js';
 import { CostMeter, type CostBudget } from './limits/cost-meter.js';
 import { limitResponse } from './limits/response-size.js';
@@ -7,6 +10,24 @@ import type { PreparedOperation } from './prepare-operation.js';
 /** Executes a query, a mutation, or one event of a subscription. */
 export function executePrepared(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
   return operation.budget === null ? run(operation) : runMetered(operation, operation.budget);
+}
+
+const neverAborted: CancelSignal = { aborted: false, addEventListener() {}, removeEventListener() {} };
+
+/** Executes an operation again, for several subscribers. It goes on when the one that began it leaves. */
+export function executeShared(
+  prepared: PreparedOperation,
+  { store, deadlineAt }: Pick<GatewayContext, 'store' | 'deadlineAt'>,
+  rootValue?: unknown,
+): ExecutionResult | Promise<ExecutionResult> {
+  const contextValue = {
+    ...prepared.contextValue,
+    store,
+    deadlineAt,
+    signal: neverAborted,
+    deniedFields: new DeniedFields(),
+  };
+  return executePrepared({ ...prepared, rootValue, contextValue });
 }
 
 async function runMetered(operation: PreparedOperation, budget: CostBudget): Promise<ExecutionResult> {

@@ -5,6 +5,7 @@ import type {
   OperationObserver,
   TraceContext,
 } from '../observability/operation-observer.js';
+import { kindOf } from '../operation-kind.js';
 import type { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import type { Transport } from './transport.js';
 
@@ -59,7 +60,7 @@ export class OperationTracker implements ObservedOperation {
 
   /** One result is ready. Unless more may follow, that is the end. */
   reportResult(errors: readonly GraphQLFormattedError[] | undefined): void {
-    if (this.definition?.operation !== OperationTypeNode.SUBSCRIPTION) {
+    if (this.definition === null || kindOf(this.definition) !== OperationTypeNode.SUBSCRIPTION) {
       this.end(errors);
       return;
     }

@@ -6,6 +6,8 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { asError } from '../errors.js';
+import { kindOf } from '../operation-kind.js';
+import type { Space } from '../records/model/space.js';
 import { createOperationAuthorizer } from './authorization/operation-authorization.js';
 import type { FieldPermissions } from './authorization/permission-table.js';
 import type { GatewayContext } from './context.js';
@@ -18,6 +20,7 @@ import { createCostCheck } from './limits/cost-check.js';
 import type { CostBudget } from './limits/cost-meter.js';
 import { rateLimited, type RateLimiter } from './limits/rate-limiter.js';
 import { checkVariableDepth } from './limits/variable-depth.js';
+import { createLiveInspector, type LiveOperation } from './live/live-operation.js';
 import { PersistedQueries } from './persisted-queries.js';
 import { beginTransaction } from './transactions.js';
 import { checkOperationType } from './transport.js';
@@ -38,12 +41,15 @@ export interface PreparedOperation extends ExecutionArgs {
   readonly plan: OperationPlan | null;
   /** Null if its estimated cost is within the limit. */
   readonly budget: CostBudget | null;
+  /** Null unless it is a live query. */
+  readonly live: LiveOperation | null;
 }
 
 // For the rate limit, long documents count as several operations: one for each 1 to 2 ms of CPU time.
 const charactersPerToken = 4_000;
 
 export interface PrepareOptions extends DocumentOptions {
+  readonly spaces: readonly Space[];
   /** Whether Apollo Server parses and validates each document again for its plugins, which the rate limit must count. */
   readonly hasPlugins?: boolean;
   /** Null for no rate limit. */
@@ -68,6 +74,10 @@ export function createPrepare(
   const plan = createPlanner(schema);
   const checkCost = createCostCheck(schema, { max: options.limits.cost, rateLimiter, plan });
   const authorize = createOperationAuthorizer(schema, permissions);
+  const inspectLive = createLiveInspector(schema, {
+    spaces: options.spaces,
+    maxRootFields: options.limits.rootFields,
+  });
 
   return ({ query, operationName, variables, extensions }, contextValue) => {
     const { tracker, identity } = contextValue;
@@ -93,8 +103,9 @@ export function createPrepare(
     if (operation == null) return [unresolved(operationName)];
     tracker.definition = operation;
     const valid = { document, operation, variables, extensions };
-    const budget =
-      checkOperationType(operation.operation, contextValue) ?? checkCost(valid, identity.subject);
+    const live = checkOperationType(kindOf(operation), contextValue) ?? inspectLive(valid);
+    if (live instanceof GraphQLError) return [live];
+    const budget = checkCost(valid, identity.subject);
     if (budget instanceof GraphQLError) return [budget];
     const error =
       authorize(valid, identity) ??
@@ -113,6 +124,7 @@ export function createPrepare(
       contextValue,
       plan: plan(document, operation),
       budget,
+      live,
     };
   };
 }

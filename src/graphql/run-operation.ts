@@ -43,9 +43,12 @@ export async function runOperation(
   }
 }
 
+/** True for a live query, too. */
 export function isSubscription(operation: PreparedOperation): boolean {
-  const { document, operationName } = operation;
-  return getOperationAST(document, operationName)?.operation === OperationTypeNode.SUBSCRIPTION;
+  const { document, operationName, live } = operation;
+  return (
+    live !== null || getOperationAST(document, operationName)?.operation === OperationTypeNode.SUBSCRIPTION
+  );
 }
 
 /** Closes the event source when the signal aborts, even while it waits for the next event. */

@@ -1,6 +1,7 @@
 import {
   createSourceEventStream,
   getOperationAST,
+  getVariableValues,
   visit,
   type DocumentNode,
   type ExecutionResult,
@@ -12,12 +13,11 @@ import { createGenerator, end, type ClosableGenerator } from '../closable-genera
 import { extensionsIn } from '../records/api/feature.js';
 import { DeclarationReplacedError } from '../records/query/position.js';
 import { RowChange } from '../records/store/changes/row-change.js';
-import type { CancelSignal } from '../replicaset/replica-set.js';
-import { DeniedFields } from './authorization/field-authorization.js';
 import type { ContextOptions } from './context.js';
 import type { FailedOperation } from './errors/error-handler.js';
-import { executePrepared } from './execute-prepared.js';
+import { executeShared } from './execute-prepared.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
+import { createLiveResults } from './live/live-results.js';
 import { cacheKeyOf } from './plugins.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
@@ -40,9 +40,6 @@ const sharedForMs = 5_000;
 /** All results are dropped after this many characters. */
 const maxSharedLength = 32 * 2 ** 20;
 
-/** A shared execution goes on when the subscriber that began it leaves. */
-const neverAborted: CancelSignal = { aborted: false, addEventListener() {}, removeEventListener() {} };
-
 /**
  * Executes subscriptions. Identical ones (document, operation, variables and key of the store) share the execution and the JSON of
  * each event; the transport adds the id of the operation.
@@ -53,6 +50,7 @@ export function createSubscribe(
 ): Subscribe {
   let resultsByEvent = new WeakMap<object, EventResults>();
   let sharedLength = 0;
+  const openLive = createLiveResults({ format, requestTimeoutMs });
 
   function resultOf(event: unknown, prepared: PreparedOperation, key: string): Promise<SharedResult> {
     if (typeof event !== 'object' || event === null) return executeEvent(event, prepared);
@@ -71,10 +69,12 @@ export function createSubscribe(
 
   async function executeEvent(event: unknown, prepared: PreparedOperation): Promise<SharedResult> {
     const { contextValue, document, variableValues: variables } = prepared;
-    const operation = { deadlineAt: clock.now() + requestTimeoutMs, signal: neverAborted };
-    const store = contextValue.store.during(operation);
-    const context = { ...contextValue, ...operation, store, deniedFields: new DeniedFields() };
-    const result = await executePrepared({ ...prepared, rootValue: event, contextValue: context });
+    const deadlineAt = clock.now() + requestTimeoutMs;
+    const result = await executeShared(
+      prepared,
+      { store: contextValue.store.during({ deadlineAt }), deadlineAt },
+      event,
+    );
     const formatted = format(result, { tracker: contextValue.tracker, document, variables });
     const json = JSON.stringify(formatted);
     sharedLength += json.length;
@@ -83,6 +83,14 @@ export function createSubscribe(
   }
 
   return async (prepared) => {
+    if (prepared.live !== null) {
+      const { schema, variableValues, contextValue } = prepared;
+      const definitions = contextValue.tracker.definition?.variableDefinitions ?? [];
+      const { errors } = getVariableValues(schema, definitions, variableValues ?? {}, {
+        hideSuggestions: prepared.hideSuggestions === true,
+      });
+      return errors === undefined ? openLive(prepared, prepared.live) : { errors };
+    }
     const source = await createSourceEventStream(prepared);
     if (!(Symbol.asyncIterator in source)) return source;
     const { tracker } = prepared.contextValue;
@@ -105,7 +113,7 @@ export type Resume = (
   after: DeclarationReplacedError['after'],
 ) => Promise<ClosableGenerator<string> | string>;
 
-/** Continues a subscription to changes whenever the declaration is replaced, without a gap. */
+/** Continues a subscription to changes, or a live query, whenever the declaration is replaced, without a gap. */
 export function resuming(first: ClosableGenerator<string>, resume: Resume): ClosableGenerator<string> {
   let [results, isOpen] = [first, true];
   const next = async (): Promise<IteratorResult<string, undefined>> => {

@@ -3,6 +3,7 @@ import { OperationTypeNode } from 'graphql';
 import type { Logger } from 'pino';
 import type { Clock } from '../clock.js';
 import { withDeprecatedKeys } from '../deprecated-names.js';
+import { kindOf } from '../operation-kind.js';
 import type { ObservedOperation, OperationObserver, OperationResult } from './operation-observer.js';
 
 interface OperationLogOptions {
@@ -77,7 +78,7 @@ const describeResult = ({ durationMs, codes }: OperationResult): object => ({
 });
 
 const isSubscription = ({ definition }: ObservedOperation): boolean =>
-  definition?.operation === OperationTypeNode.SUBSCRIPTION;
+  definition !== null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION;
 
 /** Limits log lines per second and counts the suppressed ones. */
 class LogRateLimiter {

@@ -1,5 +1,6 @@
 import { OperationTypeNode } from 'graphql';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import { kindOf } from '../operation-kind.js';
 import type { OperationObserver } from './operation-observer.js';
 import { Children, durationBuckets, prefix } from './prometheus.js';
 
@@ -70,13 +71,14 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
   return {
     addErrorCodes,
     started({ transport, definition }) {
-      if (definition?.operation === OperationTypeNode.SUBSCRIPTION) subscriptions.inc({ transport });
+      if (definition !== null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION)
+        subscriptions.inc({ transport });
     },
     eventSent: (_operation, codes) => countErrors(codes),
     repeated: (operation) => repetitions.inc({ operation }),
     requestRejected: (code) => errors.inc({ code }),
     completed({ transport, definition, isAdmitted }, { codes, durationMs }) {
-      const kind = definition?.operation ?? 'unknown';
+      const kind = definition === null ? 'unknown' : kindOf(definition);
       operationsOf.get(transport, kind).inc();
       countErrors(codes);
       if (!isAdmitted) return;

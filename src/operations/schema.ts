@@ -43,7 +43,7 @@ function memberOf(operation: OwnOperation, turns: Turns): Member {
     cost: costOf(returns, work),
     resolve: space ? fieldResolverOf(operation, space) : resolverOf(operation, turns),
     checkArguments: (given) => parseArguments(args, given),
-    isPersonal: space !== undefined,
+    isPersonal: root !== 'Mutation',
   };
 }
 

@@ -5,6 +5,7 @@ import { forEachSpace, type SchemaFeature } from './api/feature.js';
 import { filters } from './api/filters.js';
 import { groups } from './api/groups.js';
 import { lists } from './api/lists.js';
+import { live } from './api/live.js';
 import { nodes } from './api/nodes.js';
 import { orders } from './api/orders.js';
 import { relations } from './api/relations.js';
@@ -28,6 +29,7 @@ export const laterFeatures: readonly SchemaFeature[] = [
   forEachSpace(upsert, children),
   transactions,
   forEachSpace(groups),
+  live,
 ];
 
 /** The spaces of the schema that is being built, or was built last. */

@@ -1,4 +1,5 @@
 import { OperationTypeNode, type GraphQLError, type GraphQLSchema } from 'graphql';
+import { kindOf } from '../../operation-kind.js';
 import { countCost } from '../../records/api/lists.js';
 import type { ValidOperation } from '../documents.js';
 import type { createPlanner } from '../execution/plan.js';
@@ -38,7 +39,7 @@ export function createCostCheck(
       charged += tokens;
       rateLimiter?.charge(subject, tokens);
     };
-    const { operation: kind } = valid.operation;
+    const kind = kindOf(valid.operation);
     // A subscription is charged once, for its most expensive event.
     onSpent(kind === OperationTypeNode.SUBSCRIPTION ? max : itemized.base);
     return { ...itemized, max, canStop: kind !== OperationTypeNode.MUTATION, onSpent };

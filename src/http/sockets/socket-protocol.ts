@@ -1,4 +1,4 @@
-import { execute, GraphQLError, subscribe, type ExecutionArgs } from 'graphql';
+import { execute, GraphQLError, subscribe, type ExecutionArgs, type ExecutionResult } from 'graphql';
 import { CloseCode, makeServer, type ConnectionInitMessage, type Server } from 'graphql-ws';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
 import type { Credentials, Identity } from '../../auth/identity.js';
@@ -80,13 +80,11 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
 
   return makeServer<ConnectionInitMessage['payload'], SocketContext>({
     connectionInitWaitTimeout: initTimeoutMs,
-    execute: (args: ExecutionArgs | SocketOperation) =>
-      'plan' in args ? executePrepared(args) : execute(args),
-    async subscribe(args: ExecutionArgs | SocketOperation) {
-      if (!('plan' in args)) return subscribe(args);
-      const results = await args.pipeline.subscribe(args);
-      return Symbol.asyncIterator in results ? sendEach(results, args) : results;
+    execute(args: ExecutionArgs | SocketOperation) {
+      if (!('plan' in args)) return execute(args);
+      return args.live === null ? executePrepared(args) : follow(args);
     },
+    subscribe: (args: ExecutionArgs | SocketOperation) => ('plan' in args ? follow(args) : subscribe(args)),
     async onConnect({ connectionParams, extra }) {
       const { pipeline } = api.current;
       const { credentials, closed } = extra;
@@ -150,9 +148,11 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
 }
 
 /** Sends the results itself and yields none: the library would serialize each of them for every subscriber. */
-function sendEach(results: ClosableGenerator<string>, { send }: SocketOperation): ClosableGenerator<never> {
+async function follow(operation: SocketOperation): Promise<ClosableGenerator<never> | ExecutionResult> {
+  const results = await operation.pipeline.subscribe(operation);
+  if (!(Symbol.asyncIterator in results)) return results;
   const next = async () => {
-    for await (const result of results) await send(result);
+    for await (const result of results) await operation.send(result);
     return end;
   };
   return createGenerator<never>(next, () => results.return(undefined));

@@ -63,6 +63,8 @@ declare module 'graphql' {
     checkArguments?: (args: Input) => void;
     /** True if its value can depend on the subject and the claims of the caller. */
     isPersonal?: boolean;
+    /** True for the field of `Subscription` that has a live query. */
+    isLive?: boolean;
     /** Of a generated mutation. */
     plan?: (args: Input) => PlannedMutation;
     /** The name before it gave way to another. */

@@ -29,6 +29,15 @@ export class Row {
     throw new TypeError('A row whose id is no number');
   }
 
+  /** A copy that adds the index of each field that is read to `used`, as a text. */
+  static observed(space: Space, row: Row, used: Set<unknown>): Row {
+    const get = (values: readonly unknown[], index: string): unknown => {
+      used.add(index);
+      return Reflect.get(values, index);
+    };
+    return new (rowClassOf(space))(new Proxy(row.#values, { get }));
+  }
+
   /** A function that reads a field without a look-up of its name. */
   static readerOf(field: SpaceField): (row: Row) => unknown {
     const { index, type, default: defaultValue } = field;

@@ -79,6 +79,7 @@ export interface Freshness {
   readonly consistency: Assurance;
   readonly bookmark?: { readonly request_id: string; readonly applied_at: number };
   readonly digests?: true;
+  readonly logs?: readonly string[];
 }
 
 /** The ranges that a reply is about. Absent unless the request had `buckets`. */
@@ -86,9 +87,11 @@ const buckets = z.string().optional();
 const bytes = z.number().default(0);
 /** One for each row, if the read has asked for them. */
 const digests = z.array(z.string()).optional();
-const rowsFields = z.compile(z.object({ buckets, bytes, columns, digests, rows: list }));
+const stamp = z.object({ first: z.array(z.number()), last: z.array(z.number()) }).optional();
+const rowsFields = z.compile(z.object({ buckets, bytes, columns, digests, stamp, rows: list }));
 const listFields = z.object({
   buckets,
+  stamp,
   examined: z.number().default(0),
   /** The key at which the node has stopped. Null if it has reached the end. */
   scanned_to: list.nullable().default(null),
@@ -118,7 +121,7 @@ const pageFields = listFields.extend({
 });
 /** The ends of the change logs, by space. Nodes before version 0.4 send none. */
 const positions = z.unknown().optional().transform(asObject);
-const pagesFields = z.compile(z.object({ pages: z.array(pageFields).min(1), positions }));
+const pagesFields = z.compile(z.object({ pages: z.array(pageFields).min(1), positions, stamp }));
 
 /** The replies as they are sent. */
 export interface Replies {
@@ -262,6 +265,7 @@ export async function getPages(
       answeredBy,
       position: parsePosition(ends[space.name]),
       positions: ends,
+      stamp: fields.stamp,
     });
   });
 }
@@ -278,6 +282,13 @@ export async function getCount(
   return { ...fields, count: fields.count ?? 0, groups: fields.groups ?? [], answeredBy };
 }
 
+function freshnessOf({ assurance: consistency, bookmark, hasDigests, logs }: ReadMode): Freshness {
+  if (bookmark !== null)
+    return { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
+  if (logs !== undefined) return { consistency, logs };
+  return hasDigests ? { consistency, digests: true } : { consistency };
+}
+
 async function send<Fields>(
   replicaSet: ReplicaSet,
   [fn, { space, request }, fields]: readonly [
@@ -285,18 +296,12 @@ async function send<Fields>(
     { space: Space | undefined; request: object },
     z.ZodType<Fields>,
   ],
-  { mode: { target, assurance: consistency, bookmark, hasDigests }, deadlineAt, signal = null }: ReadCall,
+  { mode, deadlineAt, signal = null }: ReadCall,
 ): Promise<{ readonly fields: Fields; readonly answeredBy: string }> {
-  const freshness: Freshness =
-    bookmark === null
-      ? hasDigests
-        ? { consistency, digests: true }
-        : { consistency }
-      : { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
   let answeredBy = '';
   const onAnsweredBy = (node: string) => (answeredBy = node);
-  const reply = await replicaSet.read(fn, argumentsOf(space, request, freshness), {
-    target,
+  const reply = await replicaSet.read(fn, argumentsOf(space, request, freshnessOf(mode)), {
+    target: mode.target,
     deadlineAt,
     signal,
     onAnsweredBy,

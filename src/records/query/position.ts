@@ -26,6 +26,12 @@ export function parsePosition(value: unknown): Position | null {
  */
 export type Positions = ReadonlyMap<string, Position>;
 
+/** Where some logs of a shard ended when a node began a reply, and when it had finished it. */
+export interface Stamp {
+  readonly first: readonly number[];
+  readonly last: readonly number[];
+}
+
 export const ownLog = '';
 
 /** The position of a shard whose changes are all new to a subscriber. */

@@ -20,6 +20,8 @@ export interface ReadMode {
   readonly bookmark: Bookmark | null;
   /** True if the rows get the digests by which a write can repeat the read. */
   readonly hasDigests?: true;
+  /** The names of the spaces whose logs each reply has a `Stamp` of. */
+  readonly logs?: readonly string[];
 }
 
 export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };
@@ -49,7 +51,8 @@ export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
 }
 
 /** A key for batching: only reads in the same mode can share a call. */
-export function keyOfReadMode({ target, assurance, bookmark, hasDigests }: ReadMode): string {
+export function keyOfReadMode({ target, assurance, bookmark, hasDigests, logs }: ReadMode): string {
+  if (logs !== undefined) return `logs ${logs.join()}`;
   if (hasDigests) return 'digests';
   // The fast path for most reads.
   if (target.kind === 'leader' && bookmark === null) return assurance;

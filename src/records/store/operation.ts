@@ -1,5 +1,6 @@
 import type { WriteOptions } from '../../replicaset/replica-set.js';
 import { BytesExceededError } from '../model/errors.js';
+import type { Stamp } from '../query/position.js';
 import type { ReadLog } from '../query/read.js';
 
 /** The operation that a read belongs to. All reads of one operation share this object. */
@@ -8,6 +9,8 @@ export interface Operation extends WriteOptions {
   bytes?: number;
   /** Gets all of its reads, which then go to the leader. */
   readonly log?: ReadLog;
+  /** Called for each reply to a read whose mode has `logs`. */
+  readonly onStamp?: (shard: string, stamp: Stamp) => void;
 }
 
 // 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.

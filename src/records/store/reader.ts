@@ -1,5 +1,5 @@
 import type { Clock } from '../../clock.js';
-import type { BucketRouter } from '../../shards/bucket-router.js';
+import { homeBucket, type BucketRouter } from '../../shards/bucket-router.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { countRequestOf, pageRequestOf, type Lists, type PageReply } from '../protocol/reads.js';
@@ -13,7 +13,7 @@ import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part
 import { skipRows } from './offsets.js';
 import type { Operation } from './operation.js';
 import { compile } from './row-tests.js';
-import { ShardReader, type ListRead } from './shard-reader.js';
+import { ShardReader, type Found, type ListRead } from './shard-reader.js';
 import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js';
 
 export interface Cluster {
@@ -27,20 +27,24 @@ export interface Cluster {
   readonly isPlain?: boolean | undefined;
 }
 
+/** Empty without sharding. */
+export const homeNameOf = (router: BucketRouter | null): string =>
+  router?.map.ownerOf(homeBucket)?.name ?? '';
+
 type Readers = {
   readonly [Kind in ReadKind]: (read: Read<Kind>, operation: Operation) => Promise<Results[Kind]>;
 };
 
 /** Answers the reads of all callers, in batches. Rejects like the calls of the protocol, like `BucketRouter.retry`, and with model/errors.ts. */
 export class Reader {
-  readonly #home: ShardReader<Row | null>;
+  readonly #home: ShardReader;
   readonly #clock: Clock;
   readonly #sharded: ShardedReads | null;
   /** Null if the nodes test all relations. */
   readonly #reach: Reach | null;
 
   constructor({ spaces, home, router, clock, isPlain = false }: Cluster) {
-    this.#home = new ShardReader(home, { clock, target: {}, resultOf: (row) => row });
+    this.#home = new ShardReader(home, { clock, target: {}, shardName: () => homeNameOf(router) });
     this.#clock = clock;
     this.#sharded = router && new ShardedReads(router, { clock });
     this.#reach = router !== null || isPlain ? new Reach(spaces, { isPlain }) : null;
@@ -112,9 +116,12 @@ export class Reader {
   }
 
   #find(read: Read<'row'>, operation: Operation): Promise<Row | null> {
-    if (this.#sharded === null) return this.#home.row(read, operation);
+    if (this.#sharded === null) return this.#home.row(read, operation).then(rowOf);
     if (read.space.shardingKey !== null) return this.#sharded.find(read, operation);
-    return this.#sharded.atHome(read, operation).then((local) => this.#home.row(local, operation));
+    return this.#sharded
+      .atHome(read, operation)
+      .then((local) => this.#home.row(local, operation))
+      .then(rowOf);
   }
 
   /** Sends a request to the shards of a list. The parts cover each of its rows once. */
@@ -142,6 +149,8 @@ export class Reader {
     return { ...part, resume };
   }
 }
+
+const rowOf = ({ row }: Found): Row | null => row;
 
 /** Null unless all logs are recorded. */
 function positionsOf(space: Space, related: readonly string[], { positions }: PageReply): Positions | null {

@@ -18,27 +18,31 @@ type Batchers = {
 };
 type PendingPage = PendingRead<Wanted<PageRequest>, PageReply>;
 
-interface ReaderOptions<Found> {
+/** `row` is null if the reply has none with that id. Its absence means something only for the buckets that the node has covered. */
+export interface Found extends Pick<protocol.RowsReply, 'buckets' | 'stamp'> {
+  readonly row: Row | null;
+}
+
+interface ReaderOptions {
   readonly clock: Clock;
   /** Added to each request for rows by id. */
   readonly target: Pick<protocol.Target, 'buckets'>;
-  /** `row` is null if the reply has none with that id. */
-  readonly resultOf: (row: Row | null, reply: protocol.RowsReply) => Found;
+  readonly shardName: () => string;
 }
 
 /** Errors that one page causes for a whole call. Only nodes before version 0.4 send a reply that is too large. */
 const errorsOfOnePage = [NotAvailableError, NodeOutdatedError, BytesExceededError];
 
 /** Batches the single calls to one shard, so that no read waits for a shard that it does not need. Equal requests share a result. */
-export class ShardReader<Found> {
+export class ShardReader {
   readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
-  readonly #options: ReaderOptions<Found>;
+  readonly #options: ReaderOptions;
   readonly #rows = new Map<Space, Batcher<Id, Found>>();
   readonly #lists: Batchers;
   /** They have their own calls, which an older node refuses. */
   readonly #listsWithBudget: Batchers;
 
-  constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions<Found>) {
+  constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions) {
     this.#replicaSet = replicaSet;
     this.#options = options;
     const createCounter = <Kind extends 'count' | 'groups'>() =>
@@ -63,7 +67,7 @@ export class ShardReader<Found> {
       batcher = new Batcher(this.#replicaSet, (reads, call) => this.#readRows(space, reads, call));
       this.#rows.set(space, batcher);
     }
-    return batcher.read(keyOfId(space, id), id, mode, operation);
+    return this.#stamped(batcher.read(keyOfId(space, id), id, mode, operation), operation);
   }
 
   list<Kind extends keyof Lists>(
@@ -72,14 +76,24 @@ export class ShardReader<Found> {
     operation: Operation,
   ): Promise<Lists[Kind]['reply']> {
     const batchers = request.budget === undefined ? this.#lists : this.#listsWithBudget;
-    return batchers[kind].read(protocol.textOf(request), { space, request }, mode, operation);
+    const reading = batchers[kind].read(protocol.textOf(request), { space, request }, mode, operation);
+    return this.#stamped(reading, operation);
+  }
+
+  #stamped<T extends Pick<Found, 'stamp'>>(reading: Promise<T>, { onStamp }: Operation): Promise<T> {
+    if (onStamp === undefined) return reading;
+    return reading.then((reply) => {
+      if (reply.stamp === undefined) throw new TypeError('A reply without a stamp');
+      onStamp(this.#options.shardName(), reply.stamp);
+      return reply;
+    });
   }
 
   async #readRows(space: Space, reads: readonly PendingRead<Id, Found>[], call: ReadCall): Promise<unknown> {
     const readSlice = (from: number, to?: number) => this.#readRows(space, reads.slice(from, to), call);
     const max = protocol.maxIdsPerCall;
     if (reads.length > max) return Promise.all([readSlice(0, max), readSlice(max)]);
-    const { target, resultOf } = this.#options;
+    const { target } = this.#options;
     const request = Object.assign(protocol.targetOf(space), { ids: reads.map(({ item }) => item) }, target);
     let reply: protocol.RowsReply;
     try {
@@ -90,14 +104,24 @@ export class ShardReader<Found> {
       return readSlice(0, half).then(() => readSlice(half));
     }
     const found = new Map(reply.rows.map((row) => [keyOfId(space, idOf(space, row)), row]));
+    const { buckets, stamp, bytes } = reply;
     for (const read of reads)
-      settle(read, resultOf(found.get(keyOfId(space, read.item)) ?? null, reply), reply.bytes / reads.length);
+      settle(
+        read,
+        { row: found.get(keyOfId(space, read.item)) ?? null, buckets, stamp },
+        bytes / reads.length,
+      );
     return undefined;
   }
 
   async #readPages(reads: readonly PendingPage[], call: ReadCall): Promise<unknown> {
     // A linearizable list needs its own call: it must be complete, and its rejection must not affect other lists.
     if (call.mode.assurance === 'linearizable' && reads.length > 1) return this.#readEach(reads, call);
+    // Calls that arrive together mostly see the same rows.
+    if (call.mode.logs !== undefined && reads.length > protocol.maxPagesPerCall) {
+      const parts = [reads.slice(0, protocol.maxPagesPerCall), reads.slice(protocol.maxPagesPerCall)];
+      return Promise.all(parts.map((part) => this.#readPages(part, call)));
+    }
     let open = reads;
     try {
       while (true) {

@@ -1,5 +1,6 @@
 import type { ClosableGenerator } from '../../closable-generator.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
+import { attachToShards } from '../../shards/shards.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
 import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
@@ -22,19 +23,22 @@ import { ChangeFeed, waitLimitMs, type LogSource } from './changes/feed.js';
 import { changeOf, type RowChange } from './changes/row-change.js';
 import { rowMatcherOf, type PrepareRow } from './changes/row-matcher.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
+import type { AttachSources } from './live/followed-space.js';
+import { LiveQuery, LiveScope, type LiveRequest } from './live/live-query.js';
 import type { Operation } from './operation.js';
-import { Reader, type Cluster } from './reader.js';
+import { homeNameOf, Reader, type Cluster } from './reader.js';
 import { testRow, type TestScope } from './row-tests.js';
 import { ShardedWrites, type IdDrawer } from './sharded/sharded-writes.js';
 import { createWriter, type Writer } from './writer.js';
 
 /** What the stores of one declaration have in common. */
 interface Shared extends Pick<Cluster, 'spaces' | 'clock'> {
-  readonly reader: Reader;
+  readonly reader: Pick<Reader, 'read'>;
   readonly writer: Writer;
   readonly shardedWrites: ShardedWrites | null;
   readonly feed: ChangeFeed;
   readonly shardedFeed: ShardedFeed | null;
+  readonly live: LiveScope;
   readonly permissions: readonly string[];
   /** Those of single fields. */
   readonly privatePermissions: readonly string[];
@@ -56,14 +60,24 @@ export function createStores(
     read: (read) => reader.read(read, operation),
   });
   const shardedWrites = router && new ShardedWrites(router, { spaces, openUnrestricted });
+  const feed = new ChangeFeed({ replicaSet: home, clock, isReplaced });
+  const shardedFeed = router && new ShardedFeed(router, clock, isReplaced);
+  const attachSources: AttachSources = (space, attach) =>
+    router === null || shardedFeed === null || space.shardingKey === null
+      ? attach({ feed, shardName: () => homeNameOf(router) })
+      : attachToShards(router.shards, (shard) =>
+          attach({ feed: shardedFeed.feedOf(shard), shardName: () => shard.name }),
+        );
+  let opened = 0;
   const shared: Shared = {
     spaces,
     clock,
     reader,
     writer: createWriter(cluster, shardedWrites),
     shardedWrites,
-    feed: new ChangeFeed({ replicaSet: home, clock, isReplaced }),
-    shardedFeed: router && new ShardedFeed(router, clock, isReplaced),
+    feed,
+    shardedFeed,
+    live: new LiveScope({ reader, spaces, clock, attachSources, countOthers: () => opened }),
     permissions,
     privatePermissions: spaces.flatMap(({ fields }) => privatePermissionsOf(fields)),
   };
@@ -74,6 +88,7 @@ export function createStores(
   // The requests of one token have the same caller.
   const known = new WeakMap<Caller, Access>();
   return (caller, operation) => {
+    opened += 1;
     const access = needsAccess ? (known.get(caller) ?? new Access(spaces, caller)) : null;
     if (access !== null) known.set(caller, access);
     return new Store(shared, caller, access, operation);
@@ -228,6 +243,19 @@ export class Store {
     return shardedFeed !== null && space.shardingKey !== null
       ? shardedFeed.subscribe(space, after, eventOf, prepare)
       : feed.subscribe(space, after && onlyPosition(after), eventOf, prepare);
+  }
+
+  /** Makes a query that calls `execute` with a new store whenever what it has read can differ. */
+  live<T>(
+    request: Omit<LiveRequest<T>, 'execute'>,
+    execute: (store: Store, deadlineAt: number) => Promise<T>,
+  ): LiveQuery<T> {
+    const [shared, caller, access] = [this.#shared, this.#caller, this.#access];
+    return new LiveQuery(shared.live, {
+      ...request,
+      execute: (reader, deadlineAt) =>
+        execute(new Store({ ...shared, reader }, caller, access, { deadlineAt }), deadlineAt),
+    });
   }
 
   /** What a subscriber sees of the rows of a space, once `prepare` has resolved for them. */

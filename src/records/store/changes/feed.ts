@@ -84,11 +84,12 @@ export class ChangeFeed {
 
   /** The end of the log, not older than this call. Rejects like `getEnd`. */
   endOf(space: Space): Promise<Position> {
-    const { replicaSet, clock } = this.#source;
+    const { replicaSet, clock, isShard } = this.#source;
+    const target = { space, ...(isShard && { buckets: true as const }) };
     const read = async (): Promise<Position> => {
       await new Promise(setImmediate);
       this.#ends.delete(space);
-      return (await getEnd(replicaSet, { space }, { deadlineAt: clock.now() + waitLimitMs })).position;
+      return (await getEnd(replicaSet, target, { deadlineAt: clock.now() + waitLimitMs })).position;
     };
     const reading = this.#ends.get(space) ?? read();
     this.#ends.set(space, reading);

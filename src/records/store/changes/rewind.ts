@@ -13,6 +13,7 @@ import {
   notOf,
   relationsIn,
   replaceRelations,
+  testedFieldsOf,
   withId,
   type RowFilter,
 } from '../../query/filter.js';
@@ -65,10 +66,11 @@ export function parentsIn(
   return new Set([...isParent].flatMap(([name, is]) => (is ? name : [])));
 }
 
-function fieldsIn(space: Space, filter: RowFilter, spaces: readonly Space[]): readonly SpaceField[] {
+/** The fields of `space` that a filter depends on. */
+export function fieldsIn(space: Space, filter: RowFilter, spaces: readonly Space[]): readonly SpaceField[] {
   const { $and = [], $or = [], $not = [], $related = [] } = filter;
   return [
-    ...space.fields.filter(({ name }) => name in filter),
+    ...testedFieldsOf(space, filter),
     ...[$and, $or, $not].flat().flatMap((part) => fieldsIn(space, part, spaces)),
     ...$related.map((related) => endsOf(space, related, findSpace(related.space, spaces))[0]),
   ];

@@ -31,14 +31,24 @@ export function rowMatcherOf(space: Space, filter: RowFilter): RowMatcher {
   const prepare: PrepareRow = async (row, testText) => {
     const results = new Map<Conditions, boolean | null>();
     const test = async ({ field, conditions }: Collated): Promise<void> => {
-      const text = Row.readOrDefault(row, field);
-      if (typeof text === 'string' && !isPortable.test(text + Object.values(conditions).join()))
-        results.set(conditions, await testText([field.name, conditions, text]));
+      const text = doubtfulText(row, { field, conditions });
+      if (text !== null) results.set(conditions, await testText([field.name, conditions, text]));
     };
     await Promise.all(collated.map(test));
     if (results.size > 0) prepared.set(row, matcherOf(space, withResults(filter, results))(row));
   };
   return { prepare, matches: (row) => prepared.get(row) ?? matches(row) };
+}
+
+/** Asks no node: it is also true if only a node can tell. */
+export function lenientMatcherOf(space: Space, filter: RowFilter): (row: Row) => boolean {
+  const [matches, collated] = [matcherOf(space, filter), collatedIn(space, filter)];
+  return (row) => matches(row) || collated.some((each) => doubtfulText(row, each) !== null);
+}
+
+function doubtfulText(row: Row, { field, conditions }: Collated): string | null {
+  const text = Row.readOrDefault(row, field);
+  return typeof text === 'string' && !isPortable.test(text + Object.values(conditions).join()) ? text : null;
 }
 
 function collatedIn(space: Space, filter: RowFilter): readonly Collated[] {

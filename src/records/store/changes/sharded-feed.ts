@@ -66,7 +66,7 @@ export class ShardedFeed {
 
   #open(name: string, subscribe: (feed: ChangeFeed) => ClosableGenerator<Entry>): ClosableGenerator<Entry> {
     const { shards } = this.#buckets;
-    const opened = waitForShard(shards, name).then((shard) => shard && subscribe(this.#feedOf(shard)));
+    const opened = waitForShard(shards, name).then((shard) => shard && subscribe(this.feedOf(shard)));
     const fail = (error: unknown): never => {
       throw findShard(shards, name) === undefined ? new CursorExpiredError() : error;
     };
@@ -76,7 +76,7 @@ export class ShardedFeed {
     );
   }
 
-  #feedOf(shard: Shard): ChangeFeed {
+  feedOf(shard: Shard): ChangeFeed {
     const feed =
       this.#feeds.get(shard) ??
       new ChangeFeed({

@@ -48,6 +48,11 @@ export class MergeOrder {
     return keys.map((_, place) => place).toSorted((a, b) => this.#compare(keys[a] ?? [], keys[b] ?? []));
   }
 
+  /** True if `a` comes before `b`; false also if only a node can tell. */
+  isKnownBefore(a: SortKey, b: SortKey): boolean {
+    return this.#canCompare(a) && this.#canCompare(b) && this.#compare(a, b) < 0;
+  }
+
   /** An existing space can have values of another type, and any space NaN. */
   #canCompare(key: SortKey): boolean {
     return this.#parts.every(

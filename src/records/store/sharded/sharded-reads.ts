@@ -21,12 +21,6 @@ interface Options {
   readonly clock: Clock;
 }
 
-/** A missing row means something only for the buckets that the node has covered. */
-interface Found {
-  readonly row: Row | null;
-  readonly buckets: string | undefined;
-}
-
 /** Several calls are no snapshot. @throws BadInputError */
 export function assertNotLinearizable({ mode }: Selection): void {
   if (mode.assurance !== 'linearizable') return;
@@ -40,7 +34,7 @@ export function assertNotLinearizable({ mode }: Selection): void {
 export class ShardedReads {
   readonly #router: BucketRouter;
   readonly #options: Options;
-  readonly #readers = new WeakMap<Shard, ShardReader<Found>>();
+  readonly #readers = new WeakMap<Shard, ShardReader>();
 
   constructor(router: BucketRouter, options: Options) {
     this.#router = router;
@@ -130,14 +124,14 @@ export class ShardedReads {
     };
   }
 
-  #readerOf(shard: Shard, space: Space): ShardReader<Found> {
+  #readerOf(shard: Shard, space: Space): ShardReader {
     assertSameSharding(space, shard, this.#router.bucketCount);
     const reader =
       this.#readers.get(shard) ??
-      new ShardReader<Found>(shard.replicaSet, {
+      new ShardReader(shard.replicaSet, {
         clock: this.#options.clock,
         target: { buckets: true },
-        resultOf: (row, { buckets }) => ({ row, buckets }),
+        shardName: () => shard.name,
       });
     this.#readers.set(shard, reader);
     return reader;

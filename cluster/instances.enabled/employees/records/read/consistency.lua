@@ -5,6 +5,7 @@
 --                'any'           the rows of this node, however stale; the default
 --   bookmark     {request_id, applied_at} of a write that the reply must include; the node waits briefly for it
 --   digests      true: each list of rows comes with its values/digests.lua
+--   logs         names of spaces; the reply has a `stamp`, {first, last}: where their change logs ended before and after the read
 --
 -- A node that cannot meet the options, or does not know one, replies `not_applied`: the gateway then tries another
 -- node. The leader rejects a bookmark that it does not know.
@@ -33,7 +34,7 @@ local LEVELS = {
 }
 
 -- Older gateways send `deadline`, which is ignored.
-local OPTIONS = validation.set({'consistency', 'bookmark', 'deadline', 'digests'})
+local OPTIONS = validation.set({'consistency', 'bookmark', 'deadline', 'digests', 'logs'})
 local BOOKMARK = validation.set({'request_id', 'applied_at'})
 
 -- Refuses unknown options.

@@ -31,6 +31,8 @@ local MAX_IDS = 500
 -- new code, or a filter searches long texts. `bytes` limits the rows in the reply, because a large reply delays all
 -- others on the connection; the gateway fetches larger pages in parts.
 local SHORT = {rows = 500, seconds = 2e-3, bytes = 2 ^ 20}
+-- The pages of a live query should be one snapshot.
+local STAMPED = {rows = SHORT.rows, seconds = 5e-3, bytes = SHORT.bytes}
 -- For a linearizable read that exceeds SHORT: about 10 ms. Gateways accept replies of 8 MiB, and the last row can exceed `bytes`.
 local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
 -- Of a count that borrows its rows, and so leaves no garbage. Groups divide it by their work for each row.
@@ -273,6 +275,14 @@ end
 -- {exceeded limit -> code}. A linearizable read cannot be continued: a second call would see another snapshot.
 local REFUSALS = {rows = 'TOO_MANY_EXAMINED', bytes = 'REPLY_TOO_LARGE'}
 
+local function ends_of(logs, hash)
+    local numbers, stored_names = {}, spaces.catalog(hash).stored_names
+    for i, name in ipairs(logs) do
+        numbers[i] = (recorder.position(stored_names[name] or '') or {0})[1]
+    end
+    return numbers
+end
+
 -- Builds a stored function. `parse` validates the request. `hash` is that of the gateway's declaration.
 local function stored_function(parse, read)
     local function parse_call(request, options, hash)
@@ -285,23 +295,24 @@ local function stored_function(parse, read)
             return refusal
         end
         local is_linearizable = options ~= nil and options.consistency == 'linearizable'
-        local exceeded
+        local logs, exceeded = options ~= nil and options.logs, nil
         local function read_within(limits)
             return consistency.read(function()
+                local first = logs and ends_of(logs, hash)
                 local reply, examined
                 reply, examined, exceeded = coverage.read(read, parsed, limits, is_linearizable)
                 garbage.collect_after(parsed.is_borrowing and 0 or examined)
                 if exceeded ~= nil and is_linearizable then
                     return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded]}
                 end
-                reply.status = reply.status or 'ok'
+                reply.status, reply.stamp = reply.status or 'ok', logs and {first = first, last = ends_of(logs, hash)} or nil
                 if options ~= nil and options.digests then
                     digests.add_to(reply)
                 end
                 return reply
             end, options)
         end
-        local reply = read_within(SHORT)
+        local reply = read_within(logs and STAMPED or SHORT)
         return exceeded ~= nil and is_linearizable and read_long(read_within) or reply
     end
 end

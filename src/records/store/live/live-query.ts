@@ -1,0 +1,189 @@
+import type { Clock } from '../../../clock.js';
+import type { Space } from '../../model/space.js';
+import type { Reader } from '../reader.js';
+import { FollowedSpace, isPause, retryDelayMs, type AttachSources, type Listener } from './followed-space.js';
+import { Pacer } from './pacer.js';
+import { Run, type Question } from './run.js';
+import type { Watch } from './watch.js';
+
+export interface LiveRequest<T> {
+  /** Those that it is known to read. Its runs can show more. */
+  readonly spaces: readonly Space[];
+  readonly subject: string;
+  readonly timeoutMs: number;
+  readonly execute: (reader: Pick<Reader, 'read'>, deadlineAt: number) => Promise<T>;
+  /** Gets each result, also an unchanged one. Returns its size in characters. */
+  readonly onResult: (result: T, isSnapshot: boolean) => number;
+  /** The query has ended. */
+  readonly onError: (error: unknown) => void;
+}
+
+interface Environment {
+  readonly reader: Pick<Reader, 'read'>;
+  readonly spaces: readonly Space[];
+  readonly clock: Clock;
+  readonly attachSources: AttachSources;
+  readonly countOthers: () => number;
+}
+
+/** What the live queries of one declaration have in common. */
+export class LiveScope {
+  readonly environment: Environment;
+  /** Long reads have their own, so that they delay no others. */
+  readonly pacers: { readonly short: Pacer; readonly long: Pacer };
+  readonly #followed = new Map<Space, FollowedSpace>();
+
+  constructor(environment: Environment) {
+    this.environment = environment;
+    this.pacers = {
+      short: new Pacer({ ...environment, maxWeight: 50, maxRunning: 200 }),
+      long: new Pacer({ ...environment, maxWeight: 1, maxRunning: 1 }),
+    };
+  }
+
+  follow(space: Space, listener: Listener): FollowedSpace {
+    const followed = this.#followed.get(space) ?? new FollowedSpace(space, this.environment.attachSources);
+    this.#followed.set(space, followed);
+    followed.listeners.add(listener);
+    return followed;
+  }
+
+  leave(followed: FollowedSpace, listener: Listener): void {
+    followed.listeners.delete(listener);
+    if (followed.listeners.size > 0) return;
+    this.#followed.delete(followed.space);
+    followed.close();
+  }
+}
+
+/** Between the beginnings of two runs: 50 results a second are more than a screen shows. */
+const minIntervalMs = 20;
+/** A result with a failed read can differ without a change. */
+const afterErrorMs = 5_000;
+/** A query whose runs are no snapshot so often, and for so long, sends its result anyway. */
+const maxTorn = { runs: 3, ms: 1_000 };
+/** For the `Pacer`: so many reads or characters take as long as a small result. */
+const perWeight = { reads: 5, characters: 4_000 };
+
+/** Runs a query, and again whenever its result can differ. Each run begins after the previous one, so none is older. */
+export class LiveQuery<T> implements Listener {
+  readonly #scope: LiveScope;
+  readonly #request: LiveRequest<T>;
+  readonly #followed = new Map<Space, FollowedSpace>();
+  #questions: ReadonlyMap<string, Question> = new Map();
+  /** The functions that take each watch out of its index. */
+  #filed = new Map<Watch, () => void>();
+  #state: 'closed' | 'idle' | 'running' | 'waiting' = 'idle';
+  /** True if a new subscriber waits for a run. */
+  #isWanted = false;
+  #hasResult = false;
+  #startedAt = -Infinity;
+  #torn = { runs: 0, ms: 0 };
+  #weight = 1;
+  #isLong = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(scope: LiveScope, request: LiveRequest<T>) {
+    [this.#scope, this.#request] = [scope, request];
+    this.#follow(request.spaces);
+  }
+
+  /** Asks for a run that begins after this call. */
+  refresh(): void {
+    this.#isWanted = true;
+    this.invalidate();
+  }
+
+  /** A run in progress finds out by itself. */
+  invalidate(): void {
+    if (this.#state === 'idle')
+      this.#schedule(this.#startedAt + minIntervalMs - this.#scope.environment.clock.now());
+  }
+
+  fail(error: unknown): void {
+    this.close();
+    this.#request.onError(error);
+  }
+
+  close(): void {
+    this.#state = 'closed';
+    clearTimeout(this.#timer);
+    for (const remove of this.#filed.values()) remove();
+    for (const followed of this.#followed.values()) this.#scope.leave(followed, this);
+    this.#filed.clear();
+    this.#followed.clear();
+  }
+
+  /** Returns true if one of them is new. */
+  #follow(spaces: readonly Space[]): boolean {
+    const { size } = this.#followed;
+    for (const space of spaces)
+      if (!this.#followed.has(space)) this.#followed.set(space, this.#scope.follow(space, this));
+    return this.#followed.size > size;
+  }
+
+  #schedule(afterMs: number): void {
+    const enqueue = (): void => {
+      // First results take turns with all refreshes of a subject.
+      const owner = this.#isWanted ? `+${this.#request.subject}` : `=${this.#request.subject}`;
+      const run = () => this.#run().catch((error: unknown) => this.fail(error));
+      this.#scope.pacers[this.#isLong ? 'long' : 'short'].add({ owner, weight: this.#weight, run });
+    };
+    this.#state = 'waiting';
+    clearTimeout(this.#timer);
+    if (afterMs > 0) this.#timer = setTimeout(enqueue, afterMs);
+    else enqueue();
+  }
+
+  async #run(): Promise<void> {
+    if (this.#state !== 'waiting') return;
+    const [{ reader, spaces, clock }, followed] = [this.#scope.environment, [...this.#followed.values()]];
+    // A log that begins invalidates its listeners.
+    this.#state = followed.every(({ hasBegun }) => hasBegun) ? 'running' : 'idle';
+    if (this.#state === 'idle') return;
+    [this.#startedAt, this.#isWanted] = [clock.now(), false];
+    const deadlineAt = this.#startedAt + this.#request.timeoutMs;
+    const run = new Run({ reader, spaces, followed, deadlineAt }, this.#questions);
+    try {
+      const result = await this.#request.execute(run, deadlineAt);
+      this.#questions = run.finish();
+      this.#conclude(run, result, await run.isSnapshot());
+    } finally {
+      run.close();
+    }
+  }
+
+  #conclude(run: Run, result: T, isSnapshot: boolean): void {
+    if (this.#state === 'closed') return;
+    const watches = [...this.#questions.values()].flatMap((question) => question.watches);
+    this.#isLong = run.isLong;
+    if (run.errors.some((error) => isPause(error, this.#hasResult))) return this.#schedule(retryDelayMs);
+    if (this.#follow(watches.map(({ space }) => space)) || !(isSnapshot || this.#hasTriedEnough()))
+      return this.#schedule(0);
+    const characters = this.#request.onResult(result, isSnapshot);
+    this.#weight = Math.max(1, this.#questions.size / perWeight.reads, characters / perWeight.characters);
+    [this.#state, this.#hasResult, this.#torn] = ['idle', true, { runs: 0, ms: 0 }];
+    this.#file(watches);
+    if (this.#isWanted || !isSnapshot || run.isOutdated) this.invalidate();
+    else if (run.errors.length > 0) this.#timer = setTimeout(() => this.invalidate(), afterErrorMs);
+  }
+
+  #hasTriedEnough(): boolean {
+    this.#torn.runs += 1;
+    this.#torn.ms += this.#scope.environment.clock.now() - this.#startedAt;
+    return this.#torn.runs >= maxTorn.runs && this.#torn.ms >= maxTorn.ms;
+  }
+
+  /** Only the span of a watch changes from run to run. */
+  #file(watches: readonly Watch[]): void {
+    const previous = this.#filed;
+    this.#filed = new Map();
+    for (const watch of watches) {
+      const kept = watch.hasCursor ? undefined : previous.get(watch);
+      if (kept !== undefined) previous.delete(watch);
+      const remove = kept ?? this.#followed.get(watch.space)?.watches.add(watch, { watch, listener: this });
+      if (remove !== undefined) this.#filed.set(watch, remove);
+    }
+    for (const remove of previous.values()) remove();
+  }
+}

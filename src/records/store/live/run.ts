@@ -1,0 +1,190 @@
+import { timeoutSignal } from '../../../clock.js';
+import { BadInputError } from '../../../errors.js';
+import { keyOfId } from '../../model/ids.js';
+import { Row } from '../../model/row.js';
+import type { Space } from '../../model/space.js';
+import { countRequestOf, pageRequestOf, textOf } from '../../protocol/reads.js';
+import type { Stamp } from '../../query/position.js';
+import { leaderMode, type ReadMode } from '../../query/read-mode.js';
+import type { Read, ReadKind, Results } from '../../query/read.js';
+import { countBytes, type Operation } from '../operation.js';
+import type { Reader } from '../reader.js';
+import type { FollowedSpace, LoggedChange, Recorder } from './followed-space.js';
+import { watchesOf, type Watch } from './watch.js';
+
+/*
+ * One execution of a live query. It sends all reads of the previous run at once, so a node mostly answers them without a commit in
+ * between. The stamps of the replies tell. If they differ, the log shows whether one of these commits concerned a later read; if
+ * none did, the result is that of the moment of the first reply.
+ */
+
+/** A read, for as long as each run repeats it. */
+export interface Question {
+  readonly read: Read;
+  readonly watches: readonly [Watch, ...Watch[]];
+}
+
+interface Answer {
+  readonly question: Question;
+  readonly result: Promise<Results[ReadKind]>;
+  readonly operation: Operation;
+  readonly stamps: readonly (readonly [shard: string, stamp: Stamp])[];
+  readonly usedFields: Set<unknown>;
+  rows: readonly Row[];
+}
+
+export interface RunScope {
+  readonly reader: Pick<Reader, 'read'>;
+  readonly spaces: readonly Space[];
+  readonly followed: readonly FollowedSpace[];
+  readonly deadlineAt: number;
+}
+
+/** Beyond so many changes during a run, its result counts as outdated. */
+const maxChanges = 10_000;
+/** A log is behind its leader by milliseconds. */
+const logTimeoutMs = 1_000;
+/** A read is long if it needs more replies of one shard. */
+const maxShortReplies = 4;
+
+function keyOf(read: Read): string {
+  if (read.kind === 'row')
+    return `${read.space.name} ${keyOfId(read.space, read.id)} ${JSON.stringify(read.rule)}`;
+  return textOf(read.kind === 'page' ? pageRequestOf(read) : countRequestOf(read));
+}
+
+export class Run {
+  /** Of the reads that the execution has used. */
+  readonly errors: unknown[] = [];
+  readonly #scope: RunScope;
+  readonly #mode: ReadMode;
+  readonly #sent = new Map<string, Answer>();
+  readonly #used = new Map<string, Answer>();
+  /** All that were handled since the run began; null if some are missing. */
+  #changes: LoggedChange[] | null = [];
+
+  /** `close` must be called. */
+  constructor(scope: RunScope, previous: ReadonlyMap<string, Question>) {
+    this.#scope = scope;
+    this.#mode = { ...leaderMode, logs: scope.followed.map(({ space }) => space.name) };
+    for (const { recorders } of scope.followed) recorders.add(this.#record);
+    for (const [key, question] of previous) this.#sent.set(key, this.#send(question));
+  }
+
+  close(): void {
+    for (const { recorders } of this.#scope.followed) recorders.delete(this.#record);
+  }
+
+  /** Like `Reader.read`, but always from the leader. */
+  read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]>;
+  async read(read: Read, operation: Operation): Promise<Results[ReadKind]> {
+    if (read.mode.target.kind === 'node' || read.mode.assurance === 'linearizable')
+      throw new BadInputError(
+        'read',
+        'must have neither node nor LINEARIZABLE in a live query, which follows the leader',
+      );
+    const key = keyOf(read);
+    const known = this.#used.get(key);
+    if (known !== undefined) return known.result;
+    const answer = this.#sent.get(key) ?? this.#send({ read, watches: watchesOf(read, this.#scope.spaces) });
+    this.#used.set(key, answer);
+    try {
+      const result = await answer.result;
+      const tooMuch = countBytes(operation, answer.operation.bytes ?? 0);
+      if (tooMuch !== null) throw tooMuch;
+      return result;
+    } catch (error) {
+      this.errors.push(error);
+      throw error;
+    }
+  }
+
+  /** After the execution: what it has read. The watches then describe these results. */
+  finish(): ReadonlyMap<string, Question> {
+    const questions = new Map<string, Question>();
+    for (const [key, { question, rows, usedFields }] of this.#used) {
+      question.watches[0].narrow(rows, usedFields);
+      questions.set(key, question);
+    }
+    return questions;
+  }
+
+  get isLong(): boolean {
+    return [...this.#used.values()].some(
+      ({ stamps }) => stamps.length > maxShortReplies * new Map(stamps).size,
+    );
+  }
+
+  /** True if a change since its beginning can have altered the result. */
+  get isOutdated(): boolean {
+    const answers = [...this.#used.values()];
+    return this.#changes?.some((change) => answers.some((answer) => isAffected(answer, change))) ?? true;
+  }
+
+  /** Resolves to true if each shard had all results at one moment. */
+  async isSnapshot(): Promise<boolean> {
+    const gaps = this.#gaps();
+    const open = gaps.filter(({ log, shard, to }) => !log.hasReached(shard, to));
+    if (open.length > 0) {
+      const done = new AbortController();
+      const signal = timeoutSignal(logTimeoutMs, done.signal);
+      try {
+        for (const { log, shard, to } of open) await log.reach(shard, to, signal);
+      } catch {
+        return false;
+      } finally {
+        done.abort();
+      }
+    }
+    return gaps.every(({ answer, log, shard, from, to }) =>
+      this.#changes?.every(
+        (change) =>
+          change.space !== log.space ||
+          change.shard !== shard ||
+          change.number <= from ||
+          change.number > to ||
+          !isAffected(answer, change),
+      ),
+    );
+  }
+
+  /** For each answer, the parts of its logs that were written after the first reply of their shard. */
+  #gaps() {
+    const [answers, starts] = [[...this.#used.values()], new Map<string, readonly number[]>()];
+    for (const [shard, { first }] of answers.flatMap(({ stamps }) => stamps))
+      starts.set(shard, starts.get(shard)?.map((start, at) => Math.min(start, first[at] ?? 0)) ?? first);
+    return answers.flatMap((answer) =>
+      [...new Map(answer.stamps)].flatMap(([shard, { last }]) =>
+        this.#scope.followed.flatMap((log, at) => {
+          const [from = 0, to = 0] = [starts.get(shard)?.[at], last[at]];
+          const isRead = to > from && answer.question.watches.some(({ space }) => space === log.space);
+          return isRead ? { answer, log, shard, from, to } : [];
+        }),
+      ),
+    );
+  }
+
+  #send(question: Question): Answer {
+    const [{ read }, { reader, deadlineAt }] = [question, this.#scope];
+    const [stamps, usedFields] = [Array.of<Answer['stamps'][number]>(), new Set<unknown>()];
+    const operation: Operation = { deadlineAt, onStamp: (...stamp) => stamps.push(stamp) };
+    const observe = (row: Row) => Row.observed(read.space, row, usedFields);
+    const result = reader.read({ ...read, mode: this.#mode }, operation).then((found): Results[ReadKind] => {
+      if (found instanceof Row) return observe(found);
+      if (found === null || typeof found === 'number' || !('rows' in found)) return found;
+      answer.rows = found.rows;
+      return { rows: found.rows.map(observe), answeredBy: found.answeredBy, position: found.position };
+    });
+    // The execution may not need it.
+    result.catch(() => {});
+    const answer: Answer = { question, result, operation, stamps, usedFields, rows: [] };
+    return answer;
+  }
+
+  readonly #record: Recorder = (change) => {
+    if (change === null || this.#changes?.push(change) === maxChanges) this.#changes = null;
+  };
+}
+
+const isAffected = ({ question }: Answer, change: LoggedChange): boolean =>
+  question.watches.some((watch) => watch.space === change.space && watch.isAffectedBy(change));
