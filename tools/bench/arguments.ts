@@ -8,6 +8,7 @@ export type ChangesPlan = ComparePlan & FanOutPlan;
 export type BenchArguments =
   | ({ readonly kind: 'compare'; readonly changes: ChangesPlan | null } & ComparePlan)
   | ({ readonly kind: 'changes' } & ChangesPlan)
+  | ({ readonly kind: 'live' } & ChangesPlan)
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
   | { readonly kind: 'filters'; readonly rounds: number }
   | ({ readonly kind: 'shards' } & ComparePlan)
@@ -21,6 +22,7 @@ const quick = { rounds: 3, seconds: 0.25, warmUpFactor: 2 };
 
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
        npm run bench -- --changes [--subscribers N] [--rounds N] [--seconds S]
+       npm run bench -- --live [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
        npm run bench -- --filters [--rounds N]
        npm run bench -- --shards [--rounds N] [--seconds S]
@@ -35,6 +37,7 @@ Then measures the change feed: its cost for writes, its latency, and many subscr
   --rounds N      up to 100 (default ${full.rounds}); each server runs once per round and workload
   --seconds S     duration of each run, up to 60 (default ${full.seconds})
   --changes       measures only the change feed
+  --live          measures live queries instead, one for each subscriber
   --fan-out       measures how fast subscribers receive a change of leader instead
   --subscribers N up to 20,000 (default 10,000)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
@@ -51,6 +54,7 @@ TARANTOOL names the binary for the nodes. Exit code: 0 if all responses are corr
 const optionsByMode = {
   compare: ['rounds', 'seconds'],
   changes: ['subscribers', 'rounds', 'seconds'],
+  live: ['subscribers', 'rounds', 'seconds'],
   'fan-out': ['subscribers', 'rounds'],
   filters: ['rounds'],
   shards: ['rounds', 'seconds'],
@@ -62,7 +66,7 @@ const optionsByMode = {
 export function parseArguments(args: readonly string[]): BenchArguments {
   const problems: string[] = [];
   const mode =
-    (['fan-out', 'soak', 'changes', 'filters', 'shards', 'writes'] as const).find((name) =>
+    (['fan-out', 'soak', 'changes', 'live', 'filters', 'shards', 'writes'] as const).find((name) =>
       args.includes(`--${name}`),
     ) ?? 'compare';
   const isQuick = mode === 'compare' && args.includes('--quick');
@@ -86,7 +90,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
   if (mode === 'shards' || mode === 'writes') return { kind: mode, ...plan };
   const changes = { ...plan, subscribers };
-  return mode === 'changes'
+  return mode === 'changes' || mode === 'live'
     ? { kind: mode, ...changes }
     : { kind: mode, ...plan, changes: isQuick ? null : changes };
 }

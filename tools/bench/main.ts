@@ -10,6 +10,7 @@ import { type BenchArguments, type ChangesPlan, parseArguments, usage } from './
 import { BenchCluster } from './bench-cluster.js';
 import { LoadError, type TargetOptions, baselineName, startTargets } from './bench-targets.js';
 import { measureDelivery } from './changes/delivery.js';
+import { measureLive } from './changes/live.js';
 import { measureWriteCost } from './changes/write-cost.js';
 import { clients } from './clients.js';
 import { type ComparePlan, type Output, compare } from './compare.js';
@@ -22,6 +23,7 @@ import {
   renderDelivery,
   renderFanOut,
   renderFilters,
+  renderLive,
   renderResults,
   renderSoak,
   renderSummary,
@@ -85,6 +87,7 @@ async function measure(
   if (plan.kind === 'changes') return measureChanges(plan, options, output);
   if (plan.kind === 'fan-out') return renderFanOut(await measureFanOut(options, plan, output));
   if (plan.kind === 'filters') return renderFilters(await measureFilters(options, plan.rounds, output));
+  if (plan.kind === 'live') return renderLive(await measureLive(options, plan, output));
   if (plan.kind === 'shards') return renderByWorkload(await measureShards(options, plan, output));
   if (plan.kind === 'writes') return renderByWorkload(await measureWrites(options, plan, output));
   if (plan.kind === 'soak') {

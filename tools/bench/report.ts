@@ -2,7 +2,9 @@ import { type Paint, alignColumns } from '../../src/terminal.js';
 import { percentile } from '../testkit/percentile.js';
 import { baselineName, directName, gatewayName } from './bench-targets.js';
 import { type DeliveryResults, cursorCount } from './changes/delivery.js';
+import type { LiveResults } from './changes/live.js';
 import { probeFilters } from './changes/probes.js';
+import { compressedRows } from './changes/socket-compression.js';
 import type { ClusterResults } from './leader-cpu.js';
 import type { FanOutResults } from './fan-out.js';
 import { type FilterResult, taskCount } from './filters.js';
@@ -96,6 +98,26 @@ export function renderDelivery({ latenciesMs, audiences }: DeliveryResults): str
         format(each.subscribers),
         formatMs(each.lastMs),
         each.callsPerSecond.toFixed(1),
+      ]),
+    ]),
+  ].join('\n');
+}
+
+export function renderLive({ lists, latencyMs, perSecond, perCpuSecond, ...rest }: LiveResults): string {
+  return [
+    '',
+    `${format(lists)} live lists, with ${format(rest.bytesPerList / 1_000)} kB of the gateway each`,
+    `Write on the leader to its list: p50 ${latencyMs.p50.toFixed(1)} ms, p99 ${latencyMs.p99.toFixed(1)} ms`,
+    `Write to all lists: ${format(perSecond.median)} results/s, ${format(perCpuSecond.median)} per CPU second of the gateway`,
+    renderClusters('other writes', rest.writes),
+    renderClusters('reads beside refreshes', rest.reads),
+    '',
+    ...alignColumns([
+      [`WebSocket, ${compressedRows} rows`, 'bytes', 'CPU µs of both ends'],
+      ...rest.compression.map(({ isCompressed, bytes, cpuMicros }) => [
+        isCompressed ? 'compressed' : 'plain',
+        format(bytes),
+        format(cpuMicros),
       ]),
     ]),
   ].join('\n');

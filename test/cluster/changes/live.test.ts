@@ -63,7 +63,7 @@ beforeAll(async () => {
   await run(
     `box.schema.space.create('logs', {engine = 'vinyl', format = {{'id', 'unsigned'}}}):create_index('id')`,
   );
-  gateway = await startWithTokens(cluster(), { INTROSPECTION: 'true' });
+  gateway = await startWithTokens(cluster(), { INTROSPECTION: 'on' });
   ann = await gateway.as({ sub: 'ann' });
   await waitFor(
     'the spaces are served',

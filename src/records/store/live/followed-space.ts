@@ -20,6 +20,8 @@ export type AttachSources = (space: Space, attach: (source: Source) => () => voi
 export interface Listener {
   /** Its result can differ now. */
   invalidate(): void;
+  /** The index has found one of its watches for a change. */
+  consider(watch: Watch, change: Change): void;
   /** The space cannot be followed. */
   fail(error: unknown): void;
 }
@@ -117,7 +119,6 @@ export class FollowedSpace {
     const { rows, fields } = changeIn(this.space, entry);
     const change = { rows, fields, space: this.space, shard, number: entry.number };
     for (const record of this.recorders) record(change);
-    for (const row of rows)
-      this.watches.find(row, ({ watch, listener }) => watch.isAffectedBy(change) && listener.invalidate());
+    for (const row of rows) this.watches.find(row, ({ watch, listener }) => listener.consider(watch, change));
   }
 }

@@ -3,8 +3,8 @@ import type { Space } from '../../model/space.js';
 import type { Reader } from '../reader.js';
 import { FollowedSpace, isPause, retryDelayMs, type AttachSources, type Listener } from './followed-space.js';
 import { Pacer } from './pacer.js';
-import { Run, type Question } from './run.js';
-import type { Watch } from './watch.js';
+import { maxChanges, Run, type Question } from './run.js';
+import type { Change, Watch } from './watch.js';
 
 export interface LiveRequest<T> {
   /** Those that it is known to read. Its runs can show more. */
@@ -72,7 +72,9 @@ export class LiveQuery<T> implements Listener {
   readonly #followed = new Map<Space, FollowedSpace>();
   #questions: ReadonlyMap<string, Question> = new Map();
   /** The functions that take each watch out of its index. */
-  #filed = new Map<Watch, () => void>();
+  readonly #filed = new Map<Watch, () => void>();
+  /** What the index has found during the current run. Only its result tells whether they matter. */
+  #found: (readonly [Watch, Change])[] = [];
   #state: 'closed' | 'idle' | 'running' | 'waiting' = 'idle';
   /** True if a new subscriber waits for a run. */
   #isWanted = false;
@@ -98,6 +100,11 @@ export class LiveQuery<T> implements Listener {
   invalidate(): void {
     if (this.#state === 'idle')
       this.#schedule(this.#startedAt + minIntervalMs - this.#scope.environment.clock.now());
+  }
+
+  consider(watch: Watch, change: Change): void {
+    if (this.#state === 'idle' && watch.isAffectedBy(change)) this.invalidate();
+    else if (this.#state === 'running' && this.#found.length < maxChanges) this.#found.push([watch, change]);
   }
 
   fail(error: unknown): void {
@@ -150,6 +157,7 @@ export class LiveQuery<T> implements Listener {
       this.#conclude(run, result, await run.isSnapshot());
     } finally {
       run.close();
+      this.#found = [];
     }
   }
 
@@ -163,8 +171,11 @@ export class LiveQuery<T> implements Listener {
     const characters = this.#request.onResult(result, isSnapshot);
     this.#weight = Math.max(1, this.#questions.size / perWeight.reads, characters / perWeight.characters);
     [this.#state, this.#hasResult, this.#torn] = ['idle', true, { runs: 0, ms: 0 }];
-    this.#file(watches);
-    if (this.#isWanted || !isSnapshot || run.isOutdated) this.invalidate();
+    const isOutdated =
+      run.hasMissed(this.#file(watches)) ||
+      this.#found.length === maxChanges ||
+      this.#found.some(([watch, change]) => watch.isAffectedBy(change));
+    if (this.#isWanted || !isSnapshot || isOutdated) this.invalidate();
     else if (run.errors.length > 0) this.#timer = setTimeout(() => this.invalidate(), afterErrorMs);
   }
 
@@ -174,16 +185,15 @@ export class LiveQuery<T> implements Listener {
     return this.#torn.runs >= maxTorn.runs && this.#torn.ms >= maxTorn.ms;
   }
 
-  /** Only the span of a watch changes from run to run. */
-  #file(watches: readonly Watch[]): void {
-    const previous = this.#filed;
-    this.#filed = new Map();
-    for (const watch of watches) {
-      const kept = watch.hasCursor ? undefined : previous.get(watch);
-      if (kept !== undefined) previous.delete(watch);
-      const remove = kept ?? this.#followed.get(watch.space)?.watches.add(watch, { watch, listener: this });
+  /** Returns those that the index has not had at their place. Only a watch with a cursor has another place after a run. */
+  #file(watches: readonly Watch[]): readonly Watch[] {
+    const kept = new Set(watches.filter(({ hasCursor }) => !hasCursor));
+    for (const [watch, remove] of this.#filed) if (!kept.has(watch) && this.#filed.delete(watch)) remove();
+    const added = watches.filter((watch) => !this.#filed.has(watch));
+    for (const watch of added) {
+      const remove = this.#followed.get(watch.space)?.watches.add(watch, { watch, listener: this });
       if (remove !== undefined) this.#filed.set(watch, remove);
     }
-    for (const remove of previous.values()) remove();
+    return added;
   }
 }

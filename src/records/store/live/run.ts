@@ -41,7 +41,7 @@ export interface RunScope {
 }
 
 /** Beyond so many changes during a run, its result counts as outdated. */
-const maxChanges = 10_000;
+export const maxChanges = 10_000;
 /** A log is behind its leader by milliseconds. */
 const logTimeoutMs = 1_000;
 /** A read is long if it needs more replies of one shard. */
@@ -115,10 +115,15 @@ export class Run {
     );
   }
 
-  /** True if a change since its beginning can have altered the result. */
-  get isOutdated(): boolean {
-    const answers = [...this.#used.values()];
-    return this.#changes?.some((change) => answers.some((answer) => isAffected(answer, change))) ?? true;
+  /** True if a change since its beginning concerns one of these, or is unknown. */
+  hasMissed(watches: readonly Watch[]): boolean {
+    const changes = this.#changes;
+    return (
+      changes === null ||
+      watches.some((watch) =>
+        changes.some((change) => watch.space === change.space && watch.isAffectedBy(change)),
+      )
+    );
   }
 
   /** Resolves to true if each shard had all results at one moment. */

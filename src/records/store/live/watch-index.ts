@@ -35,8 +35,19 @@ const codesByType: Partial<Record<TypeName, (value: unknown) => string>> = {
   uuid: (value) => ofText(value).toLowerCase(),
 };
 
-const hasCodes = ({ type, collation }: SpaceField): boolean => collation === null && type in codesByType;
-const codeOf = ({ type }: SpaceField, value: unknown): string => codesByType[type]?.(value) ?? '';
+/** Each of these characters is one letter in every version of ICU; others, such as ß, can equal several. */
+function ofCollated(value: unknown): string | null {
+  const folded = String(value)
+    .normalize('NFD')
+    .toLowerCase()
+    .replace(/[\u0300-\u0333]/g, '')
+    .replaceAll('ς', 'σ');
+  return /^[ -~α-ωа-я]*$/.test(folded) ? ofText(folded) : null;
+}
+
+/** Null if it is not known. The codes of a collation have no order. */
+const codeOf = ({ type, collation }: SpaceField, value: unknown): string | null =>
+  collation === null ? (codesByType[type]?.(value) ?? null) : ofCollated(value);
 
 interface Place {
   readonly equal: readonly SpaceField[];
@@ -45,8 +56,8 @@ interface Place {
 }
 
 function beginningOf({ field, ends }: Span): string {
-  if (!hasCodes(field) || ends.some((end) => end == null)) return '';
-  const [one = '', other = ''] = ends.map((end) => codeOf(field, end));
+  if (field.collation !== null || ends.some((end) => end == null)) return '';
+  const [one = '', other = ''] = ends.map((end) => codeOf(field, end) ?? '');
   let length = 0;
   while (length < one.length && one[length] === other[length]) length += 1;
   return one.slice(0, length);
@@ -58,13 +69,14 @@ function placesOf(space: Space, filter: RowFilter, span: Span | null): readonly 
   let keys = [''];
   for (const field of space.fields) {
     const conditions = filter[field.name];
-    if (conditions === undefined || !hasCodes(field)) continue;
+    if (conditions === undefined) continue;
     const { eq, in: list, gt, gte, lt, lte } = conditions;
     const { forms = (value) => [value] } = fieldTypeOf(field);
     const codes = [eq ?? list ?? []]
       .flat()
       .flatMap(forms)
       .map((value) => codeOf(field, value));
+    if (codes.includes(null)) continue;
     if (codes.length === 0) spans.push({ field, ends: [gt ?? gte, lt ?? lte] });
     else if (equal.length === 0 || keys.length * codes.length <= maxListLength) {
       equal.push(field);
@@ -104,8 +116,13 @@ export class WatchIndex<T> {
   find(row: Row, visit: (item: T) => void): void {
     const ownCode = (field: SpaceField) => codeOf(field, Row.readOrDefault(row, field));
     for (const { equal, ranged, items } of this.#tables.values()) {
-      const key = equal.map((field) => `${ownCode(field)}\n`).join('');
-      const last = ranged === null ? '' : ownCode(ranged);
+      const codes = equal.map(ownCode);
+      if (codes.includes(null)) {
+        for (const all of items.values()) all.forEach(visit);
+        continue;
+      }
+      const key = codes.map((code) => `${code}\n`).join('');
+      const last = (ranged && ownCode(ranged)) ?? '';
       for (let length = 0; length <= last.length; length += 1)
         items.get(key + last.slice(0, length))?.forEach(visit);
     }
