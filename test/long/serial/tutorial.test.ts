@@ -121,8 +121,8 @@ test('the tutorial leads from init to a page that stays current through a failov
   await itemOf(one, 'Write a page').getByRole('checkbox').click();
   await itemOf(other, 'Write a page').getByRole('checkbox', { checked: true }).waitFor();
 
-  const bodies: string[] = [];
-  for (const page of [one, other]) page.on('request', (request) => bodies.push(request.postData() ?? ''));
+  const urls: string[] = [];
+  for (const page of [one, other]) page.on('request', (request) => urls.push(request.url()));
   const [killAndAdd = ''] = blocksOf('Kill the leader');
   expect(await run(killAndAdd)).toContain('{"task":{"title":"Survive a failover"}}');
   await start.waitForOutput(/^New leader .* without a leader/m);
@@ -130,8 +130,8 @@ test('the tutorial leads from init to a page that stays current through a failov
     await itemOf(page, 'Survive a failover').waitFor();
     expect(await page.getByRole('listitem').count()).toBe(3);
   }
-  // The subscriptions have continued: no window has loaded its list again.
-  expect(bodies.filter((body) => body.includes('changesCursor'))).toEqual([]);
+  // The live queries have continued: no window has opened another.
+  expect(urls.filter((url) => url.includes('/stream'))).toEqual([]);
 
   const { page: webConsole } = await visit(`${gatewayUrl}/`);
   await webConsole.getByRole('button', { name: /^Start/ }).click();

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { WebSocket, WebSocketServer } from 'ws';
+import { asObject } from '../../../src/json.js';
 import { employees } from '../dataset.js';
 
 export interface CompressionResult {
@@ -16,7 +17,7 @@ export const compressedRows = 20;
 export async function measureCompression(isCompressed: boolean): Promise<CompressionResult> {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0, perMessageDeflate: isCompressed });
   await once(server, 'listening');
-  const client = new WebSocket(`ws://127.0.0.1:${Object(server.address()).port}`);
+  const client = new WebSocket(`ws://127.0.0.1:${String(asObject(server.address())['port'])}`);
   const [[socket, request]] = await Promise.all([once(server, 'connection'), once(client, 'open')]);
   const [nodes, before] = [[...employees(compressedRows)], process.cpuUsage()];
   for (let sent = 0; sent < messages; sent += 1) {
