@@ -3,6 +3,7 @@ import type { Outcome } from '../testkit/history.js';
 import { type BatchRead, checkBatches } from './checks/check-batches.js';
 import { checkCounters } from './checks/check-counters.js';
 import { type FeedHistory, checkFeed } from './checks/check-feed.js';
+import { checkLiveQuery } from './checks/check-live-queries.js';
 import { checkReferences } from './checks/check-references.js';
 import {
   type StoredShop,
@@ -41,6 +42,7 @@ export function evaluate(run: Run): readonly Check[] {
       ? checkFinalState(run, finalState)
       : [{ name: 'final state', basis: 'rows of each node', problems: [finalState.problem] }]),
     ...(run.feed === null ? [] : [checkLiveLists(run, run.feed)]),
+    ...(run.liveQueries.length === 0 ? [] : [checkLiveQueries(run)]),
     checkOrder(run),
     checkResponses(run),
     checkAccounting(run),
@@ -147,6 +149,19 @@ function checkLiveLists({ history }: Run, feed: FeedHistory): Check {
     name: 'changes',
     basis: `${subscribers[0]?.changes.length} changes, as ${events} events at ${subscribers.length} subscribers with ${reconnects} reconnects`,
     problems: checkFeed(feed, history.operations),
+  };
+}
+
+function checkLiveQueries({ liveQueries }: Run): Check {
+  const results = liveQueries.flatMap((query) => query.results);
+  const snapshots = results.filter(({ isSnapshot }) => isSnapshot).length;
+  const reconnects = liveQueries.reduce((sum, query) => sum + query.reconnects, 0);
+  return {
+    name: 'live queries',
+    basis: `${results.length} results, ${snapshots} of them snapshots, at ${liveQueries.length} clients with ${reconnects} reconnects`,
+    problems: liveQueries.flatMap((query) =>
+      Array.from(checkLiveQuery(query), (problem) => `${query.name}: ${problem}`),
+    ),
   };
 }
 

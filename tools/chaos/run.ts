@@ -15,6 +15,7 @@ import { waitFor } from '../testkit/wait-for.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './clients/client-context.js';
 import { LiveLists } from './clients/live-lists.js';
+import { startLiveQueries } from './clients/live-queries.js';
 import { type DrillPlan, type RunContext, type TimelineEvent, runDrill } from './drill.js';
 import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
 import { Injector } from './injector.js';
@@ -54,7 +55,7 @@ export async function runFaults(options: RunOptions) {
   /** Employees of the run that are still in a running cluster; null if that is unknown. */
   let remainingRows: number | null = 0;
   try {
-    const served = await startGateway(options, releases);
+    const served = await startGateway('gateway', options, releases);
     if (cluster.directory === null) {
       releases.push(async () => {
         // A separate API: the responses of the clients' API are part of the result.
@@ -65,13 +66,18 @@ export async function runFaults(options: RunOptions) {
     const liveLists = cluster.directory === null ? null : await LiveLists.start(served.url);
     releases.push(async () => liveLists?.stop());
     const load = await startLoad(options, served, releases);
+    const other = load.isPrivate ? await startGateway('other-gateway', options, releases) : null;
+    const queries = other && startLiveQueries([served.url, other.url], load.clients.counterId);
+    releases.push(async () => queries?.stop());
     const injected = await injectFaults(options, load);
     const recovered = await recover(target, load);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
+    const liveQueries = (await queries?.finish(served.client)) ?? [];
     const counts = await readFinalCounts(served);
     await releases.releaseAll();
     const { history, clients, api } = load;
-    return { mode: plan.mode, history, clients, api, ...injected, ...recovered, feed, counts, remainingRows };
+    const atEnd = { ...recovered, feed, liveQueries, counts, remainingRows };
+    return { mode: plan.mode, history, clients, api, ...injected, ...atEnd };
   } finally {
     await releases.releaseAll();
   }
@@ -80,9 +86,13 @@ export async function runFaults(options: RunOptions) {
 type Served = Awaited<ReturnType<typeof startGateway>>;
 type Load = Awaited<ReturnType<typeof startLoad>>;
 
-async function startGateway({ target: { configuration }, directory }: RunOptions, releases: DisposeStack) {
+async function startGateway(
+  name: string,
+  { target: { configuration }, directory }: RunOptions,
+  releases: DisposeStack,
+) {
   const { requestTimeoutMs } = configuration.settings;
-  const { logger } = openLogFile(join(directory, 'gateway.log'), configuration.settings);
+  const { logger } = openLogFile(join(directory, `${name}.log`), configuration.settings);
   const gateway = await createGateway(configuration, logger);
   releases.push(() => gateway.stop());
   const { url } = await gateway.start();

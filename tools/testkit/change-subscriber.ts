@@ -1,10 +1,7 @@
-import { setTimeout as delay } from 'node:timers/promises';
-import { createClient } from 'graphql-ws';
-import { WebSocket } from 'ws';
 import { z } from 'zod';
-import { asObject } from '../../src/json.js';
 import type { Change, List, SelectedRow } from './check-changes.js';
 import { GraphQLClient } from './graphql-client.js';
+import { Subscriber } from './subscriber.js';
 
 /** What a client lists and follows. */
 export interface Selection {
@@ -16,7 +13,6 @@ export interface Selection {
   readonly filter?: string;
 }
 
-const reconnectDelayMs = 50;
 const pageTimeoutMs = 10_000;
 
 const pageFields = z.object({
@@ -50,72 +46,24 @@ export async function loadList(url: string, { one, fields, filter = '{}' }: Sele
   }
 }
 
-/** Follows changes over a WebSocket. When that closes, it continues from its last cursor on the next gateway. */
-export class ChangeSubscriber {
-  /** As received: nothing is sorted or dropped. */
-  readonly changes: Change[] = [];
-  /** The code of the error that has ended the subscription, such as CURSOR_EXPIRED. */
-  failure: string | null = null;
-  reconnects = 0;
-  readonly #query: string;
-  #isStopped = false;
-  #disconnect = (): void => {};
-  #following = Promise.resolve();
+/** Follows changes. On the next gateway, it continues from its last cursor. */
+export class ChangeSubscriber extends Subscriber<{ change: Change }, Change> {
+  readonly changes = this.events;
 
-  private constructor({ one, fields, filter = '{}' }: Selection) {
-    this.#query = `subscription ($after: String) {
+  /** `urls` are those of gateways, such as `http://127.0.0.1:4000`. */
+  static start(
+    urls: readonly string[],
+    { one, fields, filter = '{}' }: Selection,
+    after: string,
+  ): ChangeSubscriber {
+    const query = `subscription ($after: String) {
       change: ${one}Changed(after: $after, filter: ${filter}) {
         cursor kind id row: ${one} { ${fields} } previous { ${fields} }
       }
     }`;
-  }
-
-  /** `urls` are those of gateways, such as `http://127.0.0.1:4000`. */
-  static start(urls: readonly string[], selection: Selection, after: string): ChangeSubscriber {
-    const subscriber = new ChangeSubscriber(selection);
-    subscriber.#following = subscriber.#follow(urls, after);
-    return subscriber;
-  }
-
-  /** Closes the connection, and ignores the events in flight. */
-  reconnect(): void {
-    this.#disconnect();
-  }
-
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#disconnect();
-    await this.#following;
-  }
-
-  async #follow(urls: readonly string[], after: string): Promise<void> {
-    while (!this.#isStopped) {
-      await this.#receive(urls[this.reconnects % urls.length] ?? '', this.changes.at(-1)?.cursor ?? after);
-      if (this.#isStopped || this.failure !== null) return;
-      this.reconnects += 1;
-      await delay(reconnectDelayMs);
-    }
-  }
-
-  /** Resolves when the connection or the subscription has ended. */
-  async #receive(gatewayUrl: string, after: string): Promise<void> {
-    const url = `${gatewayUrl.replace(/^http/, 'ws')}/graphql`;
-    const client = createClient({ url, webSocketImpl: WebSocket, retryAttempts: 0 });
-    const results = client.iterate<{ change: Change }>({ query: this.#query, variables: { after } });
-    this.#disconnect = () => void results.return?.();
-    try {
-      for await (const { data, errors } of results) {
-        if (data == null || errors !== undefined) return this.#fail(errors ?? []);
-        this.changes.push(data.change);
-      }
-    } catch (error) {
-      // Anything else is an event of the socket.
-      if (Array.isArray(error)) this.#fail(error);
-    }
-  }
-
-  #fail(errors: readonly unknown[]): void {
-    const { code } = asObject(asObject(errors[0])['extensions']);
-    this.failure = typeof code === 'string' ? code : JSON.stringify(errors);
+    return new ChangeSubscriber({
+      payloadAfter: (last) => ({ query, variables: { after: last?.cursor ?? after } }),
+      eventOf: ({ data }) => data.change,
+    }).connect(urls);
   }
 }

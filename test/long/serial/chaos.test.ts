@@ -38,6 +38,7 @@ test('30 s of kills, freezes, partitions and lost replies: every check passes', 
   expect(run.elections).toBeGreaterThan(1);
   expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
   expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);
+  expect(report).toMatch(/\d{3,} of them snapshots, at 4 clients with \d{2,} reconnects/);
   const filtered = run.feed?.lists.find(({ name }) => name === 'filtered subscriber');
   expect(filtered?.subscriber.changes.map(({ kind }) => kind)).toContain('REMOVED');
   expect([...run.api.responses.byCode.keys()]).toEqual(

@@ -65,6 +65,22 @@ describe('The evaluation of a run', () => {
       { feed: { prefix: '', lists: [], finalRows: [], problems: [] } },
       { changes: ['"one" (ok) has 0 events', '"two" (ok) has 0 events'] },
     ],
+    [
+      'a live query fails',
+      {},
+      {
+        liveQueries: [
+          {
+            name: 'money',
+            results: [{ data: {}, isSnapshot: true }],
+            failure: 'NO_LEADER',
+            reconnects: 0,
+            fresh: {},
+          },
+        ],
+      },
+      { 'live queries': ['money: got NO_LEADER'] },
+    ],
     ['no leader is elected', {}, { problems: ['no new leader'] }, { failover: ['no new leader'] }],
     [
       'the nodes cannot be read',

@@ -127,6 +127,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
       buffer: none,
     },
     feed: null,
+    liveQueries: [],
     elections: 1,
     brokenRequests: [],
     deaths: [],
