@@ -170,16 +170,17 @@ test.runIf(archive.status === 0)(
   },
 );
 
+async function release(space: object): Promise<void> {
+  await cluster().reconfigure((config) => {
+    Object(config['roles_cfg'])['roles.records'].spaces.memos = space;
+  });
+  expect(await runCommand(['release'], { CLUSTER_CONFIG: cluster().definition.path })).toMatchObject({
+    code: 0,
+  });
+}
+
 test('queries go on through a release under writes, until they are invalid', async () => {
   const id = { name: 'id', type: 'unsigned' };
-  const release = async (space: object) => {
-    await cluster().reconfigure((config) => {
-      Object(config['roles_cfg'])['roles.records'].spaces.memos = space;
-    });
-    expect(await runCommand(['release'], { CLUSTER_CONFIG: cluster().definition.path })).toMatchObject({
-      code: 0,
-    });
-  };
   const [byName, byId] = [liveNote(12), openLive(served, 'notes(filter: { id: { eq: 13 } }) { totalCount }')];
   const quiet = openLive(served, 'employee(id: 404) { name }');
   await byId.expectLast({ notes: { totalCount: 0 } });

@@ -18,7 +18,8 @@ const cluster = useShardedCluster({ spaces: { counters: { fields, sharding_key: 
 const gateway = useShardedGateway(cluster, { REQUEST_TIMEOUT_MS: '60000' });
 
 /** The rows `id` and `id + bucketCount` are in the bucket `id + 1`, and are only changed together. */
-const ids = [1, 2, 20, 21];
+const ids = [1, 2, 20, 21] as const;
+const shards = ['shard-a', 'shard-b', 'shard-c'] as const;
 const ofPair = (id: number, field: (id: number) => string) =>
   `mutation @transaction { a: ${field(id)} { __typename } b: ${field(id + bucketCount)} { __typename } }`;
 const increment = (id: number) =>
@@ -53,9 +54,9 @@ test('results are whole and in order while a shard is added, buckets move and le
   const random = new SeededRandom(1);
   await cluster().addShard('shard-c', nodesPerShard);
   for (let move = 1; move <= moves; move++) {
-    await cluster().moveBucket(random.pick(ids) + 1, random.pick(cluster().shards));
+    await cluster().moveBucket(random.pick(ids) + 1, random.pick(shards));
     if (move % 6 !== 0) continue;
-    const leader = await cluster().leaderOf(random.pick(cluster().shards));
+    const leader = await cluster().leaderOf(random.pick(shards));
     await cluster().nodes.kill(leader);
     await startShardNodes(cluster().nodes, [leader]);
   }
@@ -112,9 +113,10 @@ test('a query goes on when a shard is emptied and removed', async () => {
   const names = nodes.names.filter((name) => shardOf(name) === 'shard-c');
   for (const name of names) await nodes.kill(name, 'SIGTERM');
   await nodes.removeNodes(names);
+  for (const name of nodes.running) await nodes.evaluate(name, "require('config'):reload()");
   await waitFor(
     'the gateway has forgotten it',
-    async () => !JSON.stringify(await gateway().ask('{ shards { name } }')).includes('shard-c'),
+    async () => !JSON.stringify(await gateway().ask('{ topology { nodes { name } } }')).includes('"c1"'),
   );
   await gateway().ask('mutation { addCounter(input: { id: 7, value: 0 }) { __typename } }');
   await live.expectLast({ counters: { totalCount: counters.totalCount + 1 } });
