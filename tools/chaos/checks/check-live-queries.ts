@@ -10,14 +10,18 @@ interface Balance {
   readonly balance: number;
 }
 
+interface Balances {
+  readonly nodes: readonly Balance[];
+}
+
 /** What a live query selects. Each has some of these fields. */
 export interface View {
   readonly counter?: { readonly salary: number };
   readonly customers?: Count;
-  readonly accounts?: { readonly nodes: readonly Balance[] };
+  readonly accounts?: Balances;
   /** Read by id, and so in another call than `otherWallets`. */
   readonly wallet?: Balance;
-  readonly otherWallets?: { readonly nodes: readonly Balance[] };
+  readonly otherWallets?: Balances;
   readonly orders?: Count & { readonly nodes: readonly { readonly id: string; readonly items: Count }[] };
   readonly items?: Count;
 }
@@ -58,7 +62,7 @@ function* checkOrder(previous: View, view: View): Iterable<string> {
 
 function* checkMoment({ accounts, wallet, otherWallets, orders, items }: View): Iterable<string> {
   const expected = accountIds.length * initialBalance;
-  const wallets = wallet && otherWallets && { nodes: [wallet, ...otherWallets.nodes] };
+  const wallets: Balances | undefined = wallet && otherWallets && { nodes: [wallet, ...otherWallets.nodes] };
   for (const [name, list] of [
     ['accounts', accounts],
     ['wallets', wallets],
