@@ -18,7 +18,13 @@ export function examplesFor(spaces: readonly SpaceDescription[]): readonly Examp
   const space = spaces.find(({ fields }) => fields.some(({ relation }) => relation !== null)) ?? spaces[0];
   return space === undefined
     ? [watchLeader]
-    : [listRows(space), ...(space.can.add ? [addRow(space)] : []), watchRows(space), watchLeader];
+    : [
+        listRows(space),
+        ...(space.can.add ? [addRow(space)] : []),
+        liveRows(space),
+        watchRows(space),
+        watchLeader,
+      ];
 }
 
 function listRows(space: SpaceDescription): Example {
@@ -56,6 +62,25 @@ ${values.join('\n')}
 ${selectionOf(space)}
     }
     bookmark
+  }
+}
+`,
+  };
+}
+
+function liveRows(space: SpaceDescription): Example {
+  const { many, types } = space;
+  return {
+    name: `Live ${wordsOf(many)}`,
+    query: `# Any query can be live. Change a row in the console while this runs.
+subscription Live${types} {
+  live {
+    ${many}(first: 20) {
+      totalCount
+      nodes {
+${selectionOf(space).replaceAll(/^/gm, '  ')}
+      }
+    }
   }
 }
 `,

@@ -2,17 +2,20 @@ import { ApolloClient, ApolloLink, CombinedGraphQLErrors, HttpLink, InMemoryCach
 import { ServerError, ServerParseError } from '@apollo/client/errors';
 import { RetryLink } from '@apollo/client/link/retry';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
-import { relayStylePagination } from '@apollo/client/utilities';
-import { OperationTypeNode } from 'graphql';
+import { getMainDefinition, relayStylePagination } from '@apollo/client/utilities';
+import { type DocumentNode, OperationTypeNode } from 'graphql';
 import type { Client } from 'graphql-ws';
 import { map } from 'rxjs';
 import { dataIdFromObject, documentTransform } from './apollo-previous.js';
 
-/** Queries and mutations over HTTP, repeated while that is safe; subscriptions over the WebSocket of socket.ts. */
+const isLive = (query: DocumentNode): boolean =>
+  getMainDefinition(query).directives?.some(({ name }) => name.value === 'live') === true;
+
+/** Queries and mutations over HTTP, repeated while that is safe; subscriptions and live queries over the WebSocket of socket.ts. */
 export function createApolloClient(url: string, socket: Client): ApolloClient {
   const http = new HttpLink({ uri: url, fetch: fetchInTime });
   const link = ApolloLink.split(
-    ({ operationType }) => operationType === OperationTypeNode.SUBSCRIPTION,
+    ({ operationType, query }) => operationType === OperationTypeNode.SUBSCRIPTION || isLive(query),
     new GraphQLWsLink(socket),
     ApolloLink.from([giveKey, retry, throwRetryable, http]),
   );

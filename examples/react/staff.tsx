@@ -1,32 +1,23 @@
 import { ApolloClient, ApolloLink, gql, HttpLink, InMemoryCache } from '@apollo/client';
 import type { TypedDocumentNode } from '@apollo/client';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
-import { ApolloProvider, useQuery, useSubscription } from '@apollo/client/react';
-import { isSubscriptionOperation } from '@apollo/client/utilities';
+import { ApolloProvider, useQuery } from '@apollo/client/react';
+import { getMainDefinition } from '@apollo/client/utilities';
 import { createClient } from 'graphql-ws';
 import { createRoot } from 'react-dom/client';
 import { EmployeeForm } from './form.js';
 import { Search } from './search.js';
 
 type Row = { id: string; name: string; position: string };
-type Page = { nodes: Row[]; totalCount: number; changesCursor: string | null };
+type Page = { nodes: Row[]; totalCount: number };
 
-const list: TypedDocumentNode<{ page: Page }> = gql(`query ($filter: EmployeeFilter) {
-  page: employees(first: 20, filter: $filter, orderBy: { field: NAME }) {
-    nodes { id name position } totalCount changesCursor } }`);
-const changes = gql(`subscription ($filter: EmployeeFilter, $after: String) {
-  employeeChanged(filter: $filter, after: $after) { cursor } }`);
+const list: TypedDocumentNode<{ page: Page }> = gql(`query ($filter: EmployeeFilter) @live {
+  page: employees(first: 20, filter: $filter, orderBy: { field: NAME }) { nodes { id name position } totalCount } }`);
 
-/** Loads the page again after a change or an expired cursor, so only the gateway sorts and counts. */
 function LiveList({ filter }: { filter: object }) {
-  const result = useQuery(list, { variables: { filter }, fetchPolicy: 'no-cache' });
-  const after = result.data?.page.changesCursor;
-  const reload = () => void result.refetch();
-  const variables = { filter, after };
-  const { error } = useSubscription(changes, { variables, skip: !after, onData: reload, onError: reload });
-
+  const result = useQuery(list, { variables: { filter }, fetchPolicy: 'cache-and-network' });
   const page = (result.data ?? result.previousData)?.page;
-  if (result.error) return <button onClick={reload}>Retry: {result.error.message}</button>;
+  if (result.error) return <p role="alert">{result.error.message}</p>;
   return (
     <>
       <ul>
@@ -37,7 +28,6 @@ function LiveList({ filter }: { filter: object }) {
         ))}
       </ul>
       <output>{page ? `${page.nodes.length} of ${page.totalCount}` : 'Loading…'}</output>
-      <p role="alert">{error?.message}</p>
     </>
   );
 }
@@ -45,12 +35,12 @@ function LiveList({ filter }: { filter: object }) {
 const uri: string = import.meta.env.VITE_GRAPHQL_URL ?? `${location.origin}/graphql`;
 const socket = createClient({
   url: uri.replace('http', 'ws'),
-  lazyCloseTimeout: 10_000, // Stays open from one subscription to the next.
+  lazyCloseTimeout: 10_000, // Stays open from one filter to the next.
   retryAttempts: Infinity,
   shouldRetry: () => true,
 });
 const link = ApolloLink.split(
-  ({ query }) => isSubscriptionOperation(query),
+  ({ query }) => getMainDefinition(query).directives?.some(({ name }) => name.value === 'live') === true,
   new GraphQLWsLink(socket),
   new HttpLink({ uri }),
 );

@@ -68,10 +68,9 @@ const fetcher: Fetcher = (params, options) => {
     each.kind === Kind.OPERATION_DEFINITION ? [each.name?.value ?? null] : [],
   );
   const operationName = (names.length === 1 ? names[0] : params.operationName) ?? null;
-  if (
-    socket === 'blocked' &&
-    getOperationAST(document, operationName)?.operation === OperationTypeNode.SUBSCRIPTION
-  ) {
+  const operation = getOperationAST(document, operationName);
+  const isLive = operation?.directives?.some(({ name }) => name.value === 'live') === true;
+  if (isLive || (socket === 'blocked' && operation?.operation === OperationTypeNode.SUBSCRIPTION)) {
     return streamClient.iterate({
       query: params.query,
       variables: params.variables,

@@ -1,8 +1,8 @@
+import { gql, type TypedDocumentNode } from '@apollo/client';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { createApolloClient } from '../../../examples/clients/apollo.js';
 import { request } from '../../../examples/clients/fetch.js';
-import { list, liveEmployees } from '../../../examples/clients/live-list-apollo.js';
 import { followEmployees } from '../../../examples/clients/live-list.js';
 import { createSocketClient } from '../../../examples/clients/socket.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
@@ -34,7 +34,10 @@ test('the live lists show rows with a field that the token cannot read', async (
   let plain: unknown[] = [];
   const following = followEmployees(url, socket, (rows) => (plain = rows));
   const apollo = createApolloClient(url, socket);
-  const subscription = liveEmployees(apollo).subscribe();
+  const list: TypedDocumentNode<{ page: { edges: { node: unknown }[] } }> = gql(
+    'query @live { page: employees { edges { node { id name } } } }',
+  );
+  const subscription = apollo.watchQuery({ query: list, errorPolicy: 'all' }).subscribe(() => {});
   onTestFinished(() => apollo.stop());
   const copies = () => [plain, apollo.readQuery({ query: list })?.page.edges.map(({ node }) => node)];
 

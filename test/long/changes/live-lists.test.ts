@@ -1,8 +1,8 @@
+import { gql } from '@apollo/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { createApolloClient } from '../../../examples/clients/apollo.js';
 import { request } from '../../../examples/clients/fetch.js';
-import { list, liveEmployees } from '../../../examples/clients/live-list-apollo.js';
 import { followEmployees } from '../../../examples/clients/live-list.js';
 import { createSocketClient } from '../../../examples/clients/socket.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
@@ -11,8 +11,7 @@ import { useCluster } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
 import { waitForReplication } from '../../support/replication.js';
 
-// Node 20 has none, and Apollo Client needs it for the errors of a subscription.
-vi.stubGlobal('WebSocket', WebSocket);
+vi.stubGlobal('WebSocket', WebSocket); // Node 20 has none.
 
 const cluster = useCluster();
 const onLeader = async (chunk: string) => cluster().evaluate(await cluster().waitForLeader(), chunk);
@@ -27,7 +26,7 @@ function connect(url: string) {
   const socket = createSocketClient(url.replace('http', 'ws'));
   const cursors: string[] = [];
   socket.on('message', (message) => {
-    const cursor = Object(message).payload?.data?.change.cursor;
+    const cursor = Object(message).payload?.data?.change?.cursor;
     if (cursor !== undefined) cursors.push(cursor);
   });
   const copy = new Set<string>();
@@ -39,20 +38,29 @@ function connect(url: string) {
   return { socket, cursors, copy, show };
 }
 
+const page =
+  'employees(first: 20, orderBy: { field: ID, direction: DESC }) { totalCount edges { node { id name } } }';
+
+/** The copy of live-list.ts, and what Apollo Client shows for `page` in both forms of a live query. */
 function startRecipes(url: string) {
-  const [plain, cached] = [connect(url), connect(url)];
+  const plain = connect(url);
   const following = followEmployees(url, plain.socket, plain.show);
-  const apollo = createApolloClient(url, cached.socket);
-  const subscription = liveEmployees(apollo).subscribe();
-  apollo.watchQuery({ query: list, fetchPolicy: 'cache-only' }).subscribe((result) => {
-    if (result.dataState === 'complete') cached.show(result.data.page.edges.map(({ node }) => node));
-  });
+  const clients = [createApolloClient(url, plain.socket), createApolloClient(url, plain.socket)] as const;
+  const shown: unknown[] = [];
+  const subscriptions = [
+    clients[0]
+      .watchQuery({ query: gql(`query @live { ${page} }`), fetchPolicy: 'cache-and-network' })
+      .subscribe(({ data }) => (shown[0] = data)),
+    // The subscription updates an ordinary query.
+    clients[1].watchQuery({ query: gql(`{ ${page} }`) }).subscribe(({ data }) => (shown[1] = data)),
+    clients[1].subscribe({ query: gql(`subscription { live { ${page} } }`) }).subscribe(),
+  ];
   onTestFinished(async () => {
-    subscription.unsubscribe();
-    apollo.stop();
-    await Promise.all([plain.socket.dispose(), cached.socket.dispose(), following]);
+    for (const subscription of subscriptions) subscription.unsubscribe();
+    for (const client of clients) client.stop();
+    await Promise.all([plain.socket.dispose(), following]);
   });
-  return [plain, cached];
+  return { ...plain, shown };
 }
 
 let step = 1_000;
@@ -74,29 +82,27 @@ async function writeDuring(url: string, work: Promise<void>): Promise<void> {
   await Promise.all([write(), work.finally(() => done.abort())]);
 }
 
-test('the live lists of docs/clients.md equal the database after failovers, a gateway restart and an expired cursor', async () => {
+test('the live queries and the copy of docs/clients.md equal the database after failovers, a gateway restart and an expired cursor', async () => {
   const environment = { PORT: String((await findFreePorts(1))[0]) };
   let gateway = await startGateway(cluster(), environment);
   onTestFinished(() => gateway.stop());
   const url = `${gateway.url}/graphql`;
   await onLeader(addThreePages);
-  const clients = startRecipes(url);
+  const { copy, cursors, shown } = startRecipes(url);
 
   async function waitForEvents(): Promise<void> {
-    for (const { cursors } of clients) {
-      const enough = cursors.length + 10;
-      await waitFor('events arrive', () => cursors.length >= enough);
-    }
+    const enough = cursors.length + 10;
+    await waitFor('events arrive', () => cursors.length >= enough);
   }
   async function survive(fault: () => Promise<unknown>): Promise<void> {
     await writeDuring(url, fault().then(waitForEvents));
     const stored = await onLeader(
       `return box.space.employees:pairs():map(function(row) return row[1] .. ' ' .. row[2] end):totable()`,
     );
-    for (const { copy, cursors } of clients) {
-      await vi.waitFor(() => expect(copy).toEqual(new Set(Object(stored))), 20_000);
-      expect(new Set(cursors).size, 'events without their repetitions').toBe(cursors.length);
-    }
+    await vi.waitFor(() => expect(copy).toEqual(new Set(Object(stored))), 20_000);
+    expect(new Set(cursors).size, 'events without their repetitions').toBe(cursors.length);
+    const fresh = await request(url, { query: `{ ${page} }` });
+    await vi.waitFor(() => expect(shown).toMatchObject([fresh, fresh]), 20_000);
   }
   async function killLeader(): Promise<void> {
     await waitForReplication(cluster());

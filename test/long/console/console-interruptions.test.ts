@@ -17,10 +17,8 @@ test('with "changes: false", the list says so, and is polled', async () => {
   await page.getByRole('rowheader', { name: 'Polled' }).waitFor();
 });
 
-test.each([
-  ['NODE_OUTDATED', 'a node is outdated'],
-  ['CURSOR_EXPIRED', 'this node is behind'],
-])('while each subscription ends with %s, the list says so', async (code, reason) => {
+test('while its live query ends with an error, the list says so', async () => {
+  const code = 'NODE_OUTDATED';
   const gateway = await startOnFakeNodes();
   onTestFinished(() => gateway.stop());
   const { page } = await open(gateway.url);
@@ -28,13 +26,13 @@ test.each([
   await page.routeWebSocket('**/graphql', (socket) => {
     const server = socket.connectToServer();
     socket.onMessage((message) => {
-      if (!isFailing || !message.includes('employeeChanged')) return server.send(message);
+      if (!isFailing || !message.includes('@live')) return server.send(message);
       const { id } = JSON.parse(String(message));
       socket.send(JSON.stringify({ id, type: 'error', payload: [{ message: code, extensions: { code } }] }));
     });
   });
   await page.reload();
-  await untilFeed(page, `Not live: ${reason}`);
+  await untilFeed(page, 'Not live: a node is outdated');
   expect(await page.getByTestId('employees').getAttribute('aria-busy')).toBe('false');
   isFailing = false;
   await untilFeed(page, 'Live');

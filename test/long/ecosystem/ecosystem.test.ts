@@ -16,7 +16,7 @@ import { audience, issuer, TokenIssuer } from '../../support/fakes/token-issuer.
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { Launched } from '../../support/processes/launched.js';
 
-/* The recipes of docs/apollo.md, with the bundle, and with the packages of Apollo and Relay as a project installs them. */
+/* The recipes of docs/apollo.md and for urql, with the bundle, and with the libraries as a project installs them. */
 
 const id = { name: 'id', type: 'unsigned' };
 const name = { name: 'name', type: 'string' };
@@ -38,7 +38,8 @@ const inProject = (path: string): string => join(dirname(cluster().definition.pa
 const run = async (program: string, ...args: string[]): Promise<string> =>
   (await promisify(execFile)(program, args, { cwd: inProject('.'), timeout: 200_000 })).stdout;
 
-const manual = await readFile(join(packageRoot, 'docs/apollo.md'), 'utf8');
+const readPage = (page: string) => readFile(join(packageRoot, 'docs', page), 'utf8');
+const manual = (await readPage('apollo.md')) + (await readPage('clients.md'));
 
 /** Saves the code block of the manual that has this text. */
 async function saveRecipe(path: string, text: string, edit = (code: string) => code): Promise<void> {
@@ -144,7 +145,19 @@ test.each([
   expect((await ask('router')).status).toBe(403);
 });
 
-test('Relay keeps the rows of two types apart, refetches them, and pages a relation', async () => {
+const liveNames = ['The Beatles', 'The Beatles,Queen', 'The Beatles'];
+
+test('urql runs both forms of a live query', async () => {
+  const { url } = await serve();
+  await saveRecipe('client.js', 'createUrqlClient');
+  expect(JSON.parse(await run('node', 'urql.js', `${url}/graphql`))).toEqual([
+    liveNames,
+    liveNames,
+    liveNames,
+  ]);
+});
+
+test('Relay keeps the rows of two types apart, refetches them, pages a relation, and runs live queries', async () => {
   const { url } = await serve();
   await writeFile(inProject('schema.graphql'), await (await fetch(`${url}/schema.graphql`)).text());
   await saveRecipe('relay.config.json', 'schemaConfig');
@@ -155,6 +168,7 @@ test('Relay keeps the rows of two types apart, refetches them, and pages a relat
     firstPage: ['Yesterday', 'Michelle'],
     bothPages: ['Yesterday', 'Michelle', 'Girl'],
     refetched: ['Help!', 'Michelle', 'Girl'],
+    live: [liveNames, liveNames],
   });
 });
 

@@ -4,6 +4,7 @@ import { useBrowser, type Visit } from '../../support/browser/browser.js';
 import {
   followLink,
   listAndAdd,
+  seeLiveChange,
   seeText,
   watchLeaderDie,
   type Editor,
@@ -36,6 +37,8 @@ async function openPlayground(): Promise<Editor & Visit> {
 test('Playground runs its examples, and the query of a link', async () => {
   const editor = await openPlayground();
   await listAndAdd(editor, 'playground');
+  await editor.choose('Live employees');
+  await seeLiveChange(editor, gateway);
   await followLink(editor);
 });
 

@@ -20,7 +20,7 @@ const withoutProxy = ({ url }: GatewayUnderTest) => ({
   VITE_GRAPHQL_URL: `${url}/graphql`,
 });
 
-/** Runs a query, a mutation and a subscription: only an event brings the new row into the list. */
+/** Runs a live query and a mutation. */
 async function hire({ page, socketProtocols }: Visit): Promise<void> {
   await page.getByText('John Doe, Manager').waitFor();
   await page.getByLabel('name').fill('Ada');
@@ -50,6 +50,7 @@ test('a page of another origin gets no response and no WebSocket, and the log sa
   const gateway = await gatewayAllowing('https://staff.example');
   onTestFinished(await serveExamplePages(origin, withoutProxy(gateway)));
   const { page } = await open(origin, { forgives: /\/graphql|ERR_FAILED/ });
+  await page.getByRole('button', { name: 'Add' }).click();
   await page.getByText('Failed to fetch').waitFor();
   const firstEvent = await page.evaluate(`new Promise((resolve) => {
     const socket = new WebSocket('${gateway.socketUrl}', 'graphql-transport-ws');

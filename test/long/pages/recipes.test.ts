@@ -64,21 +64,28 @@ describe('the staff page', () => {
   test('searches after a pause, without case and accents, and follows the result', async () => {
     await hire(['Café Noir', 'Dahl']);
     await hire(['Anna'], 'Cafeteria manager');
-    const { page } = await open(origin, { intercepts: true });
+    const { page } = await open(origin);
+    const searches: unknown[] = [];
+    page.on('websocket', (socket) =>
+      socket.on('framesent', ({ payload }) =>
+        searches.push(...(/(?<="contains":")\w*/.exec(String(payload)) ?? [])),
+      ),
+    );
+    await page.reload();
     const names = page.locator('li b');
     await see(names, ['Anna', 'Café Noir', 'Dahl']);
     await page.clock.install({ time: 0 });
     await page.clock.pauseAt(60_000);
-    const search = await holdRequest(page, async () => {
-      await page.getByLabel('Search').pressSequentially('cafe');
-      await page.clock.resume();
-    });
-    expect(search.request().postData()).toContain('"cafe"');
-    await see(names, ['Anna', 'Café Noir', 'Dahl']);
-    await search.continue();
+    await page.getByLabel('Search').pressSequentially('cafe');
+    await page.clock.resume();
     await see(names, ['Anna', 'Café Noir']);
     await hire(['Braun', 'Mc CAFE']);
     await see(names, ['Anna', 'Café Noir', 'Mc CAFE']);
+    expect(searches).toEqual(['cafe']);
+
+    // The cache has a result for this filter.
+    await page.getByLabel('Search').clear();
+    await see(names, ['Anna', 'Braun', 'Café Noir', 'Dahl', 'Mc CAFE']);
   });
 
   test('shows all errors of the form at their inputs', async () => {

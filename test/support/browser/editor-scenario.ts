@@ -1,6 +1,7 @@
 import type { Page } from 'playwright-core';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import type { TestCluster } from '../cluster.js';
+import type { TestGateway } from '../gateway.js';
 import { savePicture } from './browser.js';
 
 /** What the tests do in an editor of operations, whichever it is. */
@@ -24,6 +25,17 @@ export async function listAndAdd({ page, choose, run, seesResult }: Editor, name
   await run();
   await seesResult(/"bookmark":\s+"/);
   await savePicture(page, `${name}-mutation`);
+}
+
+/** Runs the live query that the editor shows, and sees a change of another client. */
+export async function seeLiveChange({ run, seesResult }: Editor, gateway: TestGateway): Promise<void> {
+  const rename = (position: string) =>
+    gateway.ask(`mutation { updateEmployee(input: { id: 1, position: "${position}" }) { bookmark } }`);
+  await rename('Before');
+  await run();
+  await seesResult(/"position": "Before"/);
+  await rename('After');
+  await seesResult(/"position": "After"/);
 }
 
 /** Follows a link to an operation with variables, in an editor that has stored its tabs already. */

@@ -4,6 +4,7 @@ import { type Editor, seeText } from './editor-scenario.js';
 const operationNames: Readonly<Record<string, string>> = {
   'List employees': 'ListEmployees',
   'Add an employee': 'AddEmployee',
+  'Live employees': 'LiveEmployees',
   'Watch the leader': 'WatchLeader',
 };
 

@@ -179,7 +179,10 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     await this.beforeCall(call);
     const { space, changes } = Object(call.argument);
     if (changes !== undefined) return this.records.space(space).log.read(changes);
-    return this.records.call(call.fn, call.argument, this.#clock.date().getTime());
+    const reply = this.records.call(call.fn, call.argument, this.#clock.date().getTime());
+    const logs: readonly string[] | undefined = Object(call.options).logs;
+    const ends = logs?.map((name) => this.records.space(name).log.position[0]);
+    return ends === undefined ? reply : { ...reply, stamp: { first: ends, last: ends } };
   }
 
   #node(name: string, index: number, leader: string): NodeView {

@@ -20,7 +20,6 @@ const countLines = (code: string) => code.trimEnd().split('\n').length;
 
 test.each([
   'clients/live-list.ts',
-  'clients/live-list-apollo.ts',
   'react/form.tsx',
   'react/infinite-scroll.tsx',
   'react/optimistic-add.tsx',

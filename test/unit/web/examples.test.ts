@@ -17,9 +17,13 @@ const tasks = declare({
 });
 
 test.each([
-  ['employees', shipped, ['List employees', 'Add an employee', 'Watch employees', 'Watch the leader']],
-  ['people', spaces, ['List people', 'Add a person', 'Watch people', 'Watch the leader']],
-  ['an enum', tasks, ['List tasks', 'Add a task', 'Watch tasks', 'Watch the leader']],
+  [
+    'employees',
+    shipped,
+    ['List employees', 'Add an employee', 'Live employees', 'Watch employees', 'Watch the leader'],
+  ],
+  ['people', spaces, ['List people', 'Add a person', 'Live people', 'Watch people', 'Watch the leader']],
+  ['an enum', tasks, ['List tasks', 'Add a task', 'Live tasks', 'Watch tasks', 'Watch the leader']],
 ])('the examples for %s are valid for the schema', (_name, declared, names) => {
   const schema = buildGatewaySchema(declared);
   const examples = examplesFor(describeSpaces({ spaces: declared, schema }, { has: () => true }));

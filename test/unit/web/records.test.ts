@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { fieldScalars } from '../../../src/records/values/field-types.js';
 import {
   listOperation,
+  liveText,
   removeManyOperation,
   rowOperation,
   searchOperation,
@@ -16,11 +17,13 @@ test('the operations of every space are valid for the schema', () => {
   const operations = described.flatMap((space) => [
     listOperation(space),
     rowOperation(space),
+    { text: liveText(listOperation(space)) },
+    { text: liveText(rowOperation(space)) },
     removeManyOperation(space),
     ...(['add', 'update', 'remove'] as const).map((kind) => writeOperation(kind, space)),
     ...space.fields.flatMap(({ relation }) => (relation === null ? [] : searchOperation(relation))),
   ]);
-  expect(operations).toHaveLength(13);
+  expect(operations).toHaveLength(17);
   for (const { text } of operations) expect(validate(schema, parse(text))).toEqual([]);
 });
 

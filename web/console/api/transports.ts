@@ -2,16 +2,54 @@ import { createClient } from 'graphql-ws';
 import { authorizationHeader, isTokenRejection } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';
 import type { Subscription } from '../graphql/operations.js';
-import type { GraphQLResponse } from '../graphql/response.js';
+import { ApiError, type GraphQLResponse, readResponse } from '../graphql/response.js';
 import { endpoint } from './query.js';
 
-/** The responses of a subscription on one connection. Ends or throws when that closes, or when the signal aborts. */
-export type Transport = <Result>(
-  subscription: Subscription,
-  signal: AbortSignal,
-) => AsyncGenerator<GraphQLResponse<Result>>;
+/** A WebSocket without a result in this time counts as blocked. */
+const firstResultMs = 4_500;
 
-export async function* overSocket<Result>(
+interface Listener<Result> {
+  readonly onResult: (result: Result) => void;
+  /** The connection is closed after this time without a result. */
+  readonly silenceLimitMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** Why a subscription has ended: without any result, after some, or with an error of the gateway. */
+type End = 'silent' | 'closed' | ApiError;
+
+/** Runs a subscription on a connection of its own until that ends: a WebSocket, or else an event stream. */
+export async function listen<Result>(subscription: Subscription, listener: Listener<Result>): Promise<End> {
+  const end = await receive((signal) => overSocket(subscription, signal), listener, firstResultMs);
+  if (end !== 'silent' || document.hidden || listener.signal.aborted) return end;
+  return receive((signal) => overEventStream(subscription, signal), listener, listener.silenceLimitMs);
+}
+
+async function receive<Result>(
+  open: (signal: AbortSignal) => AsyncGenerator<GraphQLResponse<Result>>,
+  { onResult, silenceLimitMs, signal }: Listener<Result>,
+  firstLimitMs: number,
+): Promise<End> {
+  const connection = new AbortController();
+  let timer = setTimeout(() => connection.abort(), firstLimitMs);
+  let end: End = 'silent';
+  try {
+    for await (const response of open(AbortSignal.any([signal, connection.signal]))) {
+      signal.throwIfAborted();
+      onResult(readResponse(response));
+      end = 'closed';
+      clearTimeout(timer);
+      timer = setTimeout(() => connection.abort(), silenceLimitMs);
+    }
+  } catch (error) {
+    if (error instanceof ApiError && error.code !== 'NO_RESPONSE') end = error;
+  }
+  clearTimeout(timer);
+  connection.abort();
+  return end;
+}
+
+async function* overSocket<Result>(
   subscription: Subscription,
   signal: AbortSignal,
 ): AsyncGenerator<GraphQLResponse<Result>> {
@@ -32,7 +70,7 @@ export async function* overSocket<Result>(
 }
 
 /** Ends in a hidden tab: browsers have only six HTTP/1.1 connections to a host for all their tabs. */
-export async function* overEventStream<Result>(
+async function* overEventStream<Result>(
   subscription: Subscription,
   signal: AbortSignal,
 ): AsyncGenerator<GraphQLResponse<Result>> {

@@ -1,5 +1,5 @@
 import type { FieldDescription, RelationDescription, SpaceDescription } from '../../spaces.js';
-import type { Operation, Subscription } from './operations.js';
+import type { Operation } from './operations.js';
 import { invalidMarkOf } from './response.js';
 
 export type Value = string | number | boolean | null;
@@ -44,16 +44,6 @@ export interface Page {
   readonly search?: Search;
 }
 
-interface Followable {
-  readonly changesCursor: string | null;
-}
-
-/** A page, and a cursor of each space that it refers to. */
-interface Listed {
-  readonly page: Page & Followable;
-  readonly [space: `related_${string}`]: Followable;
-}
-
 export interface Written {
   readonly bookmark: string;
 }
@@ -69,7 +59,10 @@ const selectionOf = ({ fields }: SpaceDescription): string =>
     .join(' ');
 
 /** All operations are pure functions of a space. */
-export function listOperation(space: SpaceDescription, { isCounted = true } = {}): Operation<Listed, object> {
+export function listOperation(
+  space: SpaceDescription,
+  { isCounted = true } = {},
+): Operation<{ readonly page: Page }, object> {
   const { type, types, many } = space;
   const variables = [
     ['first', 'Int'],
@@ -82,23 +75,14 @@ export function listOperation(space: SpaceDescription, { isCounted = true } = {}
   ];
   const declared = variables.map(([name, inputType]) => `$${name}: ${inputType}`).join(', ');
   const passed = variables.map(([name]) => `${name}: $${name}`).join(', ');
-  const targets = new Set(space.fields.flatMap(({ relation }) => relation?.many ?? []));
-  const cursors = [...targets].map(
-    (each) => `related_${each}: ${each}(first: 1, read: $read) { changesCursor }`,
-  );
   return {
     name: types,
-    text: `query ${types}(${declared}) { ${cursors.join(' ')} page: ${many}(${passed}) { nodes { ${selectionOf(space)} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor } ${isCounted ? 'totalCount' : ''} answeredBy changesCursor } }`,
+    text: `query ${types}(${declared}) { page: ${many}(${passed}) { nodes { ${selectionOf(space)} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor } ${isCounted ? 'totalCount' : ''} answeredBy } }`,
   };
 }
 
-export const changesSubscription = (
-  { type, changed }: SpaceDescription,
-  variables: { readonly after: string | null; readonly filter?: object },
-): Subscription => ({
-  query: `subscription ${type}Changed($after: String, $filter: ${type}Filter) { ${changed}(after: $after, filter: $filter) { kind } }`,
-  variables,
-});
+/** The text of a query with variables as a live query. */
+export const liveText = ({ text }: { readonly text: string }): string => text.replace(') {', ') @live {');
 
 export function rowOperation(
   space: SpaceDescription,

@@ -2,13 +2,14 @@
 import { register } from 'node:module';
 import relay from 'relay-runtime';
 import { createEnvironment } from './environment.js';
+import { mutate, namesShownBy, socket, url } from './live.js';
 
 // As a bundler does: the artifacts import each other without `.js`.
 const resolve = `export const resolve = (id, context, next) => next(id.replace(/[.]graphql$/, '$&.js'), context);`;
 register(`data:text/javascript,${encodeURIComponent(resolve)}`);
 
 const artifactOf = async (name) => (await import(`./src/__generated__/${name}.graphql.js`)).default;
-const environment = createEnvironment(process.argv[2]);
+const environment = createEnvironment(url, socket);
 const fetchQuery = (query, variables) => relay.fetchQuery(environment, query, variables).toPromise();
 const read = (fragment, key) => environment.lookup(relay.getSingularSelector(fragment, key)).data;
 
@@ -26,10 +27,17 @@ const namesOfTracks = () => read(ofArtist, artist).tracks.edges.map(({ node }) =
 const firstPage = namesOfTracks();
 await refetch(ofArtist, artist, { cursor: read(ofArtist, artist).tracks.pageInfo.endCursor });
 const bothPages = namesOfTracks();
-const body = JSON.stringify({
-  query: 'mutation { updateTrack(input: { id: 1, name: "Help!" }) { bookmark } }',
-});
-await fetch(process.argv[2], { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+await mutate('updateTrack(input: { id: 1, name: "Help!" })');
 await refetch(ofTrack, track, {});
 const names = { artist: artist.name, track: track.name };
-process.stdout.write(JSON.stringify({ names, firstPage, bothPages, refetched: namesOfTracks() }));
+
+const [liveQuery, subscription] = await Promise.all(
+  ['fragmentsLiveQuery', 'fragmentsLiveSubscription'].map(artifactOf),
+);
+const live = [
+  await namesShownBy((next) => relay.fetchQuery(environment, liveQuery, {}).subscribe({ next })),
+  await namesShownBy((onNext) => ({
+    unsubscribe: relay.requestSubscription(environment, { subscription, variables: {}, onNext }).dispose,
+  })),
+];
+process.stdout.write(JSON.stringify({ names, firstPage, bothPages, refetched: namesOfTracks(), live }));

@@ -1,6 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { ChangeWatcher } from '../../api/change-watcher.js';
 import type { Written } from '../../graphql/records.js';
 import { type Address, formatAddress, inSpace } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
@@ -37,7 +36,7 @@ export function RecordsPanel({ spaces, live }: Props) {
   const [bookmark, setBookmark] = useState<string | null>(null);
   const [reloads, setReloads] = useState(0);
   const reload = () => setReloads((before) => before + 1);
-  const records = useRecords({ spaces, space, address, bookmark, revision: reloads }, useWatcher(live));
+  const records = useRecords({ spaces, space, address, bookmark, revision: reloads }, useRestarts(live));
   const selection = useSelection(address, records.page?.nodes ?? []);
   const isRemoving = selection.removing.length > 0;
   const close = isRemoving ? () => selection.setRemoving([]) : closeDialog;
@@ -142,22 +141,22 @@ function canOpen({ can }: SpaceDescription, { edit, remove }: Address): boolean 
   return edit === 'new' ? can.add : can.update;
 }
 
-/** The watcher is also woken by an election and a reconnect: another node can answer then. */
-function useWatcher({ link, snapshot }: LiveState): ChangeWatcher {
-  const [watcher] = useState(() => new ChangeWatcher());
+/** Counts elections and reconnects, after which another node can answer, and each time that the tab is hidden or shown. */
+function useRestarts({ link, snapshot }: LiveState): number {
+  const [restarts, setRestarts] = useState(0);
+  const restart = () => setRestarts((before) => before + 1);
   useEffect(() => {
-    const unmounted = new AbortController();
-    watcher.start(unmounted.signal);
-    return () => unmounted.abort();
+    document.addEventListener('visibilitychange', restart);
+    return () => document.removeEventListener('visibilitychange', restart);
   }, []);
   const leaders =
     link === 'live' ? snapshot?.topologies.flatMap(({ leader }) => leader?.name ?? []).join() : '';
   const isFirst = useRef(true);
   useEffect(() => {
-    if (leaders !== '' && !isFirst.current) watcher.wake();
+    if (leaders !== '' && !isFirst.current) restart();
     if (link !== 'connecting') isFirst.current = false;
   }, [leaders, link]);
-  return watcher;
+  return restarts;
 }
 
 const countOf = ({ one, many }: SpaceDescription, count: number): string =>

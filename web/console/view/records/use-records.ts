@@ -1,5 +1,4 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { ChangeWatcher } from '../../api/change-watcher.js';
 import { followPage } from '../../api/follow-page.js';
 import type { PageRequest } from '../../api/read-page.js';
 import type { Page } from '../../graphql/records.js';
@@ -34,8 +33,8 @@ const nothing: Loaded = { request: null, page: null, rows: [], isUpdate: false, 
 const keyOf = ({ address, revision }: Request): string =>
   `${formatAddress({ ...address, edit: '', remove: '' })} ${revision}`;
 
-/** Loads the rows of an address, and keeps them current. */
-export function useRecords(request: Request, watcher: ChangeWatcher): RecordsState {
+/** Loads the rows of an address, and keeps them current. A new value of `restarts` connects again, and keeps the rows. */
+export function useRecords(request: Request, restarts: number): RecordsState {
   const { spaces, space, address } = request;
   const [last, setLast] = useLoaded();
   const [interruption, onInterruption] = useState<string | null>(null);
@@ -47,7 +46,7 @@ export function useRecords(request: Request, watcher: ChangeWatcher): RecordsSta
       const fields = filterFieldsOf(space, spaces);
       if (address.filter.some((each) => problemOfCondition(fields, each) !== null))
         setLast({ ...nothing, request });
-      else void followPage(request, { watcher, signal: replaced.signal, onRead, onInterruption });
+      else void followPage(request, { signal: replaced.signal, onRead, onInterruption });
     }
     const isTyping = last.request?.space === space && typedIn(last.request.address) !== typedIn(address);
     const timer = setTimeout(start, isTyping ? typingPauseMs : 0);
@@ -55,7 +54,7 @@ export function useRecords(request: Request, watcher: ChangeWatcher): RecordsSta
       clearTimeout(timer);
       replaced.abort();
     };
-  }, [keyOf(request), space]);
+  }, [keyOf(request), space, restarts]);
   if (last.request?.space !== space) return { ...nothing, isLoading: true, interruption };
   const isLoading = keyOf(last.request) !== keyOf(request);
   return { ...last, isLoading, interruption, error: isLoading ? null : last.error };
@@ -76,10 +75,12 @@ function useLoaded() {
 
 /** A failed update keeps the rows that the user is reading. */
 function withRead(last: Loaded, request: Request, result: Page | ApiError): Loaded {
-  const before = last.request === request ? last.page : null;
+  const isSame = last.request?.space === request.space && keyOf(last.request) === keyOf(request);
+  const before = isSame ? last.page : null;
   if (result instanceof ApiError) return before === null ? { ...nothing, request, error: result } : last;
   if (before === null)
     return { ...nothing, request, page: result, rows: result.nodes.map((row) => ({ row })) };
+  if (JSON.stringify(result) === JSON.stringify(before)) return last;
   const update = { before, after: result, isBackward: request.address.before !== '', now: performance.now() };
   return { ...last, page: result, rows: markRows(last.rows, update), isUpdate: true };
 }

@@ -15,6 +15,26 @@ export const documents = [
     }
   `,
   graphql`
+    query fragmentsLiveQuery @live {
+      artists {
+        nodes {
+          name
+        }
+      }
+    }
+  `,
+  graphql`
+    subscription fragmentsLiveSubscription {
+      live {
+        artists {
+          nodes {
+            name
+          }
+        }
+      }
+    }
+  `,
+  graphql`
     fragment fragments_track on Track @refetchable(queryName: "TrackQuery") {
       name
     }

@@ -1,0 +1,30 @@
+/* Runs a live query and a live subscription against the gateway at the given URL, for relay.js and urql.js. */
+import { createClient } from 'graphql-ws';
+import { WebSocket } from 'ws';
+
+export const url = process.argv[2];
+export const socket = createClient({ url: url.replace('http', 'ws'), webSocketImpl: WebSocket });
+
+export async function mutate(field) {
+  const body = JSON.stringify({ query: `mutation { ${field} { bookmark } }` });
+  await fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+}
+
+/** Resolves to the names that `watch` shows: at first, after a new artist, and after its removal. */
+export async function namesShownBy(watch) {
+  const shown = [];
+  let wake;
+  const next = () => new Promise((resolve) => (wake = resolve));
+  const first = next();
+  const subscription = watch((data) => {
+    const names = (data.live ?? data).artists.nodes.map(({ name }) => name).join();
+    if (names === shown.at(-1)) return;
+    shown.push(names);
+    wake();
+  });
+  await first;
+  await Promise.all([next(), mutate('addArtist(input: { id: 2, name: "Queen" })')]);
+  await Promise.all([next(), mutate('removeArtist(input: { id: 2 })')]);
+  subscription.unsubscribe();
+  return shown;
+}
