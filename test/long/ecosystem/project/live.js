@@ -7,7 +7,9 @@ export const socket = createClient({ url: url.replace('http', 'ws'), webSocketIm
 
 export async function mutate(field) {
   const body = JSON.stringify({ query: `mutation { ${field} { bookmark } }` });
-  await fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+  const headers = { 'content-type': 'application/json' };
+  const { errors } = await (await fetch(url, { method: 'POST', headers, body })).json();
+  if (errors !== undefined) throw new Error(errors[0].message);
 }
 
 /** Resolves to the names that `watch` shows: at first, after a new artist, and after its removal. */
