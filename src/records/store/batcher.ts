@@ -27,7 +27,7 @@ interface Batch<T, R> {
  * sent after the last read was requested, so no result is older than its request.
  *
  * Without a leader, each operation has its own batch: it needs its own entry in the request queue, which is removed if its client
- * disconnects. The reads of live queries belong to no client.
+ * disconnects.
  */
 export class Batcher<T, R> {
   readonly #replicaSet: Pick<ReplicaSetObserver, 'view'>;
@@ -61,7 +61,7 @@ export class Batcher<T, R> {
   #batchFor(mode: ReadMode, operation: Operation): Batch<T, R> {
     // The promise keeps the trace of the first operation.
     if (this.#batches.size === 0) void new Promise<void>(joinWave).then(() => this.#send());
-    const owner = this.#replicaSet.view.leader === null && mode.logs === undefined ? operation : null;
+    const owner = this.#replicaSet.view.leader === null ? operation : null;
     let byMode = this.#batches.get(owner);
     if (byMode === undefined) this.#batches.set(owner, (byMode = new Map()));
     const modeKey = keyOfReadMode(mode);

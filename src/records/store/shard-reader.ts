@@ -1,5 +1,5 @@
 import type { Clock } from '../../clock.js';
-import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
+import { ClusterUnavailableError, NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { BytesExceededError, ScanUnfinishedError } from '../model/errors.js';
 import { keyOfId, type Id } from '../model/ids.js';
@@ -62,6 +62,7 @@ export class ShardReader {
   }
 
   row({ space, id, mode }: Read<'row'>, operation: Operation): Promise<Found> {
+    if (this.#wouldStall(operation)) return Promise.reject(this.#noLeader());
     let batcher = this.#rows.get(space);
     if (batcher === undefined) {
       batcher = new Batcher(this.#replicaSet, (reads, call) => this.#readRows(space, reads, call));
@@ -75,9 +76,20 @@ export class ShardReader {
     request: Lists[Kind]['request'],
     operation: Operation,
   ): Promise<Lists[Kind]['reply']> {
+    if (this.#wouldStall(operation)) return Promise.reject(this.#noLeader());
     const batchers = request.budget === undefined ? this.#lists : this.#listsWithBudget;
     const reading = batchers[kind].read(protocol.textOf(request), { space, request }, mode, operation);
     return this.#stamped(reading, operation);
+  }
+
+  /** Live queries run a few at a time: those that waited for this shard would hold up all others. */
+  #wouldStall({ onStamp }: Operation): boolean {
+    return onStamp !== undefined && this.#replicaSet.view.leader === null;
+  }
+
+  #noLeader(): ClusterUnavailableError {
+    const { term, previousLeader: lastLeader } = this.#replicaSet.view;
+    return new ClusterUnavailableError({ summary: 'There is no leader', term, lastLeader, waitedMs: 0 });
   }
 
   #stamped<T extends Pick<Found, 'stamp'>>(reading: Promise<T>, { onStamp }: Operation): Promise<T> {

@@ -81,6 +81,7 @@ export class LiveQuery<T> implements Listener {
   #hasResult = false;
   #startedAt = -Infinity;
   #torn = { runs: 0, ms: 0 };
+  #pausedAt: number | null = null;
   #weight = 1;
   #isLong = false;
   #timer: NodeJS.Timeout | undefined;
@@ -165,7 +166,8 @@ export class LiveQuery<T> implements Listener {
     if (this.#state === 'closed') return;
     const watches = [...this.#questions.values()].flatMap((question) => question.watches);
     this.#isLong = run.isLong;
-    if (run.errors.some((error) => isPause(error, this.#hasResult))) return this.#schedule(retryDelayMs);
+    if (run.errors.some((error) => isPause(error, this.#hasResult))) return this.#pause();
+    this.#pausedAt = null;
     if (this.#follow(watches.map(({ space }) => space)) || !(isSnapshot || this.#hasTriedEnough()))
       return this.#schedule(0);
     const characters = this.#request.onResult(result, isSnapshot);
@@ -177,6 +179,12 @@ export class LiveQuery<T> implements Listener {
       this.#found.some(([watch, change]) => watch.isAffectedBy(change));
     if (this.#isWanted || !isSnapshot || isOutdated) this.invalidate();
     else if (run.errors.length > 0) this.#timer = setTimeout(() => this.invalidate(), afterErrorMs);
+  }
+
+  /** Tries less often as the pause goes on, and prolongs it by a quarter at most. */
+  #pause(): void {
+    const pausedMs = this.#startedAt - (this.#pausedAt ??= this.#startedAt);
+    this.#schedule(Math.min(Math.max(retryDelayMs, pausedMs / 4), afterErrorMs));
   }
 
   #hasTriedEnough(): boolean {
