@@ -150,11 +150,11 @@ export class Run {
 
   /** For each answer, the parts of its logs that were written after the first reply of their shard. */
   #gaps() {
-    const [answers, starts] = [[...this.#used.values()], new Map<string, readonly number[]>()];
-    for (const [shard, { first }] of answers.flatMap(({ stamps }) => stamps))
-      starts.set(shard, starts.get(shard)?.map((start, at) => Math.min(start, first[at] ?? 0)) ?? first);
+    const answers = [...this.#used.values()];
+    const stamps = answers.flatMap((answer) => answer.stamps);
+    const starts = boundsOf(stamps, 'first');
     return answers.flatMap((answer) =>
-      [...new Map(answer.stamps)].flatMap(([shard, { last }]) =>
+      [...boundsOf(answer.stamps, 'last')].flatMap(([shard, last]) =>
         this.#scope.followed.flatMap((log, at) => {
           const [from = 0, to = 0] = [starts.get(shard)?.[at], last[at]];
           const isRead = to > from && answer.question.watches.some(({ space }) => space === log.space);
@@ -188,3 +188,11 @@ export class Run {
 
 const isAffected = ({ question }: Answer, change: LoggedChange): boolean =>
   question.watches.some((watch) => watch.space === change.space && watch.isAffectedBy(change));
+
+/** By shard: the earliest `first`, or the latest `last`. Replies need not arrive in the order in which they were read. */
+function boundsOf(stamps: Answer['stamps'], end: keyof Stamp): ReadonlyMap<string, readonly number[]> {
+  const [bounds, outerOf] = [new Map<string, readonly number[]>(), end === 'first' ? Math.min : Math.max];
+  for (const [shard, { [end]: numbers }] of stamps)
+    bounds.set(shard, bounds.get(shard)?.map((bound, at) => outerOf(bound, numbers[at] ?? bound)) ?? numbers);
+  return bounds;
+}

@@ -42,6 +42,10 @@ export interface Span {
   readonly ends: readonly [unknown, unknown];
 }
 
+/** The declaration of an existing space need not mention that its primary index is a hash, or that an index has a collation. */
+const hasKnownOrder = ({ space, order }: Read<'page'>): boolean =>
+  !space.isExisting || (!order.field.isKey && order.parts.every(({ type }) => type !== 'string'));
+
 /** The rows of one space that a read depends on. */
 export class Watch {
   readonly space: Space;
@@ -60,8 +64,7 @@ export class Watch {
     this.space = space;
     this.filter = withoutRelations(filter, true);
     this.#deciding = deciding.map(indexOf);
-    // The primary index of an existing space can be a hash, whose order is unknown.
-    this.#page = page?.order.field.isKey && space.isExisting ? null : page;
+    this.#page = page !== null && hasKnownOrder(page) ? page : null;
     this.#order = this.#page && new MergeOrder(this.#page);
   }
 
@@ -79,8 +82,11 @@ export class Watch {
   }
 
   get span(): Span | null {
-    const [page, last] = [this.#page, this.#last];
-    return page?.after && last ? { field: page.order.field, ends: [page.after[0], last[0]] } : null;
+    const [page, order, last] = [this.#page, this.#order, this.#last];
+    if (page?.after == null || order === null || last === null) return null;
+    const first = order.parseKey(page.after);
+    // NaN, or a value of another type, says nothing about the values behind it.
+    return order.isKnownBefore(first, last) ? { field: page.order.field, ends: [first[0], last[0]] } : null;
   }
 
   isAffectedBy({ rows, fields }: Change): boolean {
