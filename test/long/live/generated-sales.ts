@@ -87,7 +87,9 @@ export class SaleRequests {
     const summed = this.#random.of(this.#columns.filter(({ totals }) => totals === 'exact'));
     const by = this.#random.of(this.#columns.filter(({ declared }) => declared.type !== 'datetime'));
     const total = this.#random.of(['sum', 'average', 'min', 'max']);
-    return `groups(by: [${enumOf(by)}]) { count by { ${by.name} } ${total} { ${summed.name} } }`;
+    // A group has any spelling of its text: which one can change when a bucket moves.
+    const value = 'collation' in by.declared ? '' : `by { ${by.name} }`;
+    return `groups(by: [${enumOf(by)}]) { count ${value} ${total} { ${summed.name} } }`;
   }
 
   #filter(depth: number): string {
