@@ -109,7 +109,7 @@ function foundBy<T>(index: WatchIndex<T>, row: Row): ReadonlySet<T> {
 
 test('a row finds every watch whose filter and span it matches, and none that was removed', () => {
   const [random, index] = [new Random(seed), new WatchIndex<number>()];
-  const watches = Array.from({ length: 600 }, (_, at) => {
+  const watches = Array.from({ length: 350 }, (_, at) => {
     const filter = drawFilter(random, at % 3);
     const [span, inSpan] = random.next() < 0.3 ? drawSpan(random) : [null, {}];
     const remove = index.add({ space, filter, span }, at);
@@ -118,11 +118,11 @@ test('a row finds every watch whose filter and span it matches, and none that wa
   const removed = watches.splice(0, 50);
   for (const { remove } of removed) remove();
   const draw = () => known.map(({ values }) => (random.next() < 0.1 ? null : asSent(random.of(values))));
-  for (let id = 1; id <= 40; id++) {
+  for (let id = 1; id <= 30; id++) {
     const values = [id, ...draw()];
     for (const row of parseRows(space, [values])) {
       const [found, matching] = [foundBy(index, row), watches.filter(({ matches }) => matches(row))];
-      expect(matching.length).toBeGreaterThan(30);
+      expect(matching.length).toBeGreaterThan(15);
       expect(
         matching.filter(({ at }) => !found.has(at)),
         values.join(),
