@@ -114,7 +114,7 @@ export class SaleRequests {
     const { name, declared, totals } = column;
     const [a, b] = [this.#literal(column), this.#literal(column)];
     const isText = declared.type === 'string' && !('values' in declared);
-    const part = () => JSON.stringify([...String(column.draw(this.#random))][0]);
+    const part = () => JSON.stringify(Array.from(String(column.draw(this.#random)))[0]);
     const choices = [
       `eq: ${a}`,
       `ne: ${a}`,

@@ -3,7 +3,7 @@ import { onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import type { Caller } from '../../support/callers.js';
 
-export type Result = FormattedExecutionResult<Record<string, unknown>, Record<string, unknown>>;
+export type Result = FormattedExecutionResult;
 
 /** One WebSocket of a caller, until the end of the test. */
 export class LiveClient {
@@ -34,9 +34,6 @@ export class LiveClient {
   #open(query: string, next: (result: Result) => void): () => void {
     const error = (errors: unknown) =>
       next({ errors: Array.isArray(errors) ? errors : [{ message: String(errors) }] });
-    return this.#client.subscribe<Record<string, unknown>, Record<string, unknown>>(
-      { query },
-      { next, error, complete: () => {} },
-    );
+    return this.#client.subscribe({ query }, { next, error, complete: () => {} });
   }
 }
