@@ -16,6 +16,7 @@ import { hasType } from './values.js';
  */
 export class Row {
   readonly #values: readonly unknown[];
+  #used: Set<number> | null = null;
 
   constructor(values: unknown) {
     if (!Array.isArray(values)) throw new TypeError('A row that is no list');
@@ -24,36 +25,39 @@ export class Row {
 
   /** A number if the nodes generate it, otherwise the text of the key. */
   get id(): number | string {
-    const id = this.#values[0];
+    const id = Row.#valueOf(this, 0);
     if (typeof id === 'number') return id;
     throw new TypeError('A row whose id is no number');
   }
 
-  /** A copy that adds the index of each field that is read to `used`, as a text. */
-  static observed(space: Space, row: Row, used: Set<unknown>): Row {
-    const get = (values: readonly unknown[], index: string): unknown => {
-      used.add(index);
-      return Reflect.get(values, index);
-    };
-    return new (rowClassOf(space))(new Proxy(row.#values, { get }));
+  /** A copy that adds the index of each field that is read to `used`. */
+  static observed(space: Space, row: Row, used: Set<number>): Row {
+    const copy = new (rowClassOf(space))(row.#values);
+    copy.#used = used;
+    return copy;
+  }
+
+  static #valueOf(row: Row, index: number): unknown {
+    row.#used?.add(index);
+    return row.#values[index];
   }
 
   /** A function that reads a field without a look-up of its name. */
   static readerOf(field: SpaceField): (row: Row) => unknown {
     const { index, type, default: defaultValue } = field;
     if (fieldTypes[type].read !== undefined) return (row) => Row.readOrDefault(row, field);
-    return (row) => row.#values[index] ?? defaultValue;
+    return (row) => Row.#valueOf(row, index) ?? defaultValue;
   }
 
   /** The value of a field as the node has sent it; null without one. Static, because a field could have the name of a method. */
   static read(row: Row, { index, type }: SpaceField): unknown {
-    const value = row.#values[index] ?? null;
+    const value = Row.#valueOf(row, index) ?? null;
     return value === null ? null : (fieldTypes[type].read?.(value) ?? value);
   }
 
   /** The same without a conversion, which can round. */
   static raw(row: Row, { index }: SpaceField): unknown {
-    return row.#values[index] ?? null;
+    return Row.#valueOf(row, index) ?? null;
   }
 
   /** The value that clients see: a row that is older than a field has its default. */
@@ -63,7 +67,7 @@ export class Row {
 
   /** The value of a key field or a reference, for the nodes. @throws InvalidStoredValueError */
   static idPart(row: Row, field: SpaceField): StoredValue {
-    const value = row.#values[field.index] ?? field.default;
+    const value = Row.#valueOf(row, field.index) ?? field.default;
     if (value === null || (field.isSerial && !field.isExisting && typeof value === 'number')) return value;
     if (!fits(Row.readOrDefault(row, field), field)) throw new InvalidStoredValueError(field);
     return toIdPart(field, value);

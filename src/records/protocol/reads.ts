@@ -285,7 +285,7 @@ export async function getCount(
 function freshnessOf({ assurance: consistency, bookmark, hasDigests, logs }: ReadMode): Freshness {
   if (bookmark !== null)
     return { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
-  if (logs !== undefined) return { consistency, logs };
+  if (logs !== undefined) return { consistency, logs: logs.names };
   return hasDigests ? { consistency, digests: true } : { consistency };
 }
 

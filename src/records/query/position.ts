@@ -32,6 +32,9 @@ export interface Stamp {
   readonly last: readonly number[];
 }
 
+/** In a stamp, for a log that is incomplete at the time. */
+export const unknownEnd = -1;
+
 export const ownLog = '';
 
 /** The position of a shard whose changes are all new to a subscriber. */

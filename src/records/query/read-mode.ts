@@ -20,13 +20,18 @@ export interface ReadMode {
   readonly bookmark: Bookmark | null;
   /** True if the rows get the digests by which a write can repeat the read. */
   readonly hasDigests?: true;
-  /** The names of the spaces whose logs each reply has a `Stamp` of. */
-  readonly logs?: readonly string[];
+  /** The spaces whose logs each reply has a `Stamp` of. */
+  readonly logs?: { readonly names: readonly string[]; readonly key: string };
 }
 
 export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };
 export const repeatableMode: ReadMode = { ...leaderMode, hasDigests: true };
 const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
+
+export const stampedMode = (names: readonly string[]): ReadMode => ({
+  ...leaderMode,
+  logs: { names, key: `logs ${names.join()}` },
+});
 
 /** The replica set checks the name of the node later. @throws BadInputError */
 export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
@@ -52,7 +57,7 @@ export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
 
 /** A key for batching: only reads in the same mode can share a call. */
 export function keyOfReadMode({ target, assurance, bookmark, hasDigests, logs }: ReadMode): string {
-  if (logs !== undefined) return `logs ${logs.join()}`;
+  if (logs !== undefined) return logs.key;
   if (hasDigests) return 'digests';
   // The fast path for most reads.
   if (target.kind === 'leader' && bookmark === null) return assurance;

@@ -47,8 +47,9 @@ const run = (chunk: string) =>
 
 /** `next` resolves to each result once. */
 function live(selection: string, caller = ann) {
-  const { events, stop } = caller.subscribe(`subscription { live { ${selection} } }`);
-  onTestFinished(stop);
+  const subscription = caller.subscribe(`subscription { live { ${selection} } }`);
+  const { events } = subscription;
+  onTestFinished(() => subscription.stop());
   let taken = 0;
   const next = async () => {
     await waitFor('a result arrives', () => events.length > taken);
@@ -81,7 +82,7 @@ test('both forms send the result at once, and again when it differs, on WebSocke
   onTestFinished(() => client.dispose());
   const [first, second] = [`query @live ${selection}`, `subscription { live ${selection} }`].map((query) => {
     const socket = ann.subscribe(query);
-    onTestFinished(socket.stop);
+    onTestFinished(() => socket.stop());
     return { socket, stream: client.iterate({ query }) };
   });
   for (const note of [null, { text: 'new' }]) {

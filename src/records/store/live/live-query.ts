@@ -1,9 +1,9 @@
-import type { Clock } from '../../../clock.js';
 import type { Space } from '../../model/space.js';
+import { stampedMode } from '../../query/read-mode.js';
 import type { Reader } from '../reader.js';
-import { FollowedSpace, isPause, retryDelayMs, type AttachSources, type Listener } from './followed-space.js';
-import { Pacer } from './pacer.js';
-import { maxChanges, Run, type Question } from './run.js';
+import { isPause, retryDelayMs, type FollowedSpace, type Listener } from './followed-space.js';
+import type { LiveScope } from './live-scope.js';
+import { maxChanges, Run, type Questions } from './run.js';
 import type { Change, Watch } from './watch.js';
 
 export interface LiveRequest<T> {
@@ -16,44 +16,6 @@ export interface LiveRequest<T> {
   readonly onResult: (result: T, isSnapshot: boolean) => number;
   /** The query has ended. */
   readonly onError: (error: unknown) => void;
-}
-
-interface Environment {
-  readonly reader: Pick<Reader, 'read'>;
-  readonly spaces: readonly Space[];
-  readonly clock: Clock;
-  readonly attachSources: AttachSources;
-  readonly countOthers: () => number;
-}
-
-/** What the live queries of one declaration have in common. */
-export class LiveScope {
-  readonly environment: Environment;
-  /** Long reads have their own, so that they delay no others. */
-  readonly pacers: { readonly short: Pacer; readonly long: Pacer };
-  readonly #followed = new Map<Space, FollowedSpace>();
-
-  constructor(environment: Environment) {
-    this.environment = environment;
-    this.pacers = {
-      short: new Pacer({ ...environment, maxWeight: 50, maxRunning: 200 }),
-      long: new Pacer({ ...environment, maxWeight: 1, maxRunning: 1 }),
-    };
-  }
-
-  follow(space: Space, listener: Listener): FollowedSpace {
-    const followed = this.#followed.get(space) ?? new FollowedSpace(space, this.environment.attachSources);
-    this.#followed.set(space, followed);
-    followed.listeners.add(listener);
-    return followed;
-  }
-
-  leave(followed: FollowedSpace, listener: Listener): void {
-    followed.listeners.delete(listener);
-    if (followed.listeners.size > 0) return;
-    this.#followed.delete(followed.space);
-    followed.close();
-  }
 }
 
 /** Between the beginnings of two runs: 50 results a second are more than a screen shows. */
@@ -69,18 +31,20 @@ const perWeight = { reads: 5, characters: 4_000 };
 export class LiveQuery<T> implements Listener {
   readonly #scope: LiveScope;
   readonly #request: LiveRequest<T>;
-  readonly #followed = new Map<Space, FollowedSpace>();
-  #questions: ReadonlyMap<string, Question> = new Map();
+  #followed: readonly FollowedSpace[] = [];
+  #mode = stampedMode([]);
+  #questions: Questions = new Map();
+  #watches: readonly Watch[] = [];
   /** The functions that take each watch out of its index. */
   readonly #filed = new Map<Watch, () => void>();
   /** What the index has found during the current run. Only its result tells whether they matter. */
-  #found: (readonly [Watch, Change])[] = [];
+  readonly #found: (readonly [Watch, Change])[] = [];
   #state: 'closed' | 'idle' | 'running' | 'waiting' = 'idle';
   /** True if a new subscriber waits for a run. */
   #isWanted = false;
   #hasResult = false;
   #startedAt = -Infinity;
-  #torn = { runs: 0, ms: 0 };
+  readonly #torn = { runs: 0, ms: 0 };
   #pausedAt: number | null = null;
   #weight = 1;
   #isLong = false;
@@ -117,17 +81,22 @@ export class LiveQuery<T> implements Listener {
     this.#state = 'closed';
     clearTimeout(this.#timer);
     for (const remove of this.#filed.values()) remove();
-    for (const followed of this.#followed.values()) this.#scope.leave(followed, this);
+    for (const followed of this.#followed) this.#scope.leave(followed, this);
     this.#filed.clear();
-    this.#followed.clear();
+    this.#followed = [];
   }
 
   /** Returns true if one of them is new. */
   #follow(spaces: readonly Space[]): boolean {
-    const { size } = this.#followed;
-    for (const space of spaces)
-      if (!this.#followed.has(space)) this.#followed.set(space, this.#scope.follow(space, this));
-    return this.#followed.size > size;
+    const added = new Set(spaces.filter((space) => this.#logOf(space) === undefined));
+    if (added.size === 0) return false;
+    this.#followed = [...this.#followed, ...Array.from(added, (space) => this.#scope.follow(space, this))];
+    this.#mode = stampedMode(this.#followed.map(({ space }) => space.name));
+    return true;
+  }
+
+  #logOf(space: Space): FollowedSpace | undefined {
+    return this.#followed.find((followed) => followed.space === space);
   }
 
   #schedule(afterMs: number): void {
@@ -145,36 +114,53 @@ export class LiveQuery<T> implements Listener {
 
   async #run(): Promise<void> {
     if (this.#state !== 'waiting') return;
-    const [{ reader, spaces, clock }, followed] = [this.#scope.environment, [...this.#followed.values()]];
+    const { reader, spaces, clock } = this.#scope.environment;
     // A log that begins invalidates its listeners.
-    this.#state = followed.every(({ hasBegun }) => hasBegun) ? 'running' : 'idle';
+    this.#state = this.#followed.every(({ hasBegun }) => hasBegun) ? 'running' : 'idle';
     if (this.#state === 'idle') return;
-    [this.#startedAt, this.#isWanted] = [clock.now(), false];
+    this.#startedAt = clock.now();
+    this.#isWanted = false;
     const deadlineAt = this.#startedAt + this.#request.timeoutMs;
-    const run = new Run({ reader, spaces, followed, deadlineAt }, this.#questions);
+    const run = new Run(
+      { reader, spaces, followed: this.#followed, mode: this.#mode, deadlineAt },
+      this.#questions,
+    );
     try {
       const result = await this.#request.execute(run, deadlineAt);
-      this.#questions = run.finish();
-      this.#conclude(run, result, await run.isSnapshot());
+      const questions = run.finish();
+      const isSnapshot = await run.isSnapshot();
+      if (this.#state === 'running') this.#conclude(run, questions, { result, isSnapshot });
     } finally {
       run.close();
-      this.#found = [];
+      this.#found.length = 0;
     }
   }
 
-  #conclude(run: Run, result: T, isSnapshot: boolean): void {
-    if (this.#state === 'closed') return;
-    const watches = [...this.#questions.values()].flatMap((question) => question.watches);
+  /** Returns true if the questions lead to a space whose changes were not followed. */
+  #keep(questions: Questions): boolean {
+    if (questions === this.#questions) return false;
+    this.#questions = questions;
+    this.#watches = [...questions.values()].flatMap(({ watches }) => watches);
+    return this.#follow(this.#watches.map(({ space }) => space));
+  }
+
+  #conclude(
+    run: Run,
+    questions: Questions,
+    { result, isSnapshot }: { result: T; isSnapshot: boolean },
+  ): void {
+    const isIncomplete = this.#keep(questions);
     this.#isLong = run.isLong;
     if (run.errors.some((error) => isPause(error, this.#hasResult))) return this.#pause();
     this.#pausedAt = null;
-    if (this.#follow(watches.map(({ space }) => space)) || !(isSnapshot || this.#hasTriedEnough()))
-      return this.#schedule(0);
+    if (isIncomplete || !(isSnapshot || this.#hasTriedEnough())) return this.#schedule(0);
     const characters = this.#request.onResult(result, isSnapshot);
-    this.#weight = Math.max(1, this.#questions.size / perWeight.reads, characters / perWeight.characters);
-    [this.#state, this.#hasResult, this.#torn] = ['idle', true, { runs: 0, ms: 0 }];
+    this.#weight = Math.max(1, questions.size / perWeight.reads, characters / perWeight.characters);
+    this.#state = 'idle';
+    this.#hasResult = true;
+    this.#torn.runs = this.#torn.ms = 0;
     const isOutdated =
-      run.hasMissed(this.#file(watches)) ||
+      run.hasMissed(this.#file(this.#watches)) ||
       this.#found.length === maxChanges ||
       this.#found.some(([watch, change]) => watch.isAffectedBy(change));
     if (this.#isWanted || !isSnapshot || isOutdated) this.invalidate();
@@ -195,11 +181,16 @@ export class LiveQuery<T> implements Listener {
 
   /** Returns those that the index has not had at their place. Only a watch with a cursor has another place after a run. */
   #file(watches: readonly Watch[]): readonly Watch[] {
+    if (
+      watches.length === this.#filed.size &&
+      watches.every((watch) => !watch.hasCursor && this.#filed.has(watch))
+    )
+      return [];
     const kept = new Set(watches.filter(({ hasCursor }) => !hasCursor));
     for (const [watch, remove] of this.#filed) if (!kept.has(watch) && this.#filed.delete(watch)) remove();
     const added = watches.filter((watch) => !this.#filed.has(watch));
     for (const watch of added) {
-      const remove = this.#followed.get(watch.space)?.watches.add(watch, { watch, listener: this });
+      const remove = this.#logOf(watch.space)?.watches.add(watch, { watch, listener: this });
       if (remove !== undefined) this.#filed.set(watch, remove);
     }
     return added;

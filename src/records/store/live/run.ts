@@ -4,8 +4,8 @@ import { keyOfId } from '../../model/ids.js';
 import { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import { countRequestOf, pageRequestOf, textOf } from '../../protocol/reads.js';
-import type { Stamp } from '../../query/position.js';
-import { leaderMode, type ReadMode } from '../../query/read-mode.js';
+import { unknownEnd, type Stamp } from '../../query/position.js';
+import type { ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind, Results } from '../../query/read.js';
 import { countBytes, type Operation } from '../operation.js';
 import type { Reader } from '../reader.js';
@@ -19,17 +19,20 @@ import { watchesOf, type Watch } from './watch.js';
  */
 
 /** A read, for as long as each run repeats it. */
-export interface Question {
+interface Question {
   readonly read: Read;
   readonly watches: readonly [Watch, ...Watch[]];
 }
+
+/** By `keyOf`. */
+export type Questions = ReadonlyMap<string, Question>;
 
 interface Answer {
   readonly question: Question;
   readonly result: Promise<Results[ReadKind]>;
   readonly operation: Operation;
   readonly stamps: readonly (readonly [shard: string, stamp: Stamp])[];
-  readonly usedFields: Set<unknown>;
+  readonly usedFields: Set<number>;
   rows: readonly Row[];
 }
 
@@ -37,6 +40,8 @@ export interface RunScope {
   readonly reader: Pick<Reader, 'read'>;
   readonly spaces: readonly Space[];
   readonly followed: readonly FollowedSpace[];
+  /** Has the logs of `followed`, in their order. */
+  readonly mode: ReadMode;
   readonly deadlineAt: number;
 }
 
@@ -56,17 +61,21 @@ function keyOf(read: Read): string {
 export class Run {
   /** Of the reads that the execution has used. */
   readonly errors: unknown[] = [];
+  /** Known after `finish`. */
+  isLong = false;
   readonly #scope: RunScope;
-  readonly #mode: ReadMode;
+  readonly #previous: Questions;
   readonly #sent = new Map<string, Answer>();
   readonly #used = new Map<string, Answer>();
+  /** The first stamp, while all say that the logs have stayed there. Undefined before it, and null afterwards. */
+  #only: readonly [shard: string, stamp: Stamp] | null | undefined;
   /** All that were handled since the run began; null if some are missing. */
   #changes: LoggedChange[] | null = [];
 
   /** `close` must be called. */
-  constructor(scope: RunScope, previous: ReadonlyMap<string, Question>) {
+  constructor(scope: RunScope, previous: Questions) {
     this.#scope = scope;
-    this.#mode = { ...leaderMode, logs: scope.followed.map(({ space }) => space.name) };
+    this.#previous = previous;
     for (const { recorders } of scope.followed) recorders.add(this.#record);
     for (const [key, question] of previous) this.#sent.set(key, this.#send(question));
   }
@@ -86,7 +95,9 @@ export class Run {
     const key = keyOf(read);
     const known = this.#used.get(key);
     if (known !== undefined) return known.result;
-    const answer = this.#sent.get(key) ?? this.#send({ read, watches: watchesOf(read, this.#scope.spaces) });
+    const answer =
+      this.#sent.get(key) ??
+      this.#send({ read: { ...read, mode: this.#scope.mode }, watches: watchesOf(read, this.#scope.spaces) });
     this.#used.set(key, answer);
     try {
       const result = await answer.result;
@@ -99,20 +110,18 @@ export class Run {
     }
   }
 
-  /** After the execution: what it has read. The watches then describe these results. */
-  finish(): ReadonlyMap<string, Question> {
-    const questions = new Map<string, Question>();
-    for (const [key, { question, rows, usedFields }] of this.#used) {
+  /** After the execution: what it has read, which can be the previous object. The watches then describe these results. */
+  finish(): Questions {
+    let isSame = this.#used.size === this.#previous.size;
+    for (const [key, { question, rows, usedFields, stamps }] of this.#used) {
       question.watches[0].narrow(rows, usedFields);
-      questions.set(key, question);
+      isSame &&= this.#sent.has(key);
+      this.isLong ||=
+        stamps.length > maxShortReplies && stamps.length > maxShortReplies * new Map(stamps).size;
     }
-    return questions;
-  }
-
-  get isLong(): boolean {
-    return [...this.#used.values()].some(
-      ({ stamps }) => stamps.length > maxShortReplies * new Map(stamps).size,
-    );
+    return isSame
+      ? this.#previous
+      : new Map(Array.from(this.#used, ([key, { question }]) => [key, question]));
   }
 
   /** True if a change since its beginning concerns one of these, or is unknown. */
@@ -128,7 +137,9 @@ export class Run {
 
   /** Resolves to true if each shard had all results at one moment. */
   async isSnapshot(): Promise<boolean> {
+    if (this.#only !== null) return true;
     const gaps = this.#gaps();
+    if (gaps.some(({ from }) => from === unknownEnd)) return false;
     const open = gaps.filter(({ log, shard, to }) => !log.hasReached(shard, to));
     if (open.length > 0) {
       const done = new AbortController();
@@ -162,7 +173,8 @@ export class Run {
       [...boundsOf(answer.stamps, 'last')].flatMap(([shard, last]) =>
         this.#scope.followed.flatMap((log, at) => {
           const [from = 0, to = 0] = [starts.get(shard)?.[at], last[at]];
-          const isRead = to > from && answer.question.watches.some(({ space }) => space === log.space);
+          const hasMoved = from === unknownEnd ? log.hasReached(shard, 0) : to > from;
+          const isRead = hasMoved && answer.question.watches.some(({ space }) => space === log.space);
           return isRead ? { answer, log, shard, from, to } : [];
         }),
       ),
@@ -170,16 +182,25 @@ export class Run {
   }
 
   #send(question: Question): Answer {
-    const [{ read }, { reader, deadlineAt }] = [question, this.#scope];
-    const [stamps, usedFields] = [Array.of<Answer['stamps'][number]>(), new Set<unknown>()];
-    const operation: Operation = { deadlineAt, onStamp: (...stamp) => stamps.push(stamp) };
+    const { read } = question;
+    const { reader, deadlineAt, mode } = this.#scope;
+    const stamps: Answer['stamps'][number][] = [];
+    const usedFields = new Set<number>();
+    const onStamp = (shard: string, stamp: Stamp): void => {
+      stamps.push([shard, stamp]);
+      if (this.#only === undefined) this.#only = [shard, stamp];
+      if (this.#only?.[0] !== shard || !isAt(stamp, this.#only[1].first)) this.#only = null;
+    };
+    const operation: Operation = { deadlineAt, onStamp };
     const observe = (row: Row) => Row.observed(read.space, row, usedFields);
-    const result = reader.read({ ...read, mode: this.#mode }, operation).then((found): Results[ReadKind] => {
-      if (found instanceof Row) return observe(found);
-      if (found === null || typeof found === 'number' || !('rows' in found)) return found;
-      answer.rows = found.rows;
-      return { rows: found.rows.map(observe), answeredBy: found.answeredBy, position: found.position };
-    });
+    const result = reader
+      .read(read.mode === mode ? read : { ...read, mode }, operation)
+      .then((found): Results[ReadKind] => {
+        if (found instanceof Row) return observe(found);
+        if (found === null || typeof found === 'number' || !('rows' in found)) return found;
+        answer.rows = found.rows;
+        return { rows: found.rows.map(observe), answeredBy: found.answeredBy, position: found.position };
+      });
     // The execution may not need it.
     result.catch(() => {});
     const answer: Answer = { question, result, operation, stamps, usedFields, rows: [] };
@@ -190,6 +211,9 @@ export class Run {
     if (change === null || this.#changes?.push(change) === maxChanges) this.#changes = null;
   };
 }
+
+const isAt = ({ first, last }: Stamp, ends: readonly number[]): boolean =>
+  ends.every((end, at) => end !== unknownEnd && first[at] === end && last[at] === end);
 
 const isAffected = ({ question }: Answer, change: LoggedChange): boolean =>
   question.watches.some((watch) => watch.space === change.space && watch.isAffectedBy(change));

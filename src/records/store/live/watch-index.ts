@@ -37,6 +37,7 @@ const codesByType: Partial<Record<TypeName, (value: unknown) => string>> = {
 
 /** Each of these characters is one letter in every version of ICU; others, such as ß, can equal several. */
 function ofCollated(value: unknown): string | null {
+  if (/^[ -~]*$/.test(String(value))) return ofText(value).toLowerCase();
   const folded = String(value)
     .normalize('NFD')
     .toLowerCase()

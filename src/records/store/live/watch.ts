@@ -24,8 +24,8 @@ import { MergeOrder } from '../sharded/merge-order.js';
 export interface Change {
   /** Before and after, if it exists. */
   readonly rows: readonly Row[];
-  /** The indexes of the fields that differ, as `Row.observed` has them. Null if the row was added or removed. */
-  readonly fields: readonly string[] | null;
+  /** The indexes of the fields that differ. Null if the row was added or removed. */
+  readonly fields: readonly number[] | null;
 }
 
 export function changeIn(space: Space, { previous, row }: Entry): Change {
@@ -34,7 +34,7 @@ export function changeIn(space: Space, { previous, row }: Entry): Change {
   return { rows: [previous, row], fields: space.fields.filter(differs).map(indexOf) };
 }
 
-const indexOf = ({ index }: SpaceField): string => String(index);
+const indexOf = ({ index }: SpaceField): number => index;
 
 /** The values of one field between which the rows of a page are, in either direction. */
 export interface Span {
@@ -52,11 +52,11 @@ export class Watch {
   /** All of them match it. It has no relations. */
   readonly filter: RowFilter;
   /** The fields that decide which rows the result has. */
-  readonly #deciding: readonly string[];
+  readonly #deciding: readonly number[];
   readonly #page: Read<'page'> | null;
   readonly #order: MergeOrder | null;
   #matches: ((row: Row) => boolean) | null = null;
-  #used: readonly unknown[] = [];
+  #used: readonly number[] = [];
   /** The key at which the result ends. */
   #last: readonly unknown[] | null = null;
 
@@ -69,9 +69,10 @@ export class Watch {
   }
 
   /** For each new result: its rows, and the fields of them that the query has used. */
-  narrow(rows: readonly Row[], used: Iterable<unknown>): void {
+  narrow(rows: readonly Row[], used: ReadonlySet<number>): void {
     const [page, order] = [this.#page, this.#order];
-    this.#used = [...used];
+    if (used.size !== this.#used.length || this.#used.some((field) => !used.has(field)))
+      this.#used = [...used];
     if (page === null || order === null) return;
     const last = rows[page.limit - 1];
     this.#last = last === undefined ? page.before && order.parseKey(page.before) : order.keyOf(last);

@@ -275,10 +275,11 @@ end
 -- {exceeded limit -> code}. A linearizable read cannot be continued: a second call would see another snapshot.
 local REFUSALS = {rows = 'TOO_MANY_EXAMINED', bytes = 'REPLY_TOO_LARGE'}
 
+-- A log that is incomplete has -1.
 local function ends_of(logs, hash)
     local numbers, stored_names = {}, spaces.catalog(hash).stored_names
     for i, name in ipairs(logs) do
-        numbers[i] = (recorder.position(stored_names[name] or '') or {0})[1]
+        numbers[i] = (recorder.position(stored_names[name] or '') or {-1})[1]
     end
     return numbers
 end
