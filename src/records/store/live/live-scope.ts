@@ -22,7 +22,7 @@ export class LiveScope {
   constructor(environment: Environment) {
     this.environment = environment;
     this.pacers = {
-      short: new Pacer({ ...environment, maxWeight: 50, maxRunning: 200 }),
+      short: new Pacer({ ...environment, maxWeight: 150, maxRunning: 300 }),
       long: new Pacer({ ...environment, maxWeight: 1, maxRunning: 1 }),
     };
   }
