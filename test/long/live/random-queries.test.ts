@@ -83,7 +83,9 @@ async function start(kind: Kind, spaces: Spaces) {
   const cluster = await startRecorded(kind, spaces);
   await mkdir(join(cluster.directory, 'operations'));
   await writeFile(join(cluster.directory, 'operations/own.js'), worlds.operations);
-  const gateway = keep(await startWithTokens(cluster, { FEDERATION: 'on', MAX_COST: '1000000' }));
+  const gateway = keep(
+    await startWithTokens(cluster, { LOG_LEVEL: 'error', FEDERATION: 'on', MAX_COST: '1000000' }),
+  );
   const ann = new LiveClient(await gateway.as({ sub: 'ann', tenant: 'acme' }));
   const admin = new LiveClient(await gateway.as({ sub: 'root' }, 'rows:all', 'sales:all'));
   return { cluster, ann, admin };
