@@ -15,7 +15,11 @@ const list: TypedDocumentNode<{ page: Page }> = gql(`query ($filter: EmployeeFil
   page: employees(first: 20, filter: $filter, orderBy: { field: NAME }) { nodes { id name position } totalCount } }`);
 
 function LiveList({ filter }: { filter: object }) {
-  const result = useQuery(list, { variables: { filter }, fetchPolicy: 'cache-and-network' });
+  const result = useQuery(list, {
+    variables: { filter },
+    fetchPolicy: 'cache-and-network',
+    errorPolicy: 'all',
+  });
   const page = (result.data ?? result.previousData)?.page;
   if (result.error) return <p role="alert">{result.error.message}</p>;
   return (

@@ -14,6 +14,7 @@ import type { ErrorCode } from './errors/error-codes.js';
 import { GraphQLHttpError } from './errors/http-error.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
 import type { Limits } from './limits/limits.js';
+import { withLiveHint } from './live/live-hints.js';
 
 /** A valid document, or its errors, which have codes. */
 type PreparedDocument = { /** False if it was cached. */ readonly isNew: boolean } & (
@@ -68,6 +69,7 @@ export function createDocumentCache(
 
   function prepareNew(text: string): PreparedDocument {
     if (text.length > maxCharacters) return { isNew: true, document: null, errors: [tooLong()] };
+    const hinted = (error: GraphQLError) => withLiveHint(error, text, introspection ? schema : null);
     let document: DocumentNode;
     try {
       const source = new Source(text);
@@ -76,11 +78,11 @@ export function createDocumentCache(
       checkDocumentLimits(document, limits);
     } catch (error) {
       if (!(error instanceof GraphQLError)) throw error;
-      return { isNew: true, document: null, errors: [withCode(error, 'GRAPHQL_PARSE_FAILED')] };
+      return { isNew: true, document: null, errors: [withCode(hinted(error), 'GRAPHQL_PARSE_FAILED')] };
     }
     const errors = validate(schema, document, rules, validationOptions);
     if (errors.length > 0) {
-      const coded = errors.map((error) => withCode(error, 'GRAPHQL_VALIDATION_FAILED'));
+      const coded = errors.map((error) => withCode(hinted(error), 'GRAPHQL_VALIDATION_FAILED'));
       return { isNew: true, document, errors: coded };
     }
     cache.set(text, document);

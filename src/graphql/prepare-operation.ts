@@ -122,6 +122,8 @@ export function createPrepare(
       operationName,
       variableValues: variables,
       contextValue,
+      // V8 copies an object faster if the copy gets no new property.
+      rootValue: undefined,
       plan: plan(document, operation),
       budget,
       live,

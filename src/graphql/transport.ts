@@ -20,7 +20,7 @@ export function checkOperationType(
   // Apollo Server would execute a subscription as a query, with the result null.
   if (type === OperationTypeNode.SUBSCRIPTION && transport === 'http') {
     const message =
-      'Subscriptions and live queries are served over WebSocket, and as event streams: send the header accept: text/event-stream';
+      'Subscriptions are served over WebSocket, and as event streams: send the header accept: text/event-stream. So is query @live; if your client sends every query over HTTP, write subscription { live { … } }';
     return methodNotAllowed(message, 'GET, POST');
   }
   return null;

@@ -106,23 +106,40 @@ export function planArguments(
     let values: InputValues | null = null;
     return () => (values ??= getArgumentValues(field, node));
   }
-  const sources = field.args
-    .map(({ name, type, defaultValue }) => ({
-      name,
-      type,
-      defaultValue,
-      value: given.find((each) => each.name.value === name)?.value,
-    }))
-    .filter(({ value, defaultValue }) => value !== undefined || defaultValue !== undefined);
-  return (variables) => {
-    const values: Record<string, unknown> = {};
-    for (const { name, type, defaultValue, value } of sources) {
-      values[name] = value === undefined ? defaultValue : valueFromAST(value, type, variables);
-      // An omitted variable, or an invalid value.
-      if (values[name] === undefined) return getArgumentValues(field, node, variables);
-    }
-    return values;
-  };
+  const sources = field.args.flatMap(({ name, type, defaultValue }) => {
+    const value = given.find((each) => each.name.value === name)?.value;
+    if (value !== undefined) return { name, read: planValue(value, type) };
+    return defaultValue === undefined ? [] : { name, read: () => defaultValue };
+  });
+  return (variables) => fill({}, sources, variables) ?? getArgumentValues(field, node, variables);
+}
+
+interface Source {
+  readonly name: string;
+  readonly read: (variables: InputValues) => unknown;
+}
+
+/** Null for an omitted variable, or an invalid value. */
+function fill(
+  values: Record<string, unknown>,
+  sources: readonly Source[],
+  variables: InputValues,
+): InputValues | null {
+  for (const { name, read } of sources) if ((values[name] = read(variables)) === undefined) return null;
+  return values;
+}
+
+/** Returns a function with the results of `valueFromAST`, which visits all fields of a filter, also those that are not given. */
+function planValue(node: ValueNode, type: GraphQLInputType): Source['read'] {
+  const read: Source['read'] = (variables) => valueFromAST(node, type, variables);
+  if (node.kind !== Kind.OBJECT || !(type instanceof GraphQLInputObjectType) || type.isOneOf) return read;
+  const fields = Object.values(type.getFields());
+  if (fields.some(({ defaultValue }) => defaultValue !== undefined)) return read;
+  const sources = fields.flatMap((field) => {
+    const value = node.fields.find(({ name }) => name.value === field.name)?.value;
+    return value === undefined ? [] : { name: field.name, read: planValue(value, field.type) };
+  });
+  return (variables) => fill(Object.create(null), sources, variables) ?? read(variables);
 }
 
 function usesVariables(node: ValueNode): boolean {

@@ -153,6 +153,15 @@ describe('refusals', () => {
     expect(await live('... on Query { departments { totalCount } }', caller).next()).toBe('FORBIDDEN');
   });
 
+  test.for([
+    '{ live { notes { totalCount } } }',
+    '{ notes @live { totalCount } }',
+    'query @live Notes { notes { totalCount } }',
+    'subscription { notes { totalCount } }',
+  ])('the error of %s shows both forms', async (query) => {
+    expect((await ann.post(query)).errors?.[0]?.message).toMatch(/@live \{ … \}, or subscription \{ live/);
+  });
+
   test('a request for JSON cannot be live', async () => {
     expect(await ann.codesOf('query @live { note(id: 1) { id } }')).toEqual(['METHOD_NOT_ALLOWED']);
   });

@@ -64,15 +64,16 @@ export async function measureLive(
     LiveLists.open(live.gateway.url, count, releases),
   );
   const bytesPerList = ((await readUsage(live.gateway.pid)).residentBytes - before.residentBytes) / count;
-  const refreshes = await terminal.during('Changing all lists', timeRefreshes(live, lists, plan));
-  const latencyMs = await terminal.during('Measuring the latency', timeChanges(live, lists, plan));
   const compareOn = async (workload: typeof mutation, targetOf: (variant: Variant) => BenchTarget) => {
     const cpu = new LeaderCpu();
     const targets = [plain, live].map((variant) => cpu.watch(targetOf(variant), variant.cluster.leaderPids));
     const measurements = await compare(targets, { ...plan, workloads: [workload] }, output);
     return summarize(measurements, baseline).map((results) => cpu.complete(results));
   };
+  // First: the next steps fill the log of one cluster, whose leader must then remove an entry for each write.
   const writes = await compareOn(mutation, ({ gateway }) => gateway);
+  const refreshes = await terminal.during('Changing all lists', timeRefreshes(live, lists, plan));
+  const latencyMs = await terminal.during('Measuring the latency', timeChanges(live, lists, plan));
   const reads = await compareOn(workloads[0], (variant) => withBacklog(variant, count));
   const compression = [await measureCompression(false), await measureCompression(true)];
   return { lists: count, bytesPerList, latencyMs, ...refreshes, writes, reads, compression };

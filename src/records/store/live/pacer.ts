@@ -25,8 +25,8 @@ const patienceMs = 50;
 const maxRestMs = 2_000;
 
 /**
- * Runs refreshes in rounds, whose reads share their calls. If ordinary operations have arrived during a round, it then rests for as
- * long: they keep half of the time, in the gateway and on the leader.
+ * Runs refreshes in rounds, whose reads share their calls. If ordinary operations have arrived during a round, it then rests for twice
+ * as long: they keep over half of the gateway and of the leader, also beside the work of following the logs.
  */
 export class Pacer {
   readonly #options: PacerOptions;
@@ -55,7 +55,7 @@ export class Pacer {
       await this.#round();
       while (this.#running.size >= maxRunning) await Promise.race(this.#running);
       await setImmediate();
-      if (countOthers() > others) await delay(Math.min(clock.now() - startedAt, maxRestMs));
+      if (countOthers() > others) await delay(Math.min(2 * (clock.now() - startedAt), maxRestMs));
     }
     this.#isActive = false;
   }
