@@ -175,7 +175,8 @@ function recorder.mark_spaces()
     if next(names) == nil and older_leaders.is_current() then
         return
     end
-    box.begin()
+    -- Tarantool 3.3.5 crashes at its next promotion if its log ends in an asynchronous transaction that has waited for another.
+    box.begin({is_sync = leadership.has_synchronous_spaces() or nil})
     older_leaders.forget_writes()
     for name in pairs(names) do
         log.invalidate(name)
