@@ -111,6 +111,14 @@ function Coverage:few_rows(limit)
     if index == nil or self.covered == self.readable or self.readable.has_all then
         return nil
     end
+    -- Each step of a count asks, and memtx can tell without reading rows.
+    local size = 0
+    for bucket in pairs(self.space.is_vinyl and {} or self.covered.has) do
+        size = size + index:count(bucket)
+        if size > limit then
+            return nil
+        end
+    end
     for bucket in pairs(self.covered.has) do
         for _, row in index:pairs(bucket) do
             if #found == limit then

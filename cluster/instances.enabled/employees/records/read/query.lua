@@ -155,9 +155,13 @@ end
 
 local function feed(scan, result, limits, deadline)
     local covered, limit = scan.coverage, scan.limit
-    local few = limit == nil and covered ~= nil and not scan.plan.is_hash_order and covered:few_rows(limits.rows)
-    if few then
-        return feed_from_buckets(scan, result, few)
+    if limit == nil and covered ~= nil and not scan.plan.is_hash_order then
+        local began_at, few = clock.thread(), covered:few_rows(limits.rows)
+        if few then
+            return feed_from_buckets(scan, result, few)
+        end
+        -- The attempt can take as long as a whole call, which would then hardly advance.
+        deadline = deadline + clock.thread() - began_at
     elseif limit ~= nil and limit > 0 and limit <= limits.rows and iterators.can_select(scan) and (covered == nil or covered.is_whole) then
         return scan.collector.take(result, iterators.first(scan), scan)
     end
