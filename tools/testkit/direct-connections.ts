@@ -17,7 +17,7 @@ const statusTimeoutMs = 500;
 
 /** Connections to the nodes of a cluster that bypass every gateway and every proxy. */
 export class DirectConnections {
-  readonly #definition: Pick<ClusterDefinition, 'nodes' | 'users'>;
+  #definition: Pick<ClusterDefinition, 'nodes' | 'users'>;
   readonly #connections = new Map<string, TarantoolNode>();
 
   constructor(definition: Pick<ClusterDefinition, 'nodes' | 'users'>) {
@@ -54,15 +54,19 @@ export class DirectConnections {
     return connection.call(fn, args, systemClock.now() + timeoutMs);
   }
 
+  /** Calls in progress go on. A changed address or password gets a new connection. */
+  update(definition: Pick<ClusterDefinition, 'nodes' | 'users'>): void {
+    this.#definition = definition;
+  }
+
   stop(): void {
     for (const connection of this.#connections.values()) connection.stop();
   }
 
   #shared(user: string, name: string): TarantoolNode {
-    const key = `${user}@${name}`;
-    const known = this.#connections.get(key);
-    if (known !== undefined) return known;
-    const connection = this.#connect(user, name);
+    const { nodes, users } = this.#definition;
+    const key = [user, users.get(user), name, nodes.find((node) => node.name === name)?.port].join();
+    const connection = this.#connections.get(key) ?? this.#connect(user, name);
     this.#connections.set(key, connection);
     return connection;
   }

@@ -56,7 +56,7 @@ interface PrivateClusterDeps {
  */
 export class PrivateCluster {
   #deps: PrivateClusterDeps;
-  #connections: DirectConnections;
+  readonly #connections: DirectConnections;
   /** Processes that were told to exit. */
   readonly #stopping = new Set<NodeProcess>();
   readonly #deaths: string[] = [];
@@ -351,8 +351,7 @@ export class PrivateCluster {
     await writePrivateConfig(definition.path, { reader: null, addresses: { ports }, adjust });
     const next = await readClusterConfig(definition.path);
     this.#deps = { ...this.#deps, adjust, definition: next, gatewayDefinition: next };
-    this.#connections.stop();
-    this.#connections = new DirectConnections(next);
+    this.#connections.update(next);
   }
 
   #recordExit(process: NodeProcess, { code, signal }: NodeExit): void {
