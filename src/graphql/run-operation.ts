@@ -1,4 +1,5 @@
 import { getOperationAST, GraphQLError, OperationTypeNode } from 'graphql';
+import { kindOf } from '../operation-kind.js';
 import { asError } from '../errors.js';
 import { executePrepared } from './execute-prepared.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
@@ -45,10 +46,8 @@ export async function runOperation(
 
 /** True for a live query, too. */
 export function isSubscription(operation: PreparedOperation): boolean {
-  const { document, operationName, live } = operation;
-  return (
-    live !== null || getOperationAST(document, operationName)?.operation === OperationTypeNode.SUBSCRIPTION
-  );
+  const definition = getOperationAST(operation.document, operation.operationName);
+  return definition != null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION;
 }
 
 /** Closes the event source when the signal aborts, even while it waits for the next event. */

@@ -28,10 +28,16 @@ export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'le
 export const repeatableMode: ReadMode = { ...leaderMode, hasDigests: true };
 const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
 
-export const stampedMode = (names: readonly string[]): ReadMode => ({
-  ...leaderMode,
-  logs: { names, key: `logs ${names.join()}` },
-});
+const maxStampedModes = 1_000;
+const stampedModes = new Map<string, ReadMode>();
+
+/** Thousands of live queries have the same few. */
+export function stampedMode(names: readonly string[]): ReadMode {
+  const key = `logs ${names.join()}`;
+  const mode = stampedModes.get(key) ?? { ...leaderMode, logs: { names, key } };
+  if (stampedModes.size < maxStampedModes) stampedModes.set(key, mode);
+  return mode;
+}
 
 /** The replica set checks the name of the node later. @throws BadInputError */
 export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {

@@ -5,6 +5,7 @@ import type { Space } from '../../model/space.js';
 import type { Entry } from '../../protocol/changes.js';
 import { CursorExpiredError } from '../../query/position.js';
 import type { ChangeFeed } from '../changes/feed.js';
+import { RecentChanges } from './recent-changes.js';
 import { WatchIndex } from './watch-index.js';
 import { changeIn, type Change, type Watch } from './watch.js';
 
@@ -26,15 +27,6 @@ export interface Listener {
   fail(error: unknown): void;
 }
 
-export interface LoggedChange extends Change {
-  readonly space: Space;
-  readonly shard: string;
-  readonly number: number;
-}
-
-/** Gets each change; null stands for some that are unknown. */
-export type Recorder = (change: LoggedChange | null) => void;
-
 export const retryDelayMs = 100;
 
 /** True for the errors of a failover. An older node can lead during an upgrade, but is no way to begin. */
@@ -47,7 +39,7 @@ export const isPause = (error: unknown, hasBegun: boolean): boolean =>
 export class FollowedSpace {
   readonly space: Space;
   readonly listeners = new Set<Listener>();
-  readonly recorders = new Set<Recorder>();
+  readonly recent = new RecentChanges();
   readonly watches = new WatchIndex<{ readonly watch: Watch; readonly listener: Listener }>();
   readonly close: () => void;
   /** The number of the last entry that was handled, by source. */
@@ -99,7 +91,7 @@ export class FollowedSpace {
     signal.addEventListener('abort', stop);
     try {
       this.#advance(source, end.number);
-      for (const record of this.recorders) record(null);
+      this.recent.addGap();
       for (const listener of this.listeners) listener.invalidate();
       for await (const entry of entries) {
         if (entry.link === undefined) this.#handle(source.shardName(), entry);
@@ -118,7 +110,8 @@ export class FollowedSpace {
   #handle(shard: string, entry: Entry): void {
     const { rows, fields } = changeIn(this.space, entry);
     const change = { rows, fields, space: this.space, shard, number: entry.number };
-    for (const record of this.recorders) record(change);
-    for (const row of rows) this.watches.find(row, ({ watch, listener }) => listener.consider(watch, change));
+    this.recent.add(change);
+    for (const row of rows)
+      this.watches.find(row, fields, ({ watch, listener }) => listener.consider(watch, change));
   }
 }

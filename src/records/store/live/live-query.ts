@@ -3,7 +3,8 @@ import { stampedMode } from '../../query/read-mode.js';
 import type { Reader } from '../reader.js';
 import { isPause, retryDelayMs, type FollowedSpace, type Listener } from './followed-space.js';
 import type { LiveScope } from './live-scope.js';
-import { maxChanges, Run, type Questions } from './run.js';
+import { maxChanges } from './recent-changes.js';
+import { Run, type Questions } from './run.js';
 import type { Change, Watch } from './watch.js';
 
 export interface LiveRequest<T> {

@@ -16,7 +16,7 @@ interface PacerOptions {
   readonly countOthers: () => number;
   /** Of the jobs of a round. */
   readonly maxWeight: number;
-  /** A job that waits for a leader delays the next round by `patienceMs`; at most so many can wait. */
+  /** Jobs that wait for a leader outlast their round; at most so many do. */
   readonly maxRunning: number;
 }
 

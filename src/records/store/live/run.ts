@@ -7,9 +7,11 @@ import { countRequestOf, pageRequestOf, textOf } from '../../protocol/reads.js';
 import { unknownEnd, type Stamp } from '../../query/position.js';
 import type { ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind, Results } from '../../query/read.js';
+import { concat } from '../lists.js';
 import { countBytes, type Operation } from '../operation.js';
 import type { Reader } from '../reader.js';
-import type { FollowedSpace, LoggedChange, Recorder } from './followed-space.js';
+import type { FollowedSpace } from './followed-space.js';
+import type { LoggedChange } from './recent-changes.js';
 import { watchesOf, type Watch } from './watch.js';
 
 /*
@@ -45,8 +47,6 @@ export interface RunScope {
   readonly deadlineAt: number;
 }
 
-/** Beyond so many changes during a run, its result counts as outdated. */
-export const maxChanges = 10_000;
 /** A log is behind its leader by milliseconds. */
 const logTimeoutMs = 1_000;
 /** A read is long if it needs more replies of one shard. */
@@ -69,19 +69,19 @@ export class Run {
   readonly #used = new Map<string, Answer>();
   /** The first stamp, while all say that the logs have stayed there. Undefined before it, and null afterwards. */
   #only: readonly [shard: string, stamp: Stamp] | null | undefined;
-  /** All that were handled since the run began; null if some are missing. */
-  #changes: LoggedChange[] | null = [];
+  /** Where it began among the recent changes of each followed space. */
+  readonly #places: readonly number[];
 
   /** `close` must be called. */
   constructor(scope: RunScope, previous: Questions) {
     this.#scope = scope;
     this.#previous = previous;
-    for (const { recorders } of scope.followed) recorders.add(this.#record);
+    this.#places = scope.followed.map(({ recent }) => recent.open());
     for (const [key, question] of previous) this.#sent.set(key, this.#send(question));
   }
 
   close(): void {
-    for (const { recorders } of this.#scope.followed) recorders.delete(this.#record);
+    for (const { recent } of this.#scope.followed) recent.close();
   }
 
   /** Like `Reader.read`, but always from the leader. */
@@ -126,13 +126,19 @@ export class Run {
 
   /** True if a change since its beginning concerns one of these, or is unknown. */
   hasMissed(watches: readonly Watch[]): boolean {
-    const changes = this.#changes;
     return (
-      changes === null ||
-      watches.some((watch) =>
-        changes.some((change) => watch.space === change.space && watch.isAffectedBy(change)),
-      )
+      !this.#knowsAll() ||
+      (watches.length > 0 && this.#changes().some((change) => isAffected(watches, change)))
     );
+  }
+
+  #knowsAll(): boolean {
+    return this.#scope.followed.every(({ recent }, at) => recent.reaches(this.#places[at] ?? 0));
+  }
+
+  /** Those that were handled since its beginning. */
+  #changes(): readonly LoggedChange[] {
+    return concat(this.#scope.followed.map(({ recent }, at) => recent.since(this.#places[at] ?? 0)));
   }
 
   /** Resolves to true if each shard had all results at one moment. */
@@ -152,14 +158,16 @@ export class Run {
         done.abort();
       }
     }
+    if (gaps.length === 0 || !this.#knowsAll()) return gaps.length === 0;
+    const changes = this.#changes();
     return gaps.every(({ answer, log, shard, from, to }) =>
-      this.#changes?.every(
+      changes.every(
         (change) =>
           change.space !== log.space ||
           change.shard !== shard ||
           change.number <= from ||
           change.number > to ||
-          !isAffected(answer, change),
+          !isAffected(answer.question.watches, change),
       ),
     );
   }
@@ -206,17 +214,13 @@ export class Run {
     const answer: Answer = { question, result, operation, stamps, usedFields, rows: [] };
     return answer;
   }
-
-  readonly #record: Recorder = (change) => {
-    if (change === null || this.#changes?.push(change) === maxChanges) this.#changes = null;
-  };
 }
 
 const isAt = ({ first, last }: Stamp, ends: readonly number[]): boolean =>
   ends.every((end, at) => end !== unknownEnd && first[at] === end && last[at] === end);
 
-const isAffected = ({ question }: Answer, change: LoggedChange): boolean =>
-  question.watches.some((watch) => watch.space === change.space && watch.isAffectedBy(change));
+const isAffected = (watches: readonly Watch[], change: LoggedChange): boolean =>
+  watches.some((watch) => watch.space === change.space && watch.isAffectedBy(change));
 
 /** By shard: the earliest `first`, or the latest `last`. Replies need not arrive in the order in which they were read. */
 function boundsOf(stamps: Answer['stamps'], end: keyof Stamp): ReadonlyMap<string, readonly number[]> {

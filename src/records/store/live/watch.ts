@@ -51,6 +51,8 @@ export class Watch {
   readonly space: Space;
   /** All of them match it. It has no relations. */
   readonly filter: RowFilter;
+  /** Changes of other fields never matter. Null if that depends on the result. */
+  readonly onlyFields: readonly number[] | null;
   /** The fields that decide which rows the result has. */
   readonly #deciding: readonly number[];
   readonly #page: Read<'page'> | null;
@@ -60,11 +62,13 @@ export class Watch {
   /** The key at which the result ends. */
   #last: readonly unknown[] | null = null;
 
-  constructor(space: Space, filter: RowFilter, deciding: readonly SpaceField[], page: Read<'page'> | null) {
+  /** `read` is null for a space that a filter only tests. */
+  constructor(space: Space, filter: RowFilter, deciding: readonly SpaceField[], read: Read | null) {
     this.space = space;
     this.filter = withoutRelations(filter, true);
     this.#deciding = deciding.map(indexOf);
-    this.#page = page !== null && hasKnownOrder(page) ? page : null;
+    this.onlyFields = read === null ? this.#deciding : null;
+    this.#page = read?.kind === 'page' && hasKnownOrder(read) ? read : null;
     this.#order = this.#page && new MergeOrder(this.#page);
   }
 
@@ -115,15 +119,20 @@ export function watchesOf(read: Read, spaces: readonly Space[]): readonly [Watch
   const filter = allOf([read.kind === 'row' ? withId(space, read.id) : read.filter, rule]);
   const page = read.kind === 'page' ? read : null;
   const others = read.kind === 'groups' ? fieldsOfGrouping(read.grouping) : (page?.order.parts ?? []);
-  const own = new Watch(space, filter, [...fieldsIn(space, filter, spaces), ...others], page);
+  const own = new Watch(space, filter, [...fieldsIn(space, filter, spaces), ...others], read);
   return [own, ...relatedWatchesOf(space, filter, spaces)];
 }
 
 function relatedWatchesOf(space: Space, filter: RowFilter, spaces: readonly Space[]): readonly Watch[] {
   return relationsIn(filter).flatMap((related) => {
     const other = findSpace(related.space, spaces);
-    const inner = allOf([related.filter, related.access ?? everyRow]);
-    const deciding = [endsOf(space, related, other)[1], ...fieldsIn(other, inner, spaces)];
+    const [ownEnd, otherEnd] = endsOf(space, related, other);
+    // Only the rows that refer to a matching one count. Texts can be compared differently at the two ends.
+    const wanted =
+      ownEnd.type === otherEnd.type && ownEnd.type !== 'string' ? filter[ownEnd.name] : undefined;
+    const joined: RowFilter = wanted === undefined ? everyRow : { [otherEnd.name]: wanted };
+    const inner = allOf([related.filter, related.access ?? everyRow, joined]);
+    const deciding = [otherEnd, ...fieldsIn(other, inner, spaces)];
     return [new Watch(other, inner, deciding, null), ...relatedWatchesOf(other, inner, spaces)];
   });
 }

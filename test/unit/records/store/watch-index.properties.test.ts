@@ -4,6 +4,7 @@ import { findField, findSpace } from '../../../../src/records/model/space.js';
 import {
   allOf,
   anyOf,
+  combined,
   matcherOf,
   notOf,
   operatorsOf,
@@ -64,6 +65,8 @@ const space = findSpace(
 );
 const known = columns.map(([, values], at) => ({ field: findField(`f${at}`, space), values }));
 
+const ofRead = { space, onlyFields: null };
+
 /** Nodes send integers above 2^53 as such. */
 const asSent = (value: StoredValue) => (wide.includes(String(value)) ? BigInt(String(value)) : value);
 
@@ -103,7 +106,7 @@ function drawSpan(random: Random): readonly [Span, RowFilter] {
 
 function foundBy<T>(index: WatchIndex<T>, row: Row): ReadonlySet<T> {
   const found = new Set<T>();
-  index.find(row, (item) => found.add(item));
+  index.find(row, null, (item) => found.add(item));
   return found;
 }
 
@@ -112,7 +115,7 @@ test('a row finds every watch whose filter and span it matches, and none that wa
   const watches = Array.from({ length: 350 }, (_, at) => {
     const filter = drawFilter(random, at % 3);
     const [span, inSpan] = random.next() < 0.3 ? drawSpan(random) : [null, {}];
-    const remove = index.add({ space, filter, span }, at);
+    const remove = index.add({ ...ofRead, filter, span }, at);
     return { at, filter, inSpan, remove, matches: matcherOf(space, allOf([filter, inSpan])) };
   });
   const removed = watches.splice(0, 50);
@@ -149,8 +152,11 @@ test.for(sequences)(
     const field = findField(`f${fields.findIndex((each) => Object(each).type === type)}`, space);
     const index = new WatchIndex<string>();
     for (let at = 0; at < 10_000; at += 20) {
-      index.add({ space, filter: { [field.name]: { eq: valueAt(at) } }, span: null }, `value ${at}`);
-      index.add({ space, filter: {}, span: { field, ends: [valueAt(at), valueAt(at + 19)] } }, `page ${at}`);
+      index.add({ ...ofRead, filter: { [field.name]: { eq: valueAt(at) } }, span: null }, `value ${at}`);
+      index.add(
+        { ...ofRead, filter: {}, span: { field, ends: [valueAt(at), valueAt(at + 19)] } },
+        `page ${at}`,
+      );
     }
     const random = new Random(seed);
     const rows = Array.from({ length: 100 }, () =>
@@ -161,3 +167,57 @@ test.for(sequences)(
     expect(Math.max(...counts)).toBeLessThan(50);
   },
 );
+
+const texts = findSpace(
+  'texts',
+  declare({
+    texts: {
+      search: ['exact', 'collated'],
+      fields: [
+        { name: 'id', type: 'unsigned' },
+        { name: 'exact', type: 'string' },
+        { name: 'collated', type: 'string', collation: 'unicode_ci' },
+      ],
+    },
+  }),
+);
+const textFilters: Readonly<Record<string, (text: string) => RowFilter>> = {
+  contains: (contains) => ({ exact: { contains } }),
+  startsWith: (starts_with) => ({ exact: { starts_with } }),
+  'contains by a collation': (contains) => ({ collated: { contains } }),
+  'startsWith by a collation': (starts_with) => ({ collated: { starts_with } }),
+  search: (text) => combined({ $search: { text, fields: ['exact', 'collated'] } }, {}),
+};
+
+test.for(Object.entries(textFilters))('a row finds each watch with %s that it matches', ([, filterOf]) => {
+  const [random, index] = [new Random(seed), new WatchIndex<number>()];
+  const pieces = [...'aAb1 -’ßéйΣς漢한😀ﬁ²\n', 'e\u0301', 'ss', 'fi', "'", 'a long piece of a text'];
+  const drawText = (length: number) => Array.from({ length }, () => random.of(pieces)).join('');
+  const values = Array.from({ length: 60 }, () => drawText(random.between(1, 4)));
+  const matchers = [...values, ...values.map((each) => each.toUpperCase()), ...pieces].map((text, at) => {
+    index.add({ space: texts, onlyFields: null, filter: filterOf(text), span: null }, at);
+    return matcherOf(texts, filterOf(text));
+  });
+  for (const text of values.flatMap((each) => [each + drawText(1), drawText(1) + each.normalize('NFD')]))
+    for (const row of parseRows(texts, [[1, text, text]])) {
+      const found = foundBy(index, row);
+      expect(matchers.filter((matches, at) => matches(row) && !found.has(at)).length, text).toBe(0);
+    }
+});
+
+test.for(Object.entries(textFilters))('a row finds one of 1,000 watches with %s', ([, filterOf]) => {
+  const index = new WatchIndex<number>();
+  for (let at = 1_000; at < 2_000; at++)
+    index.add({ space: texts, onlyFields: null, filter: filterOf(`Team${at}`), span: null }, at);
+  const rows = parseRows(texts, [[1, 'Team1234 in Oslo', 'téam1234 in Oslo']]);
+  expect(rows.map((row) => [...foundBy(index, row)])).toEqual([[1_234]]);
+});
+
+test('a change finds no watch of a relation whose fields it leaves alone', () => {
+  const index = new WatchIndex<string>();
+  index.add({ space: texts, onlyFields: [1], filter: {}, span: null }, 'found');
+  const found: unknown[] = [];
+  for (const row of parseRows(texts, [[1, 'a', 'b']]))
+    for (const changed of [[2], [1, 2], null]) index.find(row, changed, () => found.push(changed));
+  expect(found).toEqual([[1, 2], null]);
+});
