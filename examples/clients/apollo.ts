@@ -8,6 +8,14 @@ import type { Client } from 'graphql-ws';
 import { map } from 'rxjs';
 import { dataIdFromObject, documentTransform } from './apollo-previous.js';
 
+declare module '@apollo/client' {
+  namespace ApolloClient.DeclareDefaultOptions {
+    interface WatchQuery {
+      errorPolicy?: 'all';
+    }
+  }
+}
+
 const isLive = (query: DocumentNode): boolean =>
   getMainDefinition(query).directives?.some(({ name }) => name.value === 'live') === true;
 
@@ -21,7 +29,9 @@ export function createApolloClient(url: string, socket: Client): ApolloClient {
   );
   const typePolicies = { Query: { fields: { employees: relayStylePagination(['filter', 'orderBy']) } } };
   const cache = new InMemoryCache({ typePolicies, dataIdFromObject });
-  return new ApolloClient({ link, cache, documentTransform });
+  // A live query must reach the gateway although the cache has an answer, and go on after an error.
+  const defaultOptions = { watchQuery: { fetchPolicy: 'cache-and-network', errorPolicy: 'all' } } as const;
+  return new ApolloClient({ link, cache, documentTransform, defaultOptions });
 }
 
 // The gateway responds within 10 s, its REQUEST_TIMEOUT_MS: longer silence is a broken connection.
@@ -61,10 +71,9 @@ const throwRetryable = new ApolloLink((operation, forward) =>
 );
 
 function isRetryable(error: unknown): boolean {
-  if (CombinedGraphQLErrors.is(error)) {
-    // One is enough: with the same key, no mutation is applied twice.
+  // One is enough: with the same key, no mutation is applied twice.
+  if (CombinedGraphQLErrors.is(error))
     return error.errors.some(({ extensions }) => extensions?.['retryable'] === true);
-  }
   // A response of a proxy; any other error is a broken connection.
   return ServerError.is(error) || ServerParseError.is(error) ? error.statusCode >= 500 : true;
 }

@@ -8,6 +8,14 @@ import { createRoot } from 'react-dom/client';
 import { EmployeeForm } from './form.js';
 import { Search } from './search.js';
 
+declare module '@apollo/client' {
+  namespace ApolloClient.DeclareDefaultOptions {
+    interface WatchQuery {
+      errorPolicy?: 'all';
+    }
+  }
+}
+
 type Row = { id: string; name: string; position: string };
 type Page = { nodes: Row[]; totalCount: number };
 
@@ -15,11 +23,7 @@ const list: TypedDocumentNode<{ page: Page }> = gql(`query ($filter: EmployeeFil
   page: employees(first: 20, filter: $filter, orderBy: { field: NAME }) { nodes { id name position } totalCount } }`);
 
 function LiveList({ filter }: { filter: object }) {
-  const result = useQuery(list, {
-    variables: { filter },
-    fetchPolicy: 'cache-and-network',
-    errorPolicy: 'all',
-  });
+  const result = useQuery(list, { variables: { filter } });
   const page = (result.data ?? result.previousData)?.page;
   if (result.error) return <p role="alert">{result.error.message}</p>;
   return (
@@ -48,9 +52,11 @@ const link = ApolloLink.split(
   new GraphQLWsLink(socket),
   new HttpLink({ uri }),
 );
+// A live query must reach the gateway although the cache has an answer, and go on after an error.
+const defaultOptions = { watchQuery: { fetchPolicy: 'cache-and-network', errorPolicy: 'all' } } as const;
 
 createRoot(document.body).render(
-  <ApolloProvider client={new ApolloClient({ link, cache: new InMemoryCache() })}>
+  <ApolloProvider client={new ApolloClient({ link, cache: new InMemoryCache(), defaultOptions })}>
     <h1>Staff</h1>
     <Search results={LiveList} />
     <h2>New employee</h2>

@@ -49,7 +49,7 @@ function startRecipes(url: string) {
   const shown: unknown[] = [];
   const subscriptions = [
     clients[0]
-      .watchQuery({ query: gql(`query @live { ${page} }`), fetchPolicy: 'cache-and-network' })
+      .watchQuery({ query: gql(`query @live { ${page} }`) })
       .subscribe(({ data }) => (shown[0] = data)),
     // The subscription updates an ordinary query.
     clients[1].watchQuery({ query: gql(`{ ${page} }`) }).subscribe(({ data }) => (shown[1] = data)),

@@ -34,8 +34,15 @@ const names = { artist: artist.name, track: track.name };
 const [liveQuery, subscription] = await Promise.all(
   ['fragmentsLiveQuery', 'fragmentsLiveSubscription'].map(artifactOf),
 );
+// The store has an answer to the query.
+const asHooksDo = { fetchPolicy: 'store-or-network' };
+await new Promise((resolve) => {
+  const earlier = relay
+    .fetchQuery(environment, liveQuery, {})
+    .subscribe({ next: () => resolve(earlier.unsubscribe()) });
+});
 const live = [
-  await namesShownBy((next) => relay.fetchQuery(environment, liveQuery, {}).subscribe({ next })),
+  await namesShownBy((next) => relay.fetchQuery(environment, liveQuery, {}, asHooksDo).subscribe({ next })),
   await namesShownBy((onNext) => ({
     unsubscribe: relay.requestSubscription(environment, { subscription, variables: {}, onNext }).dispose,
   })),
