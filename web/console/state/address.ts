@@ -15,6 +15,7 @@ export const conditionKey = ({ path, operator }: Condition): string =>
 
 /** An empty text means that nothing is chosen. */
 const defaults = {
+  view: 'data',
   space: '',
   /** A consistency, unless `node` names the node to read from. */
   read: 'LEADER',
@@ -28,6 +29,15 @@ const defaults = {
   direction: 'ASC',
   /** The second order: `NAME` or `NAME-DESC`. */
   thenBy: '',
+  page: '1',
+  /** Rows on a page. */
+  size: '',
+  /** The names of the fields in the table, with commas. */
+  columns: '',
+  /** What the rows are grouped by. */
+  groups: '',
+  /** The id of the row whose page is shown. */
+  row: '',
   /** Cursors. */
   after: '',
   before: '',

@@ -6,6 +6,8 @@ import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
 import { Choice } from '../choice.js';
+import { FileActions } from '../files/file-actions.js';
+import { lazy } from '../lazy.js';
 import { closeDialog, navigate, useAddress } from '../navigation.js';
 import { FeedStatus } from './feed-status.js';
 import { OpenRow } from './open-row.js';
@@ -13,6 +15,8 @@ import { RecordList } from './record-list.js';
 import { RemoveDialog } from './remove-dialog.js';
 import { useRecords } from './use-records.js';
 import { useSelection } from './use-selection.js';
+
+const RowPage = lazy(async () => (await import('../row/row-page.js')).RowPage);
 
 interface Props {
   /** At least one. */
@@ -97,21 +101,34 @@ export function RecordsPanel({ spaces, live }: Props) {
           {status}
         </p>
         {space.isReadOnly && <span class="muted">Read-only</span>}
+        <FileActions
+          spaces={spaces}
+          space={space}
+          address={address}
+          onFinish={(message) => {
+            setStatus(message);
+            reload();
+          }}
+        />
         {space.can.add && (
           <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
             Add {wordsOf(space.one)}
           </Button>
         )}
       </div>
-      <RecordList
-        spaces={spaces}
-        selection={selection}
-        space={space}
-        address={address}
-        records={records}
-        live={live}
-        onReload={reload}
-      />
+      {address.row !== '' ? (
+        <RowPage spaces={spaces} space={space} address={address} live={live} />
+      ) : (
+        <RecordList
+          spaces={spaces}
+          selection={selection}
+          space={space}
+          address={address}
+          records={records}
+          live={live}
+          onReload={reload}
+        />
+      )}
       {isRemoving && (
         <RemoveDialog
           space={space}

@@ -1,0 +1,29 @@
+import type { ComponentType } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { Button } from './button.js';
+
+/** A component whose code is loaded when it is first shown. */
+export function lazy<Props extends object>(load: () => Promise<ComponentType<Props>>): ComponentType<Props> {
+  let Loaded: ComponentType<Props> | null = null;
+  return (props) => {
+    const [state, setState] = useState<'failed' | 'loaded' | 'loading'>('loading');
+    useEffect(() => {
+      if (Loaded !== null) return;
+      load().then(
+        (component) => {
+          Loaded = component;
+          setState('loaded');
+        },
+        () => setState('failed'),
+      );
+    }, []);
+    if (Loaded !== null) return <Loaded {...props} />;
+    // A browser does not ask again for a module that has failed.
+    return state === 'failed' ? (
+      <p class="problem" role="alert">
+        This part of the console could not be loaded.{' '}
+        <Button onPress={() => location.reload()}>Reload</Button>
+      </p>
+    ) : null;
+  };
+}
