@@ -1,0 +1,72 @@
+import type { SpaceField } from '../../records/model/space.js';
+import type { StoredValue } from '../../records/values/stored-value.js';
+
+/* What reading a file takes, and what it gives. */
+
+/** Opens the same bytes from their beginning, each time it is called. */
+export type Source = () => AsyncIterable<Uint8Array>;
+
+/** The options that answer a question, by the names of their flags and query parameters. `ignore` is the only other. */
+export const readChoices = {
+  encoding: ['utf-8', 'utf-16le', 'utf-16be', 'windows-1252', 'windows-1250', 'windows-1251', 'macintosh'],
+  delimiter: ['comma', 'semicolon', 'tab', 'pipe'],
+  decimal: ['point', 'comma'],
+  dates: ['dmy', 'mdy', 'ymd'],
+  century: ['1900', '2000'],
+} as const;
+
+export type Choice<Name extends keyof typeof readChoices> = (typeof readChoices)[Name][number];
+
+export type ReadOptions = { readonly [Name in keyof typeof readChoices]?: Choice<Name> | undefined } & {
+  /** For times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
+  readonly timezone?: string | undefined;
+  /** The headers of columns to skip. */
+  readonly ignore?: readonly string[] | undefined;
+};
+
+/** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`. */
+export interface Question {
+  readonly option: keyof ReadOptions;
+  readonly choices: readonly string[];
+}
+
+export interface Problem {
+  /** From 1, as an editor counts. Null for the file as a whole. */
+  readonly line: number | null;
+  /** The header as the file spells it, or the key in JSON Lines. */
+  readonly column: string | null;
+  /** Names the value and the fix, but neither line nor column. */
+  readonly message: string;
+  readonly question?: Question;
+}
+
+/** The file cannot be read, or not any further. */
+export class UnreadableFileError extends Error {
+  readonly problems: readonly Problem[];
+
+  constructor(problems: readonly Problem[]) {
+    super(problems.map(({ message }) => message).join('; '));
+    this.name = new.target.name;
+    this.problems = problems;
+  }
+}
+
+export interface FileRow {
+  /** Where the row begins. */
+  readonly line: number;
+  /**
+   * By `field.index`, checked and as the nodes take them. Null for an empty cell, also if the field is not nullable. Undefined if the
+   * file has no such column or key, or the value is hidden or invalid.
+   */
+  readonly values: readonly (StoredValue | undefined)[];
+  readonly problems: readonly Problem[];
+}
+
+export interface RowFile {
+  /** The header of each field that the file has. For JSON Lines, where each line has its own keys, it grows while rows are read. */
+  readonly columns: ReadonlyMap<SpaceField, string>;
+  /** Null for JSON Lines. */
+  readonly headerLine: number | null;
+  /** One pass over the rows, in chunks of any size but 0. @throws UnreadableFileError */
+  rows(): AsyncIterable<readonly FileRow[]>;
+}
