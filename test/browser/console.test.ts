@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useBrowser } from '../support/browser/browser.js';
-import { dialog, fillIn, leaderInDrawing, untilDrawnAndLoaded } from '../support/browser/console-page.js';
+import { dialog, fillIn, leaderInDrawing, untilLedAndLoaded } from '../support/browser/console-page.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 
@@ -20,7 +20,7 @@ afterAll(() => gateway.stop());
 
 async function openLoaded() {
   const opened = await open(gateway.url);
-  await untilDrawnAndLoaded(opened.page);
+  await untilLedAndLoaded(opened.page);
   return opened;
 }
 

@@ -7,7 +7,7 @@ import {
   employeeRows,
   fillIn,
   leaderInDrawing,
-  untilDrawnAndLoaded,
+  untilLedAndLoaded,
   untilFeed,
   untilLoaded,
 } from '../../support/browser/console-page.js';
@@ -40,7 +40,7 @@ async function countOf(name: string): Promise<number> {
 
 async function openLoaded(options: VisitOptions = {}) {
   const opened = await open(gateway.url, options);
-  await untilDrawnAndLoaded(opened.page);
+  await untilLedAndLoaded(opened.page);
   return opened;
 }
 

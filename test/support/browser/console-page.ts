@@ -3,7 +3,7 @@ import type { Locator, Page } from 'playwright-core';
 /** What a browser logs when a form is saved with a value of the wrong type. */
 export const badRequest = /^400 for |status of 400/;
 
-/** The writable leader in the drawing; null if there is none. */
+/** The writable leader in the drawing of the Cluster view; null if there is none. */
 export async function leaderInDrawing(page: Page): Promise<string | null> {
   const leader = page.locator('.drawing .node.leader');
   return (await leader.count()) === 0 ? null : leader.first().getAttribute('data-node');
@@ -38,10 +38,33 @@ export async function addFilter(page: Page, field: string, operator: string): Pr
   return condition.getByLabel(`${field} ${operator}`);
 }
 
-/** Waits until the drawing has a leader and the table is loaded. */
-export async function untilDrawnAndLoaded(page: Page): Promise<void> {
-  await page.locator('.drawing .node.leader').waitFor();
+/** Waits until the header, which both views have, names a leader other than `not`. Resolves to its name. */
+export async function untilLeader(page: Page, { not = '' } = {}): Promise<string> {
+  const headline = page.locator('.cluster-status .headline', { hasText: new RegExp(`^Leader: (?!${not}$)`) });
+  return (await headline.innerText()).replace('Leader: ', '');
+}
+
+/** Waits until the header has a leader and the table is loaded. */
+export async function untilLedAndLoaded(page: Page): Promise<void> {
+  await untilLeader(page);
   await untilLoaded(page);
+}
+
+/** Follows a link of the header. The list keeps its address meanwhile. */
+export async function showView(page: Page, name: 'Data' | 'Cluster'): Promise<void> {
+  const link = page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name });
+  await link.click();
+  await link.and(page.locator('[aria-current=page]')).waitFor();
+}
+
+/** Goes to a space by its title, on a wide or a narrow screen. */
+export async function chooseSpace(page: Page, title: string): Promise<void> {
+  const spaces = page.getByRole('navigation', { name: 'Spaces', exact: true });
+  await spaces.waitFor();
+  if (await spaces.getByRole('combobox').isVisible())
+    await spaces.getByRole('combobox').selectOption({ label: title });
+  else await spaces.getByRole('link', { name: title, exact: true }).click();
+  await page.locator('#records-title').getByText(title, { exact: true }).waitFor();
 }
 
 export const dialog = (page: Page): Locator => page.locator('dialog');

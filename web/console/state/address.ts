@@ -15,6 +15,7 @@ export const conditionKey = ({ path, operator }: Condition): string =>
 
 /** An empty text means that nothing is chosen. */
 const defaults = {
+  /** `data`, `relations` or `cluster`. */
   view: 'data',
   space: '',
   /** A consistency, unless `node` names the node to read from. */
@@ -48,7 +49,7 @@ const defaults = {
 
 export type Address = Readonly<typeof defaults> & { readonly filter: readonly Condition[] };
 
-export const firstPage = { after: '', before: '' };
+export const firstPage = { page: '1', after: '', before: '' };
 export const newList = { ...firstPage, id: '' };
 export const allRows = { ...newList, search: '', match: 'all', filter: [] };
 

@@ -1,15 +1,17 @@
 import { useEffect, useState } from 'preact/hooks';
 import { wordsOf } from '../../spaces.js';
 import { watchCluster } from '../api/live.js';
-import { initialLiveState, type LiveState, ofShard } from '../state/live-state.js';
+import { initialLiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
-import { LeadershipPanel } from './cluster/leadership-panel.js';
-import { ShardsPanel } from './cluster/shards-panel.js';
-import { TopologyPanel } from './cluster/topology-panel.js';
+import { DataView } from './data-view.js';
 import { Header } from './header.js';
 import { useAbilities, useToken } from './hooks.js';
-import { RecordsPanel } from './records/records-panel.js';
+import { lazy } from './lazy.js';
+import { useAddress } from './navigation.js';
+import { focusData } from './sidebar.js';
 import { TokenForm } from './token-form.js';
+
+const ClusterView = lazy(async () => (await import('./cluster/cluster-view.js')).ClusterView);
 
 /** The key drops all loaded data when the token changes: the next user can have fewer permissions. */
 export function App() {
@@ -18,27 +20,6 @@ export function App() {
     <Console key={token} />
   ) : (
     <TokenForm rejectedToken={token} rejection={rejection} />
-  );
-}
-
-interface ClusterProps {
-  readonly live: LiveState;
-  readonly canManage: boolean;
-  readonly onAnnounce: (message: string) => void;
-}
-
-/** All shards at a glance, and one replica set in detail. */
-function ClusterPanels({ live, ...rest }: ClusterProps) {
-  const [chosen, choose] = useState<string | null>(null);
-  const shown = ofShard(live, chosen);
-  const shard = shown.snapshot?.topology.shard;
-  const allNodes = live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? [];
-  return (
-    <>
-      {shard != null && <ShardsPanel live={live} chosen={shard} onChoose={choose} />}
-      <TopologyPanel key={shard ?? ''} live={shown} allNodes={allNodes} {...rest} />
-      <LeadershipPanel live={shown} />
-    </>
   );
 }
 
@@ -52,6 +33,8 @@ function Console() {
   }, []);
   const abilities = useAbilities();
   const [space, ...others] = abilities?.spaces ?? [];
+  const address = useAddress();
+  const isCluster = address.view === 'cluster';
 
   const lastChange = live.snapshot?.history.at(-1);
   useEffect(() => {
@@ -60,21 +43,19 @@ function Console() {
 
   return (
     <>
-      {space !== undefined && (
-        <button
-          type="button"
-          class="skip primary"
-          onClick={() => document.getElementById('records-title')?.focus()}
-        >
+      {!isCluster && space !== undefined && (
+        <button type="button" class="skip primary" onClick={focusData}>
           Skip to {others.length === 0 ? wordsOf(space.many) : 'data'}
         </button>
       )}
-      <Header live={live} />
+      <Header live={live} address={address} />
       <main>
-        <ClusterPanels live={live} canManage={abilities?.canManage === true} onAnnounce={announce} />
-        {space !== undefined && <RecordsPanel spaces={[space, ...others]} live={live} />}
-        {abilities?.spaces.length === 0 && (
-          <p class="panel data muted">There is no space that you can read.</p>
+        {isCluster ? (
+          <ClusterView live={live} canManage={abilities?.canManage === true} onAnnounce={announce} />
+        ) : space === undefined ? (
+          abilities !== null && <p class="panel muted">There is no space that you can read.</p>
+        ) : (
+          <DataView spaces={[space, ...others]} address={address} live={live} />
         )}
       </main>
       <p class="visually-hidden" role="status" aria-live="polite">

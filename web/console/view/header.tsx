@@ -4,13 +4,16 @@ import { rejectToken } from '../../token-store.js';
 import { usePageAccess, ViewAs } from '../../view-as.js';
 import { viewerOf } from '../../viewer.js';
 import type { TopologyState } from '../graphql/operations.js';
-import { formatUptime } from '../state/format.js';
+import type { Address } from '../state/address.js';
+import { formatDuration, formatTime, formatUptime } from '../state/format.js';
+import { lastLeaderlessInterval } from '../state/leader-intervals.js';
 import type { LiveState } from '../state/live-state.js';
 import { clusterStatusOf, detailsOf } from '../state/messages.js';
 import { Button } from './button.js';
 import { dropDrafts, signOut } from './drafts.js';
 import { useNow, useToken } from './hooks.js';
 import { ProjectHeading } from './project-heading.js';
+import { Tabs } from './tabs.js';
 
 const pages = [
   ['GraphiQL', './graphiql'],
@@ -18,14 +21,22 @@ const pages = [
   ['Schema', './schema.graphql'],
 ] as const;
 
-export function Header({ live }: { live: LiveState }) {
+export function Header({ live, address }: { live: LiveState; address: Address }) {
+  const isCluster = address.view === 'cluster';
   const { tone, headline } = clusterStatusOf(live);
   const problems = problemsOf(live);
   return (
     <header class="top">
       <div class="bar">
         <ProjectHeading status={headline} />
-        <nav aria-label="Other pages">
+        <Tabs
+          label="Views"
+          tabs={[
+            { name: 'Data', to: { ...address, view: 'data' }, isCurrent: !isCluster },
+            { name: 'Cluster', to: { ...address, view: 'cluster' }, isCurrent: isCluster },
+          ]}
+        />
+        <nav class="pages" aria-label="Other pages">
           {useServedPages().map(([name, href]) => (
             <a key={name} href={href}>
               {name}
@@ -42,10 +53,28 @@ export function Header({ live }: { live: LiveState }) {
           {headline}
         </p>
         <p class="muted">{detailsOfAll(live)}</p>
+        <LastFailover live={live} />
       </div>
       {live.link === 'lost' && <DisconnectedNotice live={live} />}
       {problems.length > 0 && <DeclarationProblems problems={problems} />}
     </header>
+  );
+}
+
+/** Long enough for a user who was in another window. The Cluster view has the older ones. */
+const failoverShownMs = 10 * 60_000;
+
+/** An election can be over in less time than it takes to see it. */
+function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
+  const now = useNow(60_000);
+  const last = lastLeaderlessInterval(snapshot?.history ?? []);
+  if (snapshot === null || last === null) return null;
+  if (Date.parse(snapshot.at) - last.at + now - receivedAt > failoverShownMs) return null;
+  return (
+    <p class="failover" data-testid="failover">
+      Failover at {formatTime(new Date(last.at).toISOString(), snapshot.at)}: {last.from ?? 'no leader'} to{' '}
+      {last.to} in {formatDuration(last.ms)}
+    </p>
   );
 }
 

@@ -1,14 +1,13 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
 import type { Written } from '../../graphql/records.js';
-import { type Address, formatAddress, inSpace } from '../../state/address.js';
+import type { Address } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
-import { Choice } from '../choice.js';
 import { FileActions } from '../files/file-actions.js';
 import { lazy } from '../lazy.js';
-import { closeDialog, navigate, useAddress } from '../navigation.js';
+import { closeDialog, navigate } from '../navigation.js';
 import { FeedStatus } from './feed-status.js';
 import { OpenRow } from './open-row.js';
 import { RecordList } from './record-list.js';
@@ -19,24 +18,17 @@ import { useSelection } from './use-selection.js';
 const RowPage = lazy(async () => (await import('../row/row-page.js')).RowPage);
 
 interface Props {
-  /** At least one. */
-  readonly spaces: readonly [SpaceDescription, ...SpaceDescription[]];
+  readonly spaces: readonly SpaceDescription[];
+  readonly space: SpaceDescription;
+  readonly address: Address;
   readonly live: LiveState;
+  /** What has just happened. */
+  readonly status: string;
+  readonly setStatus: (message: string) => void;
 }
 
-/** The rows of one space at a time. */
-export function RecordsPanel({ spaces, live }: Props) {
-  const chosen = useAddress();
-  const space = spaces.find(({ many }) => many === chosen.space) ?? spaces[0];
-  // The filter and the open row of an unknown space must not be applied to another one.
-  const address = chosen.space === space.many ? chosen : inSpace(chosen, space.many);
-  const [status, setStatus] = useState('');
-  useLayoutEffect(() => {
-    if (address === chosen) return;
-    if (chosen.space !== '') setStatus(`The space ${chosen.space} does not exist, or needs a permission.`);
-    navigate(address, 'same');
-  }, [chosen.space, space.many]);
-
+/** The rows of one space. */
+export function RecordsPanel({ spaces, space, address, live, status, setStatus }: Props) {
   const [bookmark, setBookmark] = useState<string | null>(null);
   const [reloads, setReloads] = useState(0);
   const reload = () => setReloads((before) => before + 1);
@@ -58,32 +50,9 @@ export function RecordsPanel({ spaces, live }: Props) {
   useLayoutEffect(() => {
     if (isOpen || isRemoving) setStatus('');
   }, [isOpen, isRemoving]);
-  // A link to certain rows opens at these rows, once they and the cluster above them have their height.
-  const mustScroll = useRef(formatAddress(address) !== formatAddress(inSpace(address, space.many)));
-  useLayoutEffect(() => {
-    if (!mustScroll.current || records.isLoading || live.link === 'connecting') return;
-    mustScroll.current = false;
-    document.getElementById('records-title')?.closest('section')?.scrollIntoView();
-  });
 
   return (
-    <section class="panel data" aria-labelledby="records-title">
-      {spaces.length > 1 && (
-        <fieldset class="source spaces">
-          <legend>Show</legend>
-          <div class="choices">
-            {spaces.map(({ many }) => (
-              <Choice
-                key={many}
-                name="space"
-                label={titleOf(many)}
-                chosen={many === space.many}
-                onChoose={() => navigate(inSpace(address, many))}
-              />
-            ))}
-          </div>
-        </fieldset>
-      )}
+    <>
       <div class="title-row">
         <h2 id="records-title" tabIndex={-1}>
           {titleOf(space.many)}
@@ -148,7 +117,7 @@ export function RecordsPanel({ spaces, live }: Props) {
           onFinish={finish}
         />
       )}
-    </section>
+    </>
   );
 }
 

@@ -1,0 +1,44 @@
+import { useLayoutEffect, useState } from 'preact/hooks';
+import type { SpaceDescription } from '../../spaces.js';
+import { type Address, inSpace } from '../state/address.js';
+import type { LiveState } from '../state/live-state.js';
+import { navigate } from './navigation.js';
+import { RecordsPanel } from './records/records-panel.js';
+import { Sidebar } from './sidebar.js';
+
+interface Props {
+  /** At least one. */
+  readonly spaces: readonly [SpaceDescription, ...SpaceDescription[]];
+  readonly address: Address;
+  readonly live: LiveState;
+}
+
+/** The spaces, and the rows of one of them. */
+export function DataView({ spaces, address: chosen, live }: Props) {
+  const found = spaces.find(({ many }) => many === chosen.space);
+  const space = found ?? spaces[0];
+  // The filter and the open row of an unknown space must not be applied to another one.
+  const address = found === undefined ? inSpace(chosen, space.many) : chosen;
+  const [status, setStatus] = useState('');
+  useLayoutEffect(() => {
+    if (chosen.space === space.many) return;
+    if (found === undefined && chosen.space !== '')
+      setStatus(`The space ${chosen.space} does not exist, or needs a permission.`);
+    navigate(address, 'same');
+  }, [chosen.space, space.many]);
+  return (
+    <div class="data-view">
+      <Sidebar spaces={spaces} address={address} />
+      <section class="panel" aria-labelledby="records-title">
+        <RecordsPanel
+          spaces={spaces}
+          space={space}
+          address={address}
+          live={live}
+          status={status}
+          setStatus={setStatus}
+        />
+      </section>
+    </div>
+  );
+}

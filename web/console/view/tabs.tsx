@@ -1,0 +1,19 @@
+import { type Address, formatAddress } from '../state/address.js';
+
+interface Props {
+  readonly label: string;
+  readonly tabs: readonly { readonly name: string; readonly to: Address; readonly isCurrent: boolean }[];
+}
+
+/** Links, so that each can be opened in a second window. */
+export function Tabs({ label, tabs }: Props) {
+  return (
+    <nav class="tabs" aria-label={label}>
+      {tabs.map(({ name, to, isCurrent }) => (
+        <a key={name} href={formatAddress(to)} aria-current={isCurrent && 'page'}>
+          {name}
+        </a>
+      ))}
+    </nav>
+  );
+}
