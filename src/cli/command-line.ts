@@ -3,14 +3,17 @@ import { alignColumns } from '../terminal.js';
 import type { AdoptArguments } from './adopt.js';
 import type { Shutdown } from './run-command.js';
 import type { TokenArguments } from './token.js';
+import type { TransferArguments } from './transfer.js';
 
 /** What follows the name of a command. */
-interface Arguments extends AdoptArguments, TokenArguments {
+interface Arguments extends AdoptArguments, TokenArguments, Pick<TransferArguments, 'operands'> {
   readonly options: readonly string[];
 }
 
 interface Command {
   readonly summary: string;
+  /** The names of the words that it requires. */
+  readonly operands?: readonly string[];
   readonly options: Readonly<Record<string, string>>;
   /** Resolves to the exit code. Each command is loaded only when it runs. */
   readonly run: (shutdown: Shutdown, args: Arguments) => Promise<number>;
@@ -147,8 +150,11 @@ function parseArguments(command: CommandName, args: readonly string[]): CommandL
   const words = args.flatMap((word) => word.split(/(?<=^--[a-z-]+)=/));
   const valueOf = (option: string) => words.findLast((_, index) => words[index - 1] === option);
   const others = words.filter((_, index) => !optionValues.has(words[index - 1] ?? ''));
-  const addresses = command === 'adopt' ? others.filter((word) => !word.startsWith('-')) : undefined;
-  const options = others.filter((word) => !addresses?.includes(word));
+  const { operands: names }: Command = commands[command];
+  const positional = others.filter((word) => !word.startsWith('-'));
+  const addresses = command === 'adopt' ? positional : undefined;
+  const operands = names && positional;
+  const options = others.filter((word) => !(addresses ?? operands)?.includes(word));
   const unknown = options.find((option) => !Object.hasOwn(commands[command].options, option));
   if (unknown !== undefined)
     return { kind: 'invalid', problem: `Unknown option ${JSON.stringify(unknown)} of ${command}` };
@@ -158,17 +164,19 @@ function parseArguments(command: CommandName, args: readonly string[]): CommandL
   const [missing] = given.find(([, value]) => value === undefined || optionValues.has(value)) ?? [];
   if (missing !== undefined)
     return { kind: 'invalid', problem: `${missing} needs ${optionValues.get(missing)}` };
+  if (names !== undefined && positional.length !== names.length)
+    return { kind: 'invalid', problem: `${command} needs ${names.join(' ')}` };
   const [environmentFile, passwordFile, user] = [...optionValues.keys()].map(valueOf);
-  const values =
-    command === 'token' ? given.map(([option, value = '']) => [option, value] as const) : undefined;
-  return { kind: 'run', command, options, addresses, environmentFile, passwordFile, user, values };
+  const hasValues = command === 'token' || names !== undefined;
+  const values = hasValues ? given.map(([option, value = '']) => [option, value] as const) : undefined;
+  return { kind: 'run', command, options, addresses, operands, environmentFile, passwordFile, user, values };
 }
 
 const isCommand = (name: string): name is CommandName => Object.hasOwn(commands, name);
 
 export function renderHelp(version: string): string {
-  const rows = Object.entries<Command>(commands).flatMap(([name, { summary, options }]) => [
-    [`  ${name}`, summary],
+  const rows = Object.entries<Command>(commands).flatMap(([name, { summary, operands = [], options }]) => [
+    [`  ${[name, ...operands].join(' ')}`, summary],
     ...Object.entries(options).map(([option, meaning]) => [`    ${option}`, meaning]),
   ]);
   return [

@@ -11,7 +11,11 @@ import { clusterPermissionsOf } from '../auth/field-permissions.js';
 import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js';
 import type { OwnOperation } from '../operations/declaration.js';
 import { addFieldAuthorization } from './authorization/field-authorization.js';
-import { authorizedFieldsOf, fieldPermissionsOf } from './authorization/permission-table.js';
+import {
+  authorizedFieldsOf,
+  fieldPermissionsOf,
+  type FieldPermissions,
+} from './authorization/permission-table.js';
 import { buildGatewaySchema, type SchemaOptions } from './build-schema.js';
 import {
   createContextFactory,
@@ -58,6 +62,7 @@ type OperationResult = { readonly [Key in keyof ExecutionResult]: ExecutionResul
 /** The steps of an operation that are the same on every transport: authenticate, create a context, prepare, format the result. */
 export class Pipeline {
   readonly schema: GraphQLSchema;
+  readonly permissions: FieldPermissions;
   /** Must be called before the body of a request is read. */
   readonly authenticator: Authenticator;
   /** Must be called when the operation is received: its deadline counts from here. */
@@ -79,6 +84,7 @@ export class Pipeline {
     addFieldAuthorization(schema, permissions);
     this.#options = options;
     this.schema = schema;
+    this.permissions = permissions;
     this.authenticator = options.authenticator;
     this.createContext = createContextFactory(options, async () => (await served()) !== this);
     this.handleErrors = createErrorHandler(schema, { ...options, permissions });

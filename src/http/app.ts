@@ -107,7 +107,8 @@ export function createApp(options: AppOptions): FastifyInstance {
   });
 
   app.setNotFoundHandler((request, reply) => {
-    const allowed = methods.get(pathOf(request.url));
+    const path = pathOf(request.url);
+    const allowed = methods.get(path) ?? methods.get(path.replace(/[^/]+$/, ':file'));
     if (allowed === undefined) return reply.code(404).send(errorBody('NOT_FOUND', 'Not found'));
     const message = `Method ${request.method} not allowed; use ${allowed}`;
     return reply.code(405).header('allow', allowed).send(errorBody('METHOD_NOT_ALLOWED', message));

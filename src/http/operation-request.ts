@@ -106,7 +106,7 @@ function parseSearch(url: string): Partial<Parameters> {
  * `URLSearchParams` replaces bytes that are not UTF-8, and the operation would run with another text.
  * @throws HttpRequestError
  */
-function checkEncoding(url: string): void {
+export function checkEncoding(url: string): void {
   try {
     for (const [escaped] of url.matchAll(/(?:%[89a-f][\da-f])+/gi)) decodeURIComponent(escaped);
   } catch {

@@ -7,6 +7,7 @@ import { addCompression } from './compression.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { limitHttpConnections } from './connections.js';
 import { addCors, addHostCheck } from './cross-origin.js';
+import { exportPath, importPath, type FileRouteOptions } from './files/guards.js';
 import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
 import { addHealthRoutes } from './health.js';
 import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
@@ -17,16 +18,24 @@ import type { HttpSettings } from './settings.js';
 
 export const graphqlPath = '/graphql';
 const streamPath = '/graphql/stream';
-const authenticatedPaths = [graphqlPath, streamPath, schemaPath, spacesPath, ...localNodePaths];
+const authenticatedPaths = [
+  graphqlPath,
+  streamPath,
+  schemaPath,
+  spacesPath,
+  exportPath,
+  importPath,
+  ...localNodePaths,
+];
 
 interface RoutesOptions
   extends
     Required<HttpSettings>,
     GraphQLRouteOptions,
+    Pick<FileRouteOptions, 'isStopping'>,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly localNodes: LocalNodeControl | null;
   readonly developmentTokens?: DevelopmentTokens | null;
-  readonly isStopping: () => boolean;
 }
 
 /** All HTTP routes, and their hooks in the order in which a request passes them. */
@@ -37,6 +46,8 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     methods: new Map([
       [graphqlPath, 'GET, POST'],
       [streamPath, 'GET, POST, PUT, DELETE'],
+      [exportPath, 'GET'],
+      [importPath, 'POST'],
     ]),
     onRejection: (code) => api.current.pipeline.rejectRequest(code),
   });

@@ -21,6 +21,7 @@ const order = [
   'src/release',
   'src/config',
   'src/http',
+  'src/files',
   'src/graphql',
   'src/operations',
   'src/auth',
@@ -47,6 +48,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^(tarantool-driver|msgpackr)$/, ['src/tarantool']],
   [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
   [/^@apollo\//, ['src/graphql', 'src/http']],
+  [/^csv-(parse|stringify)\b/, ['src/files']],
   [/^jiti$/, ['src/operations']],
   [/^jose$/, ['src/auth']],
   [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],
@@ -102,8 +104,10 @@ test('each library is known only to its folders', () => {
   expect(imports.filter(isForbidden)).toEqual([]);
 });
 
-test('resolvers and own operations reach rows only through a Store', () => {
-  const resolvers = imports.filter(({ file }) => /^src\/(operations\/|records\/(api\/|[^/]+$))/.test(file));
+test('resolvers, own operations and files reach rows only through a Store', () => {
+  const resolvers = imports.filter(({ file }) =>
+    /^src\/(operations\/|files\/|records\/(api\/|[^/]+$))/.test(file),
+  );
   const below = /^src\/(records\/(store|protocol)|shards|tarantool|replicaset(?!\/errors))\//;
   expect(resolvers.filter(({ target, isType }) => below.test(target) && !isType)).toEqual([]);
   const callers = [...texts].filter(([, text]) => /\.(read|write)\(\s*(fn|'records\.)/.test(text));

@@ -1,0 +1,71 @@
+import { allowAll } from '../auth/identity.js';
+import { systemClock as clock } from '../clock.js';
+import type { Configuration } from '../config/configuration.js';
+import { OperatorError } from '../errors.js';
+import { formatFailure } from '../files/failure.js';
+import { Transfer } from '../files/transfer.js';
+import { buildGatewaySchema } from '../graphql/build-schema.js';
+import { createContextFactory } from '../graphql/context.js';
+import { internalCauseOf } from '../graphql/errors/format-error.js';
+import { silentLog } from '../observability/log.js';
+import { nodeOpenerOf } from '../plain/plain-node.js';
+import { declaredOf } from '../records/model/space.js';
+import { pollArgumentsOf } from '../records/protocol/declaration.js';
+import { OpenShards } from '../shards/open-shards.js';
+import { printWarnings, readCommandConfiguration } from './command-configuration.js';
+
+export interface TransferArguments {
+  /** The name of the space comes first. */
+  readonly operands?: readonly string[] | undefined;
+  readonly options: readonly string[];
+  readonly values?: readonly (readonly [option: string, value: string])[] | undefined;
+  readonly environmentFile?: string | undefined;
+}
+
+/**
+ * Connects to the nodes as a gateway does, with all permissions and without rules, for the time of `run`. Rejects with
+ * OperatorError for every error that a client of the API could get.
+ */
+export async function withTransfer<T>(
+  signal: AbortSignal,
+  { operands: [name] = [], options, values = [], environmentFile }: TransferArguments,
+  run: (transfer: Transfer, configuration: Configuration) => Promise<T>,
+): Promise<T> {
+  const configuration = await readCommandConfiguration(environmentFile);
+  printWarnings(configuration);
+  const { settings, cluster, login } = configuration;
+  const [{ spaces }, { requestTimeoutMs }] = [cluster, settings];
+  const space = spaces.find((each) => each.name === name);
+  if (space === undefined) {
+    const names = declaredOf(spaces).map((each) => each.name);
+    throw new OperatorError(`There is no space ${JSON.stringify(name)}`, [`use ${names.join(', ')}`]);
+  }
+  const api = { schema: buildGatewaySchema(spaces), permissions: new Map() };
+  const shards = new OpenShards({
+    ...settings,
+    ...login,
+    cluster,
+    createNodeOpener: () => nodeOpenerOf(cluster),
+    pollArguments: (node) => pollArgumentsOf(spaces, node),
+    clock,
+    log: silentLog,
+  });
+  const identity = await allowAll.identify({ authorization: null, address: '127.0.0.1' });
+  const source = { transport: 'http', byGet: false, requestId: '', idempotencyKey: null } as const;
+  const createContext = createContextFactory({ spaces, shards, clock, requestTimeoutMs }, async () => false);
+  const context = createContext({ ...source, identity, signal });
+  const given = new Map([...options.map((option) => [option, ''] as const), ...values]);
+  const parameters = new Map([...given].map(([option, value]) => [option.slice('--'.length), value]));
+  try {
+    shards.start();
+    return await run(
+      new Transfer({ space, api, context, parameters, requestTimeoutMs, signal }),
+      configuration,
+    );
+  } catch (cause) {
+    if (internalCauseOf(cause) !== undefined) throw cause;
+    throw new OperatorError(formatFailure(cause).message, [], { cause });
+  } finally {
+    await shards.stop();
+  }
+}
