@@ -1,0 +1,67 @@
+/* What an import reports: docs/import.md#over-http. The console imports these types, so the file imports nothing. */
+
+/** A mistake in the file, or a row that the nodes have refused. */
+export interface ImportProblem {
+  /** From 1, as an editor counts. Null for the file as a whole. */
+  readonly line: number | null;
+  /** The header as the file spells it. Null for the row as a whole. */
+  readonly column: string | null;
+  readonly message: string;
+  /** The option that settles it, and its values. */
+  readonly question?: { readonly option: string; readonly choices: readonly string[] };
+}
+
+export interface ImportProgress {
+  readonly phase: 'read' | 'check' | 'write';
+  readonly rows: number;
+  /** Null while the file is read for the first time. */
+  readonly total: number | null;
+}
+
+export interface ImportCounts {
+  readonly added: number;
+  readonly updated: number;
+  /** Rows with a problem, which were not written. */
+  readonly skipped: number;
+}
+
+/** The first rows, as they were understood. */
+export interface ImportPreview {
+  /** `field` is the name in GraphQL. */
+  readonly columns: readonly { readonly header: string; readonly field: string }[];
+  /** A value for each column. Null if the cell is empty, hidden or invalid. */
+  readonly rows: readonly { readonly line: number; readonly values: readonly (string | null)[] }[];
+}
+
+export interface ImportSummary extends ImportCounts {
+  /** `checked`: a dry run, whose counts say what an import would do. `refused`: nothing was written, because of problems. */
+  readonly outcome: 'checked' | 'refused' | 'imported';
+  /** Of the file. */
+  readonly rows: number;
+  readonly problemCount: number;
+  /** Only of a dry run. */
+  readonly preview?: ImportPreview;
+}
+
+/** A line of a response in JSON Lines. The last is `done` or `failed`; without one, the connection was lost. */
+export type ImportEvent =
+  | ({ readonly type: 'problem' } & ImportProblem)
+  | ({ readonly type: 'progress' } & ImportProgress)
+  | ({ readonly type: 'done' } & ImportSummary)
+  | { readonly type: 'failed'; readonly message: string; readonly code: string };
+
+/** The query parameters of `POST /import/SPACE.csv`. A switch has the empty text, `true` or `false`. */
+export interface ImportParameters {
+  readonly 'dry-run'?: string;
+  readonly upsert?: string;
+  /** The fields of the unique key by which an upsert finds a row, with commas. The default is the id. */
+  readonly by?: string;
+  readonly 'skip-invalid'?: string;
+  readonly encoding?: string;
+  readonly delimiter?: string;
+  readonly decimal?: string;
+  readonly dates?: string;
+  readonly century?: string;
+  readonly timezone?: string;
+  readonly ignore?: string;
+}
