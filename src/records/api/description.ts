@@ -1,4 +1,5 @@
 import { getNamedType, isInputObjectType, isRequiredInputField, type GraphQLSchema } from 'graphql';
+import { labelOf } from '../model/label.js';
 import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
 import {
@@ -20,24 +21,33 @@ import { findMember } from './feature.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
-export interface SpaceDescription extends Omit<SpaceNames, 'code'> {
+export interface SpaceDescription extends Omit<SpaceNames, 'code'>, Label {
   /** `removeEmployees`, `RemoveEmployeesInput`; empty if there is no such mutation. */
   readonly removeMany: { readonly name: string; readonly input: string };
   /** These keys of a filter give way to fields of the same name. */
   readonly filterKeys: { readonly and: string; readonly or: string };
   /** The key of a filter that searches by words, and its fields. Absent if there is none, or the client may not use it. */
-  readonly search?: { readonly key: string; readonly fields: readonly string[] };
+  readonly search?: {
+    readonly key: string;
+    readonly fields: readonly string[];
+    readonly isDeclared: boolean;
+  };
   /** The mutations that exist, and that the client may use. A rule can still refuse a single row. */
   readonly can: Readonly<Record<'add' | 'update' | 'remove' | 'removeMany', boolean>>;
   /** True if the client can use none of them. */
   readonly isReadOnly: boolean;
   /** As declared. Every row has an `id`, which is among them only if it is a field. */
   readonly fields: readonly FieldDescription[];
-  /** The first text field without a preset that the client can search, which the UIs show as the name of a row. Null if there is none. */
-  readonly label: string | null;
   readonly referrers: readonly ReferrerDescription[];
   /** The lists whose rows a removal can take along, at any level, or whose reference it can clear. */
   readonly dependents: Readonly<Record<'removed' | 'cleared', readonly string[]>>;
+}
+
+interface Label {
+  /** The fields that the UIs show as the name of a row. Empty if the client can read none. */
+  readonly labelFields: readonly string[];
+  /** The first of them that is a text, and that the client can filter by. */
+  readonly label: string | null;
 }
 
 type AsDeclared = 'isKey' | 'isNullable' | 'isMultiline' | 'collation' | 'min' | 'max' | 'description';
@@ -58,6 +68,8 @@ export interface FieldDescription extends Pick<SpaceField, AsDeclared> {
   readonly can: Readonly<Record<'add' | 'update' | 'expect', boolean>>;
   /** The values of an enum, by their names in GraphQL. */
   readonly values: readonly string[] | null;
+  /** The same values as they are declared and stored: `in-progress` for `in_progress`. */
+  readonly valueTexts: readonly string[] | null;
   /** False if the client lacks the permission of the field. */
   readonly isReadable: boolean;
   /** The value of `orderBy.field`; null if the client cannot order every list by it. */
@@ -67,10 +79,9 @@ export interface FieldDescription extends Pick<SpaceField, AsDeclared> {
 }
 
 /** `department`, `departments`, `title` */
-export interface RelationDescription {
+export interface RelationDescription extends Label {
   readonly name: string;
   readonly many: string;
-  readonly label: string | null;
   /** True if the client may filter by the related row. */
   readonly canFilter: boolean;
 }
@@ -80,6 +91,8 @@ export interface ReferrerDescription {
   readonly name: string;
   readonly many: string;
   readonly field: string;
+  /** The mutations of this space that take new rows of the list, if the client may add them. */
+  readonly canAddIn: Readonly<Record<'add' | 'update', boolean>>;
 }
 
 const filterKeyOf = (space: Space, kind: 'and' | 'or' | 'search'): string =>
@@ -127,6 +140,7 @@ function findMutation(wantedName: string, { schema, isReadOnly, allows }: View) 
     input,
     required,
     isAllowed,
+    typeOf: (field: string) => getNamedType(inputFields.find((each) => each.name === field)?.type)?.name,
     takes: (field: string) => isAllowed && allows(`${input}.${field}`),
   };
 }
@@ -154,6 +168,7 @@ function describeSpace(space: Space, view: View): SpaceDescription {
   const search = {
     key: filterKeyOf(space, 'search'),
     fields: space.search.map(({ graphqlName }) => graphqlName),
+    isDeclared: space.isSearchDeclared,
   };
   return {
     ...names,
@@ -163,8 +178,8 @@ function describeSpace(space: Space, view: View): SpaceDescription {
     can,
     isReadOnly: !Object.values(can).includes(true),
     fields,
-    label: labelOf(space, view),
-    referrers: describeReferrers(space, view),
+    ...describeLabel(space, view),
+    referrers: describeReferrers(space, { add, update }, view),
     dependents: describeDependents(space, view),
   };
 }
@@ -192,6 +207,7 @@ function describeField(
     isMultiline,
     collation: field.collation,
     values: field.values?.map(nameOfValue) ?? null,
+    valueTexts: field.values,
     isReadable: view.allows(`${space.names.type}.${graphqlName}`),
     order: canOrder ? order : null,
     min,
@@ -204,13 +220,13 @@ function describeField(
 const canFilter = ({ names }: Space, key: string, { allows }: View): boolean =>
   allows(`${names.type}Filter.${key}`);
 
-const labelOf = (space: Space, view: View): string | null =>
-  space.fields.find(
-    (field) =>
-      fieldTypeOf(field).input === 'text' &&
-      field.preset === null &&
-      canFilter(space, field.graphqlName, view),
-  )?.graphqlName ?? null;
+function describeLabel(space: Space, view: View): Label {
+  const fields = labelOf(space, ({ graphqlName }) => view.allows(`${space.names.type}.${graphqlName}`));
+  const text = fields.find(
+    (field) => fieldTypeOf(field).input === 'text' && canFilter(space, field.graphqlName, view),
+  );
+  return { labelFields: fields.map(({ graphqlName }) => graphqlName), label: text?.graphqlName ?? null };
+}
 
 function describeRelation(space: Space, field: SpaceField, view: View): RelationDescription | null {
   const target = view.spaces.find(({ name }) => name === field.references);
@@ -219,21 +235,28 @@ function describeRelation(space: Space, field: SpaceField, view: View): Relation
   return {
     name,
     many: target.names.many,
-    label: labelOf(target, view),
+    ...describeLabel(target, view),
     canFilter: canFilter(space, name, view),
   };
 }
 
 /** The UIs list referrers with a filter by their reference. */
-const describeReferrers = ({ names, referrers }: Space, view: View): readonly ReferrerDescription[] =>
-  referrers.flatMap(({ space, field, graphqlName: name }) => {
+function describeReferrers(
+  { names, referrers }: Space,
+  { add, update }: Readonly<Record<'add' | 'update', ReturnType<typeof findMutation>>>,
+  view: View,
+): readonly ReferrerDescription[] {
+  return referrers.flatMap(({ space, field, graphqlName: name }) => {
     const other = findSpace(space, view.spaces);
-    return other.renamedTo === null &&
-      view.allows(`${names.type}.${name}`) &&
-      canFilter(other, field.graphqlName, view)
-      ? [{ name, many: other.names.many, field: field.graphqlName }]
-      : [];
+    const isListed = view.allows(`${names.type}.${name}`) && canFilter(other, field.graphqlName, view);
+    if (other.renamedTo !== null || !isListed) return [];
+    const canAddIn = {
+      add: add.takes(name),
+      update: update.takes(name) && view.allows(`${update.typeOf(name)}.add`),
+    };
+    return { name, many: other.names.many, field: field.graphqlName, canAddIn };
   });
+}
 
 function describeDependents(first: Space, { spaces }: View): SpaceDescription['dependents'] {
   const [visited, removed, cleared] = [new Set([first]), new Set<string>(), new Set<string>()];

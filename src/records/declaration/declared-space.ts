@@ -24,6 +24,7 @@ const spaceKeys = {
   indexes: 'list',
   is_sync: 'boolean',
   key: 'list',
+  label: 'list',
   mutations: 'boolean',
   plural: 'string',
   read: 'any',
@@ -99,13 +100,25 @@ export function parseSpace(name: string, all: Entry, report: Report): ParsedSpac
   const fields = parseFields(keys, { path, all }, report);
   if (!hasFields(fields)) return null;
   const indexes = parseIndexes(keys, { path, fields }, report);
-  const search = parseSearch(keys, { path, fields }, report);
+  const texts = parseSearch(keys, { path, fields }, report);
+  const label = parseFieldList('label', keys, { path, fields }, report);
   const isComplete = fields.length === listOf(keys.fields).length;
-  const shardingKey = isComplete ? parseShardingKey(keys, { path, fields }, report) : null;
+  const shardingKey = isComplete ? parseFieldList('sharding_key', keys, { path, fields }, report) : null;
   const sharding = parseSharding({ name, isExisting, fields, ...indexes }, shardingKey, report);
   const firstRows = isComplete ? parseRows(fields, rows, `${path}.rows`, report) : [];
   if (names === null) return null;
-  const space = { name, names, description, isExisting, isReadOnly, isSync, fields, search, ...indexes };
+  const space = {
+    name,
+    names,
+    description,
+    isExisting,
+    isReadOnly,
+    isSync,
+    fields,
+    label,
+    ...texts,
+    ...indexes,
+  };
   // declaration.ts completes these, which need the other spaces.
   const later = { renamedTo: null, referrers: [], rules: new Map(), hasRules: false, ruleMistakes: [] };
   const hasMutations = !isReadOnly && keys.mutations !== false;
@@ -183,12 +196,16 @@ function parseIndexes(
   return { key: [first, ...others], indexes, unique };
 }
 
+/** A search needs the permissions of all its fields, so a private one would close it to most callers. */
+const isOpenText = ({ type, permission, readRule }: SpaceField): boolean =>
+  type === 'string' && permission === null && readRule === null;
+
 function parseSearch(
   given: Entry,
   { path, fields }: { readonly path: string; readonly fields: Fields },
   report: Report,
-): readonly SpaceField[] {
-  if (given['search'] === undefined) return [];
+): Pick<Space, 'search' | 'isSearchDeclared'> {
+  if (given['search'] === undefined) return { search: fields.filter(isOpenText), isSearchDeclared: false };
   const positions = positionsOf(given['search'], given);
   const searched = fieldsAt(positions ?? [], fields);
   const isValid = positions !== null && searched.every(({ type }) => type === 'string');
@@ -197,17 +214,19 @@ function parseSearch(
     `${path}.search`,
     !isValid && `must be a list of different fields of type string; the space has ${texts || 'none'}`,
   );
-  return searched;
+  return { search: searched, isSearchDeclared: true };
 }
 
-function parseShardingKey(
+function parseFieldList(
+  key: 'label' | 'sharding_key',
   given: Entry,
   { path, fields }: { readonly path: string; readonly fields: Fields },
   report: Report,
 ): Fields | null {
-  if (given['sharding_key'] === undefined) return null;
-  const parts = fieldsAt(positionsOf(given['sharding_key'], given) ?? [], fields);
-  report(`${path}.sharding_key`, !hasFields(parts) && 'must be a list of different fields of the space');
+  if (given[key] === undefined) return null;
+  const positions = positionsOf(given[key], given);
+  report(`${path}.${key}`, positions === null && 'must be a list of different fields of the space');
+  const parts = fieldsAt(positions ?? [], fields);
   return hasFields(parts) ? parts : null;
 }
 

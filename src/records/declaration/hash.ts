@@ -26,11 +26,11 @@ function encode(value: unknown): string {
   return `{${parts.toSorted().join('')}}`;
 }
 
-/** `given` is `spaces` of config.yaml. Its first rows do not count: they matter only to a new space. */
+/** `given` is `spaces` of config.yaml. First rows matter only to a new space, and labels only to web pages: neither counts. */
 export function hashOfDeclaration(given: unknown): string {
   const spaces = entriesOf(given).map(([name, space]) => [
     name,
-    { ...Object.fromEntries(entriesOf(space)), rows: null },
+    { ...Object.fromEntries(entriesOf(space)), rows: null, label: null },
   ]);
   return hash('sha1', encode(Object.fromEntries(spaces))).slice(0, length);
 }

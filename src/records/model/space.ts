@@ -91,6 +91,10 @@ export interface Space {
   readonly unique: readonly Fields[];
   /** The texts in which a filter can search for words. Empty if it cannot. */
   readonly search: readonly SpaceField[];
+  /** If not, `search` has the texts that every reader sees, and the nodes keep no index of their words. */
+  readonly isSearchDeclared: boolean;
+  /** The fields by which people know a row, if they are declared. See label.ts. */
+  readonly label: Fields | null;
   /** The fields that decide on the bucket of a row. Null if the space is not sharded. */
   readonly shardingKey: Fields | null;
   /** Where an existing sharded space has the bucket of a row. The node fills it. */

@@ -1,5 +1,5 @@
 import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { fieldValueOf, isInvalid, type Row, type Value, valueOf } from '../graphql/records.js';
+import { fieldValueOf, isInvalid, type Row, type Value } from '../graphql/records.js';
 import { inputOf } from './inputs.js';
 import { beginningOf } from './messages.js';
 
@@ -7,8 +7,9 @@ import { beginningOf } from './messages.js';
 
 type Typed = Pick<FieldDescription, 'input'>;
 
-/** Returns null if the text is no value of this type. The gateway checks all other limits. */
-export const parseValue = (text: string, field: Typed): Value => inputOf(field).parse(text);
+/** Returns null if the text is no value of this type. An enum value can be its declared text. The gateway checks all other limits. */
+export const parseValue = (text: string, field: Typed & Partial<FieldDescription>): Value =>
+  field.values?.[field.valueTexts?.indexOf(text.trim()) ?? -1] ?? inputOf(field).parse(text);
 
 /** The label of a column or input. */
 export const fieldTitle = ({ name, relation, input, type }: FieldDescription): string =>
@@ -32,12 +33,21 @@ export function inputText(row: Row, field: FieldDescription): string {
 export const referenceText = (id: string, label: string | null): string =>
   label === null ? id : `${id} · ${beginningOf(label)}`;
 
-/** The label of the row that a reference refers to; null if it has none. */
-function relatedLabel(row: Row, { relation }: FieldDescription): string | null {
-  const related = relation === null ? null : row[relation.name];
-  const label = typeof related === 'object' ? related?.[relation?.label ?? ''] : null;
-  return label == null ? null : String(label);
+/** The texts of the label of a row, with spaces; null if it has none. */
+function joinLabel(texts: readonly Value[]): string | null {
+  return texts.filter((text) => text !== null && text !== '').join(' ') || null;
 }
+
+/** The label of the row that a reference refers to; null if it has none. */
+export function relatedLabel(row: Row, { relation }: FieldDescription): string | null {
+  const related = relation === null ? null : row[relation.name];
+  if (relation === null || typeof related !== 'object') return null;
+  return joinLabel(relation.labelFields.map((name) => related?.[name] ?? null));
+}
+
+/** An enum value as it is declared: `in-progress` for `in_progress`. Any other value stays. */
+export const declaredText = (value: string, { values, valueTexts }: FieldDescription): string =>
+  valueTexts?.[values?.indexOf(value) ?? -1] ?? value;
 
 /** The text for readers: of a long one, the beginning. */
 export function formatValue(row: Row, field: FieldDescription): string {
@@ -50,9 +60,19 @@ export function formatValue(row: Row, field: FieldDescription): string {
     ? String(value)
         .replace('T', ' ')
         .replace(/(\.0+)?Z$/, '')
-    : beginningOf(relatedLabel(row, field) ?? String(value));
+    : beginningOf(relatedLabel(row, field) ?? declaredText(String(value), field));
 }
 
-/** `John Doe`; `thing 5` if the space has no texts. */
-export const nameOf = ({ label, one }: SpaceDescription, row: Row): string =>
-  beginningOf(String((label === null ? null : valueOf(row, label)) ?? `${wordsOf(one)} ${row.id}`));
+/** `John Doe`; null if the row has no label. */
+export const labelOf = ({ fields, labelFields }: SpaceDescription, row: Row): string | null =>
+  joinLabel(
+    labelFields.flatMap((name) =>
+      fields
+        .filter((field) => field.name === name && fieldValueOf(row, field) !== null)
+        .map((field) => formatValue(row, field)),
+    ),
+  );
+
+/** `John Doe`; `thing 5` without a label. */
+export const nameOf = (space: SpaceDescription, row: Row): string =>
+  labelOf(space, row) ?? `${wordsOf(space.one)} ${row.id}`;

@@ -186,7 +186,7 @@ end
 return function(given)
     local parsed, mistakes = declaration.parse(given, layout.has_text_times())
     local bound, left_out = catalog.bind(parsed)
-    local plan = {steps = list(), warnings = list(), layouts = list(), current = hash.without_rows(own_file.given)}
+    local plan = {steps = list(), warnings = list(), layouts = list(), current = hash.essence_of(own_file.given)}
     plan.obstacles = setmetatable(problems.texts(problems.sorted(mistakes, left_out)), getmetatable(list()))
     local earlier = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
     for _, space in pairs(bound) do

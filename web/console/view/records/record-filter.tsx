@@ -2,7 +2,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { wordsOf, type SpaceDescription } from '../../../spaces.js';
 import { type Address, type Condition, firstPage, newList } from '../../state/address.js';
 import { filterFieldsOf, newCondition } from '../../state/conditions.js';
-import { searchesOf } from '../../state/list-request.js';
+import { searchesOf } from '../../state/search.js';
 import { fieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { entryOfTyping, navigate } from '../navigation.js';

@@ -15,7 +15,7 @@ local declared_space = {}
 
 local SPACE_KEYS = {
     add = 'any', description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
-    mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean', remove = 'any', removed = 'list',
+    label = 'list', mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean', remove = 'any', removed = 'list',
     renamed_from = 'string', rows = 'list', search = 'list', sharding_key = 'list', singular = 'string', unique = 'list', update = 'any',
     write = 'any',
 }
@@ -243,6 +243,8 @@ function declared_space.parse(name, all, report, has_text_times)
     if given.search ~= nil then
         add_search(space, given, report)
     end
+    -- Only gateways use a label.
+    report(path .. '.label', given.label ~= nil and not numbers_of(given.label, given) and 'must be a list of different fields of the space')
     local is_complete = #space.fields == #given.fields
     if is_complete and given.sharding_key ~= nil then
         add_sharding(space, given, all, report)

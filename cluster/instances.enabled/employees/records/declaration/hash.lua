@@ -33,18 +33,18 @@ end
 -- Compiled, tonumber rounds integers above 2^63 differently.
 jit.off(encode)
 
--- Returns `spaces` of config.yaml without the first rows, which matter only to a new space.
-function hash.without_rows(given)
+-- Returns `spaces` of config.yaml without the first rows, which matter only to a new space, and without labels.
+function hash.essence_of(given)
     local copy = {}
     for name, space in pairs(entries.table_of(given)) do
         copy[name] = table.copy(entries.table_of(space))
-        copy[name].rows = nil
+        copy[name].rows, copy[name].label = nil, nil
     end
     return copy
 end
 
 function hash.of(given)
-    return digest.sha1_hex(encode(hash.without_rows(given))):sub(1, LENGTH)
+    return digest.sha1_hex(encode(hash.essence_of(given))):sub(1, LENGTH)
 end
 
 return hash

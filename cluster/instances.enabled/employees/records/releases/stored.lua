@@ -72,7 +72,7 @@ function stored.add_own()
     end
     local list, entry = stored.list(), {hash = own_file.hash, names = {}}
     box.begin({is_sync = true})
-    for name, space in pairs(hash.without_rows(own_file.given)) do
+    for name, space in pairs(hash.essence_of(own_file.given)) do
         box.space._schema:replace({key_of(entry.hash, name), space})
         table.insert(entry.names, name)
     end
