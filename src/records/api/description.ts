@@ -18,12 +18,17 @@ import { nameOfValue } from '../values/enum-type.js';
 import type { FieldType } from '../values/field-type.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { findMember } from './feature.js';
+import { describeGroups, type GroupsDescription } from './group-description.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
 export interface SpaceDescription extends Omit<SpaceNames, 'code'>, Label {
   /** `removeEmployees`, `RemoveEmployeesInput`; empty if there is no such mutation. */
   readonly removeMany: { readonly name: string; readonly input: string };
+  readonly updateMany: { readonly name: string; readonly input: string };
+  /** The `many` of a renamed space before the rename, which old links have. */
+  readonly formerMany?: string | undefined;
+  readonly groups: GroupsDescription;
   /** These keys of a filter give way to fields of the same name. */
   readonly filterKeys: { readonly and: string; readonly or: string };
   /** The key of a filter that searches by words, and its fields. Absent if there is none, or the client may not use it. */
@@ -150,6 +155,7 @@ function describeSpace(space: Space, view: View): SpaceDescription {
   const add = findMutation(`add${names.type}`, view);
   const update = findMutation(`update${names.type}`, view);
   const removeMany = findMutation(`remove${names.types}`, view);
+  const updateMany = findMutation(`update${names.types}`, view);
   const fields = space.fields.map((field) => {
     const { graphqlName: name } = field;
     const can = {
@@ -173,6 +179,9 @@ function describeSpace(space: Space, view: View): SpaceDescription {
   return {
     ...names,
     removeMany: { name: removeMany.name, input: removeMany.input },
+    updateMany: { name: updateMany.name, input: updateMany.input },
+    formerMany: view.spaces.find(({ renamedTo }) => renamedTo === space.name)?.names.many,
+    groups: describeGroups(space, view.allows),
     filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
     ...(space.search.length > 0 && view.allows(`${names.type}Filter.${search.key}`) && { search }),
     can,

@@ -51,10 +51,10 @@ export interface Written {
 export type Mutation<Payload> = Operation<{ readonly written: Payload | null }, { readonly input: object }>;
 
 /** The fields that the user may read. */
-const selectionOf = ({ fields }: SpaceDescription): string =>
+export const selectionOf = ({ fields }: SpaceDescription): string =>
   [{ name: 'id', relation: null }, ...fields.filter(({ name, isReadable }) => isReadable && name !== 'id')]
     .map(({ name, relation }) =>
-      relation === null ? name : `${name} ${relation.name} { id ${relation.label ?? ''} }`,
+      relation === null ? name : `${name} ${relation.name} { id ${relation.labelFields.join(' ')} }`,
     )
     .join(' ');
 

@@ -2,6 +2,9 @@ import type { SpaceDescription } from '../../spaces.js';
 import type { Search } from '../graphql/records.js';
 import type { Address } from './address.js';
 import { type Filter, filterFieldsOf, filterOfCondition } from './conditions.js';
+import { filterOfText } from './search.js';
+
+export { searchesOf } from './search.js';
 
 const pageSize = 10;
 
@@ -10,16 +13,6 @@ export interface ListRequest {
   readonly spaces: readonly SpaceDescription[];
   readonly space: SpaceDescription;
   readonly address: Address;
-}
-
-/** The declared search by words. Otherwise the search inside all texts; then the one that indexes serve, if there are any. Pure. */
-export function searchesOf(space: SpaceDescription): readonly [Search, ...Search[]] {
-  const searched = space.fields.filter(({ name }) => space.search?.fields.includes(name));
-  if (searched.length > 0) return [{ operator: 'words', fields: searched }];
-  const fields = space.fields.filter(({ operators }) => operators.includes('contains'));
-  const indexed = fields.filter(({ order }) => order !== null);
-  const inside: Search = { operator: 'contains', fields };
-  return indexed.length === 0 ? [inside] : [inside, { operator: 'startsWith', fields: indexed }];
 }
 
 /** The variables of the query for a page, without `read`. Pure. */
@@ -58,11 +51,6 @@ function filterOf({ spaces, space, address }: ListRequest, search: Search): Filt
     ...(text === '' ? [] : [filterOfText(space, search, text)]),
   ];
   return merge(parts) ?? { [and]: parts };
-}
-
-function filterOfText(space: SpaceDescription, { operator, fields }: Search, text: string): Filter {
-  if (space.search !== undefined) return { [space.search.key]: text };
-  return { [space.filterKeys.or]: fields.map(({ name }) => ({ [name]: { [operator]: text } })) };
 }
 
 /** One object is preferred to `and`, which a large space can refuse. Null if a part would overwrite another. */
