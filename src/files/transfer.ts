@@ -43,11 +43,12 @@ export class Transfer {
   }
 
   /** The store for one batch, with a deadline of its own. Rejects if the transfer must end. */
-  async nextBatch(): Promise<Store> {
+  async nextBatch(minTimeoutMs = 0): Promise<Store> {
     const { context, signal, requestTimeoutMs, admitBatch } = this.#options;
     await admitBatch?.();
     signal.throwIfAborted();
-    return context.store.during({ deadlineAt: context.clock.now() + requestTimeoutMs, signal });
+    const deadlineAt = context.clock.now() + Math.max(requestTimeoutMs, minTimeoutMs);
+    return context.store.during({ deadlineAt, signal });
   }
 
   /** A coordinate is `Type.field`, `Input.field`, `Input.field: null` or `Enum.VALUE`. */

@@ -7,7 +7,8 @@ import { addCompression } from './compression.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { limitHttpConnections } from './connections.js';
 import { addCors, addHostCheck } from './cross-origin.js';
-import { exportPath, importPath, type FileRouteOptions } from './files/guards.js';
+import { addExportRoute, type ExportRouteOptions } from './files/export-route.js';
+import { exportPath, importPath } from './files/guards.js';
 import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
 import { addHealthRoutes } from './health.js';
 import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
@@ -32,7 +33,7 @@ interface RoutesOptions
   extends
     Required<HttpSettings>,
     GraphQLRouteOptions,
-    Pick<FileRouteOptions, 'isStopping'>,
+    Pick<ExportRouteOptions, 'connections' | 'isStopping'>,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly localNodes: LocalNodeControl | null;
   readonly developmentTokens?: DevelopmentTokens | null;
@@ -74,6 +75,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   if (localNodes !== null) addLocalNodes(app, localNodes);
   if (options.developmentTokens && options.pages.length > 0)
     addLocalTokens(app, options.developmentTokens, authenticator);
+  addExportRoute(app, options);
   app.route({
     method: ['GET', 'POST'],
     url: graphqlPath,
