@@ -34,6 +34,6 @@ export function parseReadOptions(given: (name: keyof ReadOptions) => string | nu
     dates: choose('dates'),
     century: choose('century'),
     timezone,
-    ignore: given('ignore')?.split(','),
+    ignore: given('ignore')?.match(/[^,]+/g) ?? [],
   };
 }

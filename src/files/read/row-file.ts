@@ -12,7 +12,8 @@ export const readChoices = {
   delimiter: ['comma', 'semicolon', 'tab', 'pipe'],
   decimal: ['point', 'comma'],
   dates: ['dmy', 'mdy', 'ymd'],
-  century: ['1900', '2000'],
+  /** The first of the hundred years that two digits stand for. Excel begins with 1930. */
+  century: ['1900', '1930', '1970', '2000'],
 } as const;
 
 export type Choice<Name extends keyof typeof readChoices> = (typeof readChoices)[Name][number];
@@ -51,6 +52,31 @@ export class UnreadableFileError extends Error {
   }
 }
 
+export const unreadable = (line: number | null, message: string, question?: Question): UnreadableFileError =>
+  new UnreadableFileError([{ line, column: null, message, ...(question && { question }) }]);
+
+export const incompleteFile = (line: number): UnreadableFileError =>
+  unreadable(
+    line,
+    'The export that wrote this file has failed here: export again, or remove this line to import a part',
+  );
+
+/** What is wrong with a cell. No Error: a file can have millions, and stack traces are slow. */
+export class Mistake {
+  /** `reason` completes a sentence that begins with the value. */
+  constructor(
+    readonly reason: string,
+    readonly question?: Question,
+  ) {}
+}
+
+/** A text of the file for a message: short, and without characters that a terminal would obey. */
+export const quote = (text: string): string =>
+  JSON.stringify(text.length > 50 ? `${text.slice(0, 50)}…` : text).replace(/[\p{Cc}\p{Cf}]/gu, '\uFFFD');
+
+/** Bounds the memory for a quote that is never closed, or a file without line breaks. Nodes take far less. */
+export const maxRowLength = 8 * 2 ** 20;
+
 export interface FileRow {
   /** Where the row begins. */
   readonly line: number;
@@ -61,6 +87,9 @@ export interface FileRow {
   readonly values: readonly (StoredValue | undefined)[];
   readonly problems: readonly Problem[];
 }
+
+/** A pass over a file. Each function reads the rows of a chunk, and can do so again when more is known about the columns. */
+export type Pass = () => AsyncIterable<() => readonly FileRow[]>;
 
 export interface RowFile {
   /** The header of each field that the file has. For JSON Lines, where each line has its own keys, it grows while rows are read. */
