@@ -35,8 +35,12 @@ const defaults = {
   size: '',
   /** The names of the fields in the table, with commas. */
   columns: '',
-  /** What the rows are grouped by. */
+  /** What the rows are grouped by: `COUNTRY`, or `*` for the usual field. */
   groups: '',
+  /** What the bars of groups show, if not the count: `sum-TOTAL` or `average-TOTAL`. */
+  measure: '',
+  /** `value` or `size`, if the groups are not in their usual order. */
+  rank: '',
   /** The id of the row whose page is shown. */
   row: '',
   /** Cursors. */
@@ -51,6 +55,7 @@ export type Address = Readonly<typeof defaults> & { readonly filter: readonly Co
 
 export const firstPage = { page: '1', after: '', before: '' };
 export const newList = { ...firstPage, id: '' };
+export const ungrouped = { ...firstPage, groups: '', measure: '', rank: '' };
 export const allRows = { ...newList, search: '', match: 'all', filter: [] };
 
 /** Every unknown key counts as a filter, so that none is dropped without a message. */
@@ -81,11 +86,12 @@ export function formatAddress({ filter, ...choices }: Address): string {
 export const typedIn = ({ search, filter }: Address): string => JSON.stringify([search, filter]);
 
 /** The first page of a space, read from the same source. */
-export const inSpace = ({ read, node }: Address, space: string): Address => ({
+export const inSpace = ({ read, node, size }: Address, space: string): Address => ({
   ...defaults,
   filter: [],
   read,
   node,
+  size,
   space,
 });
 

@@ -2,9 +2,12 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../spaces.js';
 import { type Address, inSpace } from '../state/address.js';
 import type { LiveState } from '../state/live-state.js';
+import { lazy } from './lazy.js';
 import { navigate } from './navigation.js';
 import { RecordsPanel } from './records/records-panel.js';
 import { Sidebar } from './sidebar.js';
+
+const RelationsDrawing = lazy(async () => (await import('./overview/relations-drawing.js')).RelationsDrawing);
 
 interface Props {
   /** At least one. */
@@ -15,10 +18,16 @@ interface Props {
 
 /** The spaces, and the rows of one of them. */
 export function DataView({ spaces, address: chosen, live }: Props) {
-  const found = spaces.find(({ many }) => many === chosen.space);
+  const found =
+    spaces.find(({ many }) => many === chosen.space) ??
+    spaces.find(({ formerMany }) => formerMany === chosen.space);
   const space = found ?? spaces[0];
   // The filter and the open row of an unknown space must not be applied to another one.
-  const address = found === undefined ? inSpace(chosen, space.many) : chosen;
+  const address = {
+    ...(found === undefined ? inSpace(chosen, '') : chosen),
+    view: chosen.view,
+    space: space.many,
+  };
   const [status, setStatus] = useState('');
   useLayoutEffect(() => {
     if (chosen.space === space.many) return;
@@ -30,14 +39,23 @@ export function DataView({ spaces, address: chosen, live }: Props) {
     <div class="data-view">
       <Sidebar spaces={spaces} address={address} />
       <section class="panel" aria-labelledby="records-title">
-        <RecordsPanel
-          spaces={spaces}
-          space={space}
-          address={address}
-          live={live}
-          status={status}
-          setStatus={setStatus}
-        />
+        {address.view === 'relations' ? (
+          <>
+            <h2 id="records-title" tabIndex={-1}>
+              Relations
+            </h2>
+            <RelationsDrawing spaces={spaces} address={address} />
+          </>
+        ) : (
+          <RecordsPanel
+            spaces={spaces}
+            space={space}
+            address={address}
+            live={live}
+            status={status}
+            setStatus={setStatus}
+          />
+        )}
       </section>
     </div>
   );

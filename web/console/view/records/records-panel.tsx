@@ -1,13 +1,14 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
 import type { Written } from '../../graphql/records.js';
-import type { Address } from '../../state/address.js';
+import { type Address, newList, ungrouped } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
 import { FileActions } from '../files/file-actions.js';
 import { lazy } from '../lazy.js';
 import { closeDialog, navigate } from '../navigation.js';
+import { Tabs } from '../tabs.js';
 import { FeedStatus } from './feed-status.js';
 import { OpenRow } from './open-row.js';
 import { RecordList } from './record-list.js';
@@ -16,6 +17,7 @@ import { useRecords } from './use-records.js';
 import { useSelection } from './use-selection.js';
 
 const RowPage = lazy(async () => (await import('../row/row-page.js')).RowPage);
+const GroupsPanel = lazy(async () => (await import('../overview/groups-panel.js')).GroupsPanel);
 
 interface Props {
   readonly spaces: readonly SpaceDescription[];
@@ -32,7 +34,12 @@ export function RecordsPanel({ spaces, space, address, live, status, setStatus }
   const [bookmark, setBookmark] = useState<string | null>(null);
   const [reloads, setReloads] = useState(0);
   const reload = () => setReloads((before) => before + 1);
-  const records = useRecords({ spaces, space, address, bookmark, revision: reloads }, useRestarts(live));
+  const isGrouped = address.groups !== '' && address.row === '';
+  const listed = isGrouped ? { ...address, ...ungrouped } : address;
+  const records = useRecords(
+    { spaces, space, address: listed, bookmark, revision: reloads },
+    useRestarts(live),
+  );
   const selection = useSelection(address, records.page?.nodes ?? []);
   const isRemoving = selection.removing.length > 0;
   const close = isRemoving ? () => selection.setRemoving([]) : closeDialog;
@@ -65,11 +72,24 @@ export function RecordsPanel({ spaces, space, address, live, status, setStatus }
         >
           {records.page?.totalCount !== undefined && countOf(space, records.page.totalCount)}
         </span>
-        <FeedStatus live={live} records={records} />
+        {!isGrouped && <FeedStatus live={live} records={records} />}
         <p class="muted success" role="status">
           {status}
         </p>
         {space.isReadOnly && <span class="muted">Read-only</span>}
+        {address.row === '' && (
+          <Tabs
+            label="Show"
+            tabs={[
+              { name: 'Rows', to: listed, isCurrent: !isGrouped },
+              {
+                name: 'Groups',
+                to: { ...address, ...newList, groups: address.groups || '*' },
+                isCurrent: isGrouped,
+              },
+            ]}
+          />
+        )}
         <FileActions
           spaces={spaces}
           space={space}
@@ -87,6 +107,17 @@ export function RecordsPanel({ spaces, space, address, live, status, setStatus }
       </div>
       {address.row !== '' ? (
         <RowPage spaces={spaces} space={space} address={address} live={live} />
+      ) : isGrouped ? (
+        <GroupsPanel
+          key={space.many}
+          spaces={spaces}
+          space={space}
+          address={address}
+          records={records}
+          live={live}
+          revision={reloads}
+          onReload={reload}
+        />
       ) : (
         <RecordList
           spaces={spaces}
