@@ -10,12 +10,12 @@ import { lazy } from '../lazy.js';
 import { closeDialog, navigate } from '../navigation.js';
 import { Tabs } from '../tabs.js';
 import { FeedStatus } from './feed-status.js';
-import { OpenRow } from './open-row.js';
 import { RecordList } from './record-list.js';
-import { RemoveDialog } from './remove-dialog.js';
 import { useRecords } from './use-records.js';
 import { useSelection } from './use-selection.js';
 
+const OpenRow = lazy(async () => (await import('./open-row.js')).OpenRow);
+const RemoveDialog = lazy(async () => (await import('./remove-dialog.js')).RemoveDialog);
 const RowPage = lazy(async () => (await import('../row/row-page.js')).RowPage);
 const GroupsPanel = lazy(async () => (await import('../overview/groups-panel.js')).GroupsPanel);
 
@@ -34,7 +34,8 @@ export function RecordsPanel({ spaces, space, address, live, status, setStatus }
   const [bookmark, setBookmark] = useState<string | null>(null);
   const [reloads, setReloads] = useState(0);
   const reload = () => setReloads((before) => before + 1);
-  const isGrouped = address.groups !== '' && address.row === '';
+  const isList = address.row === '';
+  const isGrouped = isList && address.groups !== '';
   const listed = isGrouped ? { ...address, ...ungrouped } : address;
   const records = useRecords(
     { spaces, space, address: listed, bookmark, revision: reloads },
@@ -70,14 +71,14 @@ export function RecordsPanel({ spaces, space, address, live, status, setStatus }
           aria-live={records.isUpdate ? 'off' : 'polite'}
           data-testid="count"
         >
-          {records.page?.totalCount !== undefined && countOf(space, records.page.totalCount)}
+          {isList && records.page?.totalCount !== undefined && countOf(space, records.page.totalCount)}
         </span>
-        {!isGrouped && <FeedStatus live={live} records={records} />}
+        {isList && !isGrouped && <FeedStatus live={live} records={records} />}
         <p class="muted success" role="status">
           {status}
         </p>
         {space.isReadOnly && <span class="muted">Read-only</span>}
-        {address.row === '' && (
+        {isList && (
           <Tabs
             label="Show"
             tabs={[
@@ -90,22 +91,24 @@ export function RecordsPanel({ spaces, space, address, live, status, setStatus }
             ]}
           />
         )}
-        <FileActions
-          spaces={spaces}
-          space={space}
-          address={address}
-          onFinish={(message) => {
-            setStatus(message);
-            reload();
-          }}
-        />
+        {isList && (
+          <FileActions
+            spaces={spaces}
+            space={space}
+            address={address}
+            onFinish={(message) => {
+              setStatus(message);
+              reload();
+            }}
+          />
+        )}
         {space.can.add && (
           <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
             Add {wordsOf(space.one)}
           </Button>
         )}
       </div>
-      {address.row !== '' ? (
+      {!isList ? (
         <RowPage spaces={spaces} space={space} address={address} live={live} />
       ) : isGrouped ? (
         <GroupsPanel
