@@ -9,6 +9,7 @@ import { limitHttpConnections } from './connections.js';
 import { addCors, addHostCheck } from './cross-origin.js';
 import { addExportRoute, type ExportRouteOptions } from './files/export-route.js';
 import { exportPath, importPath } from './files/guards.js';
+import { addImportRoute } from './files/import-route.js';
 import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
 import { addHealthRoutes } from './health.js';
 import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
@@ -76,6 +77,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   if (options.developmentTokens && options.pages.length > 0)
     addLocalTokens(app, options.developmentTokens, authenticator);
   addExportRoute(app, options);
+  addImportRoute(app, options);
   app.route({
     method: ['GET', 'POST'],
     url: graphqlPath,

@@ -112,6 +112,8 @@ export class IdsExhaustedError extends StoreError {
 
 /** Nothing was applied. `groups` has the places of the rows in the request, from 0, for each shard. */
 export class SeveralShardsError extends GraphQLError {
+  readonly groups: readonly (readonly number[])[];
+
   constructor(groups: readonly (readonly number[])[], { isList }: { isList: boolean }) {
     const fix = isList
       ? 'send one for each group, with a new key'
@@ -119,6 +121,7 @@ export class SeveralShardsError extends GraphQLError {
     super(`One mutation cannot write rows of several shards: ${fix}`, {
       extensions: { code: 'SEVERAL_SHARDS', groups },
     });
+    this.groups = groups;
   }
 }
 

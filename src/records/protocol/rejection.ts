@@ -22,6 +22,7 @@ import { rulePathOf, type Space } from '../model/space.js';
 import { ReadsChangedError } from '../query/read.js';
 import {
   isComputed,
+  KeyUnusedError,
   maxSteps,
   newRowOf,
   writeRulesOf,
@@ -114,6 +115,7 @@ function errorOfRejection(rejection: ReturnType<typeof parseRejection>, write: R
   const { code, max, place, others } = rejection;
   const path = inputOf(write)(place ?? 0, null);
   if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(write.idempotencyKey);
+  if (code === 'KEY_UNUSED') return new KeyUnusedError();
   const limit = limitErrors[code];
   if (limit !== undefined) return limit(max);
   if (code === 'TOO_MANY_WRITES') return new BadInputError(path, `would change more than ${maxSteps} rows`);

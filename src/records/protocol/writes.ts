@@ -60,6 +60,8 @@ export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attemp
     sender,
     access && { access: encodeAccess(access) },
     reads?.[0] && { reads },
+    write.digest !== undefined && { omits_rows: true },
+    write.isProbe && { is_probe: true },
   );
 }
 
@@ -146,7 +148,8 @@ function encodeGiven({ origin, steps }: Write): Operation {
 
 /** `identity` identifies a retry instead of `arguments`, if these were computed. */
 function encodeWrite(write: Write): Operation & { readonly identity: string | null } {
-  const { origin, spaces, steps } = write;
+  const { origin, spaces, steps, digest } = write;
+  if (digest !== undefined) return { ...encodeGiven(write), identity: digest };
   if (!isComputed(origin))
     return Object.assign(encodeGiven(write), { identity: null }, withoutPresets(write));
   const names = spaces.map(({ name }) => name);
@@ -189,7 +192,7 @@ export function parseWritten(reply: Reply, write: Write, requestId: string): Wri
     columns: orders,
   } = parseFields(writtenFields, reply, 'records.write');
   return {
-    rows: rowsOf(rows, write, orders),
+    rows: write.digest === undefined ? rowsOf(rows, write, orders) : [],
     added,
     bookmark: encodeBookmark({ requestId, appliedAt, shard }),
   };

@@ -75,6 +75,10 @@ export interface Write {
   readonly steps: readonly Step[];
   /** Nothing is applied, and no outcome is stored, unless these still have their results. */
   readonly reads?: readonly SeenRead[] | undefined;
+  /** Of a batch of an import: it identifies a retry in place of the steps, and the outcome has no rows. */
+  readonly digest?: string;
+  /** True to get only a stored outcome. Without one, the write is rejected with KeyUnusedError. */
+  readonly isProbe?: boolean;
   /** The default uses the paths of the steps. */
   readonly inputAt?: InputAt;
   /** The `Store` sets it if a written or referenced space has rules. */
@@ -94,6 +98,9 @@ export interface Written {
   readonly added: readonly number[];
   readonly bookmark: string;
 }
+
+/** No write has used the idempotency key of a probe, or its outcome has expired. The key is still unused. */
+export class KeyUnusedError extends Error {}
 
 export const isComputed = (origin: Origin): origin is Extract<Origin, { name: string }> =>
   origin.kind === 'resolver' || origin.kind === 'operation';

@@ -34,6 +34,7 @@ import {
   type Step,
   type Write,
 } from '../query/write.js';
+import type { StoredValue } from '../values/stored-value.js';
 
 export interface Caller {
   readonly subject: string | null;
@@ -128,6 +129,18 @@ export class Access {
     return { ...write, steps, ...(Object.keys(access.read).length > 0 && { access }) };
   }
 
+  /** Null unless the token has exactly one value for the preset of the field. @throws BadInputError */
+  presetOf(field: SpaceField, path: string): StoredValue {
+    if (field.preset === null) return null;
+    const [value = null, ...others] = inputsOfClaim(this.#caller.claims ?? {}, field.preset, field);
+    return value !== null && others.length === 0 ? parseValue(value, field, path) : null;
+  }
+
+  /** What the row of a step must match, before and after, if the step turns out to be of this kind. */
+  ruleOfStep(step: Step, kind: 'add' | 'update'): RowFilter {
+    return allOf([this.rowsOf(step.space), this.#writableBy(step).at(kind === 'add' ? -1 : 0) ?? everyRow]);
+  }
+
   /** True if the outcome of a write can depend on the caller. The same for every attempt, whatever its steps are. */
   isPersonal({ origin, spaces }: Write): boolean {
     const dependsOnCaller = ({ preset, references }: SpaceField) =>
@@ -179,10 +192,9 @@ export class Access {
     const values = parseEach(space.fields, (field) => {
       const given = step.values[field.index] ?? null;
       if (given !== null || field.preset === null || field === step.parent?.field) return given;
-      const [value = null, ...others] = inputsOfClaim(this.#caller.claims ?? {}, field.preset, field);
       const input = `${path}.${field.graphqlName}`;
-      if (value !== null && others.length === 0) return parseValue(value, field, input);
-      if (field.isNullable || canBeGenerated(space, field)) return null;
+      const value = this.presetOf(field, input);
+      if (value !== null || field.isNullable || canBeGenerated(space, field)) return value;
       const reason = `is required, unless the token has exactly one valid value for the claim ${field.preset}`;
       throw new BadInputError(input, reason, [requiredInput(input)]);
     });

@@ -16,7 +16,8 @@ import {
   type ReadLog,
   type Results,
 } from '../query/read.js';
-import type { Write, Written } from '../query/write.js';
+import type { Step, Write, Written } from '../query/write.js';
+import type { StoredValue } from '../values/stored-value.js';
 import { Access, type Caller } from './access.js';
 import { followDependent } from './changes/dependent-feed.js';
 import { ChangeFeed, waitLimitMs, type LogSource } from './changes/feed.js';
@@ -192,15 +193,7 @@ export class Store {
   /** False if its rule hides a field in this row. Its `permission` is checked by GraphQL. */
   shows(space: Space, field: SpaceField, row: Row, mode = leaderMode): boolean | Promise<boolean> {
     const rule = this.#access?.filterOf(space, field.readRule) ?? everyRow;
-    return (
-      rule === everyRow ||
-      testRow(
-        space,
-        rule,
-        row,
-        this.#scope(() => this.#operation, mode),
-      )
-    );
+    return rule === everyRow || this.matches(space, rule, row, mode);
   }
 
   /** The fields of a row that `shows` denies. */
@@ -208,6 +201,22 @@ export class Store {
     const ruled = space.fields.filter(({ readRule }) => readRule !== null);
     const shown = await Promise.all(ruled.map(async (field) => this.shows(space, field, row)));
     return ruled.filter((_, at) => shown[at] === false);
+  }
+
+  /** The value that a new row of the caller gets if none is given. Throws like `Access.presetOf`. */
+  presetOf(field: SpaceField): StoredValue {
+    return this.#access?.presetOf(field, field.graphqlName) ?? null;
+  }
+
+  /** Like `Access.ruleOfStep`. Only the node decides on a write: this and `matches` predict it. */
+  ruleOfStep(step: Step, kind: 'add' | 'update'): RowFilter {
+    return this.#access?.ruleOfStep(step, kind) ?? everyRow;
+  }
+
+  /** Tests a rule on a row, which need not be stored. */
+  matches(space: Space, rule: RowFilter, row: Row, mode = leaderMode): boolean | Promise<boolean> {
+    const scope = this.#scope(() => this.#operation, mode);
+    return testRow(space, rule, row, scope);
   }
 
   /** A retry with the same key changes nothing, and gets the first outcome. Throws like `Access`, and rejects like `Writer`. */

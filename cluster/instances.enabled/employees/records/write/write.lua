@@ -21,10 +21,10 @@ local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id`, `deadline`, `access`, `reads` and those of sharding must be part of the fingerprint.
+-- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe` and those of sharding must be part of the fingerprint.
 local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
-    'given',
+    'given', 'omits_rows', 'is_probe',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -209,8 +209,15 @@ local function serve(request, options, hash)
     local write = {
         id = key, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
         apply = function()
-            return reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
+            if request.is_probe then
+                -- Raised, so that it is not stored.
+                error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
+            end
+            local outcome = reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
                 or step.authorize and step.authorize() or steps.apply(step, {})
+            -- The rows of an import would push the outcomes of other clients out of memory.
+            outcome.rows = request.omits_rows and outcome.rows and {} or outcome.rows
+            return outcome
         end,
         targets = buckets.is_on() and steps.targets(step, {}),
     }

@@ -1,0 +1,108 @@
+import { keyOfId } from '../../records/model/ids.js';
+import { idOf, Row } from '../../records/model/row.js';
+import { findSpace, type Space, type SpaceField } from '../../records/model/space.js';
+import { relationsIn, testedFieldsOf, type RowFilter } from '../../records/query/filter.js';
+import type { Store } from '../../records/store/store.js';
+import type { FileRow, Problem } from '../read/row-file.js';
+import type { Plan } from './plan.js';
+import { StoredRows } from './stored-rows.js';
+
+/* The problems that reads can tell. Rows that the caller cannot see, triggers and other clients can cause more in the write. */
+
+interface Scope {
+  readonly plan: Plan;
+  readonly store: Store;
+  readonly spaces: readonly Space[];
+  /** True if the space had no rows when the check began. */
+  readonly isEmpty: boolean;
+}
+
+/** `stored` has the row that each one would update, or null. */
+export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
+  const { plan, store, isEmpty } = scope;
+  const { space, by } = plan;
+  const own = new StoredRows(store, space);
+  const [holders, missing] = await Promise.all([
+    Promise.all(
+      plan.indexes.map(async ({ key }) => {
+        // A key with a hidden field cannot be searched, and one without a given value need not be.
+        const wanted = rows.map((row) =>
+          key === by || key.some(({ index }) => row.values[index] != null)
+            ? plan.knownPartsOf(row, key)
+            : null,
+        );
+        return { key, found: isEmpty ? [] : await own.find(key, wanted) };
+      }),
+    ),
+    Promise.all(space.fields.map((field) => findMissing(rows, field, scope))),
+  ]);
+  const stored = holders.find(({ key }) => key === by)?.found ?? [];
+  const isSame = (a: Row, b: Row) => keyOfId(space, idOf(space, a)) === keyOfId(space, idOf(space, b));
+  const conflicts = rows.flatMap((row, at) => {
+    const target = stored[at] ?? null;
+    if (target === null && !plan.isNew(row) && plan.omittedIn(row).length > 0)
+      return row.problems.length > 0 ? [] : plan.notFound(row);
+    return holders.flatMap(({ key, found }) => {
+      const holder = found[at] ?? null;
+      // A stored row keeps its id.
+      if (holder === null || (target !== null && (key === space.key || isSame(holder, target)))) return [];
+      const advice = by === null ? ': to update its row, use --upsert' : ' by another row';
+      return plan.problemOf(row, key, `is already taken${advice}`);
+    });
+  });
+  const problems = [...conflicts, ...missing.flat()];
+  const invalid = new Set(problems.map(({ line }) => line));
+  const testing = (space.hasRules ? rows : []).map(async (row, at) =>
+    row.problems.length > 0 || invalid.has(row.line) || (await isPermitted(row, stored[at] ?? null, scope))
+      ? []
+      : plan.problemOf(row, [], 'is not allowed: the rules do not let your token write it'),
+  );
+  return { stored, problems: [...problems, ...(await Promise.all(testing)).flat()] };
+}
+
+async function findMissing(
+  rows: readonly FileRow[],
+  field: SpaceField,
+  { plan, store, spaces }: Scope,
+): Promise<readonly Problem[]> {
+  if (field.references === null) return [];
+  const [target, isLink] = [findSpace(field.references, spaces), plan.links.includes(field)];
+  const values = [...new Set(rows.map((row) => row.values[field.index] ?? null))].filter(
+    (value) => value !== null && !(isLink && plan.ids.lineOf([value]) !== null),
+  );
+  const found = await new StoredRows(store, target).find(
+    target.key,
+    values.map((value) => [value]),
+  );
+  const missing = new Set(values.filter((_, at) => found[at] === null));
+  return rows
+    .filter((row) => missing.has(row.values[field.index] ?? null))
+    .map((row) =>
+      plan.problemOf(row, [field], `does not exist in ${target.name}${isLink ? ' or in this file' : ''}`),
+    );
+}
+
+/** Tests the rules on the row before and after its step. True if only the node can tell. */
+async function isPermitted(row: FileRow, stored: Row | null, { plan, store }: Scope): Promise<boolean> {
+  const [{ space }, changes] = [plan, plan.changesOf(row)];
+  const step = stored === null ? plan.stepOf(row) : plan.updateOf(row, idOf(space, stored), changes);
+  const rule = store.ruleOfStep(step, stored === null ? 'add' : 'update');
+  const valueOf = (field: SpaceField): unknown => {
+    if (stored === null) return plan.valueOf(row, field);
+    return field.name in changes ? changes[field.name] : Row.raw(stored, field);
+  };
+  const isUnknown = (field: SpaceField) =>
+    field.isUpdateTime || (!field.isNullable || field.defaultsToNow ? valueOf(field) === null : false);
+  if (
+    relationsIn(rule).some((related) => related.space === space.name) ||
+    fieldsIn(space, rule).some(isUnknown)
+  )
+    return true;
+  const versions = [...(stored === null ? [] : [stored]), new Row(space.fields.map(valueOf))];
+  return (await Promise.all(versions.map(async (each) => store.matches(space, rule, each)))).every(Boolean);
+}
+
+const fieldsIn = (space: Space, filter: RowFilter): readonly SpaceField[] => [
+  ...testedFieldsOf(space, filter),
+  ...[filter.$and ?? [], filter.$or ?? [], filter.$not ?? []].flat().flatMap((part) => fieldsIn(space, part)),
+];

@@ -1,0 +1,62 @@
+import { BadInputError } from '../../errors.js';
+import { orderNameOf, type Fields, type Space } from '../../records/model/space.js';
+import { upsertKeysOf } from '../../records/query/upserts.js';
+import { parseReadOptions, readOptionNames } from '../read/options.js';
+import type { ReadOptions } from '../read/row-file.js';
+import type { Transfer } from '../transfer.js';
+import type { ImportParameters } from './report.js';
+
+/** As much as a node has in `memtx.memory` by default. */
+export const maxFileBytes = 256 * 2 ** 20;
+/** Each unique key of so many rows takes 100 MB in the check. */
+export const maxFileRows = 5_000_000;
+
+export const tooLargeMessage = `A file may have ${maxFileBytes / 2 ** 20} MiB at most: split it`;
+
+export const importParameters = [
+  'dry-run',
+  'upsert',
+  'by',
+  'skip-invalid',
+  ...readOptionNames,
+] as const satisfies readonly (keyof ImportParameters)[];
+
+export interface ImportOptions {
+  readonly isDryRun: boolean;
+  readonly skipsInvalid: boolean;
+  /** The key by which an upsert finds a row. Null to add all rows. */
+  readonly by: Fields | null;
+  readonly read: ReadOptions;
+}
+
+/** @throws BadInputError */
+export function parseImportOptions({ space, parameters }: Transfer): ImportOptions {
+  function isOn(name: keyof ImportParameters): boolean {
+    const text = parameters.get(name) ?? 'false';
+    if (!['', 'true', 'false'].includes(text)) throw new BadInputError(name, 'must be true, false or empty');
+    return text !== 'false';
+  }
+  const [isUpsert, by] = [isOn('upsert'), parameters.get('by')];
+  return {
+    isDryRun: isOn('dry-run'),
+    skipsInvalid: isOn('skip-invalid'),
+    by: by === undefined ? (isUpsert ? space.key : null) : parseKey(space, by),
+    read: parseReadOptions((name) => parameters.get(name)),
+  };
+}
+
+export const namesOf = (key: Fields): string => key.map(({ graphqlName }) => graphqlName).join(',');
+
+const simplify = (names: string): string => names.toLowerCase().replaceAll(/[\s_]/g, '');
+
+function parseKey(space: Space, text: string): Fields {
+  const keys = upsertKeysOf(space);
+  const spellingsOf = (key: Fields) => [
+    namesOf(key),
+    key.map(({ name }) => name).join(','),
+    key === space.key ? 'id' : key.map(orderNameOf).join('_AND_'),
+  ];
+  const found = keys.find((key) => spellingsOf(key).map(simplify).includes(simplify(text)));
+  if (found !== undefined) return found;
+  throw new BadInputError('by', `must be a unique key of ${space.name}: ${keys.map(namesOf).join(' or ')}`);
+}

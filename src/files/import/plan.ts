@@ -1,0 +1,156 @@
+import type { Id } from '../../records/model/ids.js';
+import {
+  canBeGenerated,
+  changeableFieldsOf,
+  inputFieldsOf,
+  isRequired,
+  uniqueKeysOf,
+  type Fields,
+  type Space,
+  type SpaceField,
+} from '../../records/model/space.js';
+import type { FieldValues, Step } from '../../records/query/write.js';
+import type { StoredValue } from '../../records/values/stored-value.js';
+import type { FileRow, Problem, RowFile } from '../read/row-file.js';
+import type { Transfer } from '../transfer.js';
+import { KeyIndex } from './key-index.js';
+import type { KeyParts } from './stored-rows.js';
+
+/** What each row of a file becomes. It depends on no stored row, so a resumed import has the same batches. */
+export class Plan {
+  readonly space: Space;
+  readonly file: RowFile;
+  /** Null if all rows are added. */
+  readonly by: Fields | null;
+  /** Filled by the check. */
+  readonly ids: KeyIndex;
+  /** Those of all unique keys, `ids` first. */
+  readonly indexes: readonly KeyIndex[];
+  /** The fields that a new row must have. */
+  readonly required: readonly SpaceField[];
+  /** The fields that can refer to other rows of the file. */
+  readonly links: readonly SpaceField[];
+  readonly #changeable: readonly SpaceField[];
+  /** What a new row has in a field without a value. */
+  readonly #fallbacks: readonly StoredValue[];
+
+  constructor({ space, context }: Transfer, file: RowFile, by: Fields | null) {
+    [this.space, this.file, this.by] = [space, file, by];
+    const presets = space.fields.map((field) => context.store.presetOf(field));
+    const lacksPreset = (field: SpaceField) =>
+      field.preset !== null && presets[field.index] === null && !field.isNullable;
+    this.required = inputFieldsOf(space).filter(
+      (field) => isRequired(space, field) || (lacksPreset(field) && !canBeGenerated(space, field)),
+    );
+    this.ids = new KeyIndex(space.key);
+    const others = uniqueKeysOf(space).filter((key) => key.length > space.key.length || !isKeyOf(space, key));
+    this.indexes = [this.ids, ...others.map((key) => new KeyIndex(key))];
+    this.links = space.fields.filter(({ references }) => references === (space.renamedTo ?? space.name));
+    this.#changeable = changeableFieldsOf(space).filter((field) => !by?.includes(field));
+    this.#fallbacks = space.fields.map((field) => presets[field.index] ?? field.default);
+  }
+
+  /** The value that a new row gets. */
+  valueOf({ values }: FileRow, { index }: SpaceField): StoredValue {
+    return values[index] ?? this.#fallbacks[index] ?? null;
+  }
+
+  partsOf(row: FileRow, key: Fields): KeyParts {
+    const parts = key.map((field) => this.valueOf(row, field));
+    return parts.includes(null) ? null : parts;
+  }
+
+  /** The same, but null if a stored row would keep a value that the file does not tell. */
+  knownPartsOf(row: FileRow, key: Fields): KeyParts {
+    const isKept = (field: SpaceField) => row.values[field.index] == null && this.canChange(field);
+    return !this.isNew(row) && key.some(isKept) ? null : this.partsOf(row, key);
+  }
+
+  hasId(row: FileRow): boolean {
+    return this.space.key.every((field) => this.valueOf(row, field) !== null);
+  }
+
+  /** True if the row is added whatever is stored. An upsert by id adds the rows without one. */
+  isNew(row: FileRow): boolean {
+    return this.by === null || (this.by === this.space.key && !this.hasId(row));
+  }
+
+  /** The required fields that the file lacks or hides in this row. With any, an upsert can only update. */
+  omittedIn({ values }: FileRow): readonly SpaceField[] {
+    return this.required.filter(({ index }) => values[index] === undefined);
+  }
+
+  /** The references that are set after all rows were written: to later rows, and with shards also to earlier ones of the same batch. */
+  deferredIn(row: FileRow): readonly SpaceField[] {
+    if (this.links.length === 0 || !this.hasId(row)) return [];
+    return this.links.filter((field) => {
+      const value = row.values[field.index] ?? null;
+      const line = (value !== null && this.ids.lineOf([value])) || row.line;
+      return line > row.line || (line < row.line && this.space.shardingKey !== null && this.canChange(field));
+    });
+  }
+
+  canChange(field: SpaceField): boolean {
+    return this.#changeable.includes(field);
+  }
+
+  /** The step of a row without its deferred references. A required one refers to the row itself meanwhile. */
+  stepOf(row: FileRow): Step<'add' | 'upsert'> {
+    const [{ space, by }, path] = [this, String(row.line)];
+    const values = space.fields.map(({ index }) => row.values[index] ?? null);
+    for (const field of this.deferredIn(row))
+      values[field.index] = field.isNullable ? null : this.valueOf(row, space.key[0]);
+    if (by === null || this.isNew(row)) return { kind: 'add', space, path, values };
+    return { kind: 'upsert', space, path, values, by, changes: this.changesOf(row) };
+  }
+
+  /** A stored row keeps what the file lacks or hides. An empty cell removes a value if the field is nullable. */
+  changesOf(row: FileRow, fields = this.#immediateIn(row)): FieldValues {
+    const changes: Record<string, StoredValue> = {};
+    for (const { name, index, isNullable } of fields) {
+      const value = row.values[index];
+      if (value !== undefined && (value !== null || isNullable)) changes[name] = value;
+    }
+    return changes;
+  }
+
+  #immediateIn(row: FileRow): readonly SpaceField[] {
+    const deferred = this.deferredIn(row);
+    return deferred.length === 0
+      ? this.#changeable
+      : this.#changeable.filter((each) => !deferred.includes(each));
+  }
+
+  updateOf({ line }: FileRow, id: Id, changes: FieldValues): Step<'update'> {
+    return { kind: 'update', space: this.space, path: String(line), id, changes, expected: {} };
+  }
+
+  columnOf(field: SpaceField): string {
+    return this.file.columns.get(field) ?? field.graphqlName;
+  }
+
+  /** `reason` completes a sentence that begins with the values of the fields. */
+  problemOf(row: FileRow, fields: readonly SpaceField[], reason: string): Problem {
+    const given = fields.filter(({ index }) => row.values[index] != null);
+    const [field] = [...given, ...fields];
+    const values = given.map(({ index }) => quote(row.values[index])).join(' with ');
+    const subject = values || (field === undefined ? 'This row' : 'A value');
+    return { line: row.line, column: field ? this.columnOf(field) : null, message: `${subject} ${reason}` };
+  }
+
+  /** For a row that can only update, and has no stored row. */
+  notFound(row: FileRow): Problem {
+    const names = this.omittedIn(row).map((field) => this.columnOf(field));
+    const advice = names.length > 0 ? `, and a new row needs ${names.join(', ')}` : '';
+    return this.problemOf(row, this.by ?? this.space.key, `matches no stored row${advice}`);
+  }
+}
+
+const isKeyOf = (space: Space, key: Fields): boolean => space.key.every((field) => key.includes(field));
+
+const maxQuoted = 40;
+
+const quote = (value: unknown): string =>
+  JSON.stringify(
+    typeof value === 'string' && value.length > maxQuoted ? `${value.slice(0, maxQuoted)}…` : value,
+  );

@@ -1,0 +1,53 @@
+import type { Id } from '../../records/model/ids.js';
+import type { Row } from '../../records/model/row.js';
+import type { Fields, Space } from '../../records/model/space.js';
+import { keyMakerOf } from '../../records/model/values.js';
+import { everyRow, type RowFilter } from '../../records/query/filter.js';
+import { leaderMode } from '../../records/query/read-mode.js';
+import { firstRows, rowById, type Readable } from '../../records/query/read.js';
+import { oneOf, slicesOf } from '../../records/store/joins/substitution.js';
+import { linkOf } from '../../records/store/row-tests.js';
+import { maxListLength } from '../../records/values/operators.js';
+import type { StoredValue } from '../../records/values/stored-value.js';
+
+/** The values of a row in the fields of a key. Null if one is missing: such a row equals no other. */
+export type KeyParts = readonly StoredValue[] | null;
+
+const idOfParts = (parts: readonly StoredValue[]): Id => (parts.length > 1 ? parts : (parts[0] ?? null));
+
+/** The rows of a space that a caller can see, by their unique keys. The store batches the reads. */
+export class StoredRows {
+  readonly #store: Readable;
+  readonly #space: Space;
+
+  constructor(store: Readable, space: Space) {
+    this.#store = store;
+    this.#space = space;
+  }
+
+  async isEmpty(): Promise<boolean> {
+    return (await this.#read(everyRow, 1)).length === 0;
+  }
+
+  /** The row that has each of the values, or null. */
+  async find(key: Fields, wanted: readonly KeyParts[]): Promise<readonly (Row | null)[]> {
+    if (key.length > 1 || key[0].isKey)
+      return Promise.all(wanted.map(async (parts) => parts && this.#findOne(key, parts)));
+    const [field] = key;
+    const values = wanted.flatMap((parts) => parts ?? []);
+    const pages = slicesOf(values, maxListLength).map((list) => this.#read(oneOf(field, list), list.length));
+    const keyOf = keyMakerOf([{ ...field, index: 0 }]);
+    const rows = new Map((await Promise.all(pages)).flat().map((row) => [keyOf([linkOf(row, field)]), row]));
+    return wanted.map((parts) => (parts && rows.size > 0 ? (rows.get(keyOf(parts)) ?? null) : null));
+  }
+
+  async #findOne(key: Fields, parts: readonly StoredValue[]): Promise<Row | null> {
+    if (key === this.#space.key) return this.#store.read(rowById(this.#space, idOfParts(parts), leaderMode));
+    const filter = Object.fromEntries(key.map(({ name }, at) => [name, { eq: parts[at] ?? null }]));
+    return (await this.#read(filter, 1))[0] ?? null;
+  }
+
+  async #read(filter: RowFilter, limit: number): Promise<readonly Row[]> {
+    return (await this.#store.read(firstRows({ space: this.#space, filter, mode: leaderMode }, limit))).rows;
+  }
+}
