@@ -1,7 +1,14 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { useBrowser } from '../support/browser/browser.js';
-import { dialog, fillIn, leaderInDrawing, untilLedAndLoaded } from '../support/browser/console-page.js';
+import {
+  dialog,
+  fillIn,
+  leaderInDrawing,
+  showView,
+  untilLeader,
+  untilLedAndLoaded,
+} from '../support/browser/console-page.js';
 import { useCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 
@@ -36,6 +43,8 @@ describe('the page', () => {
 
   test('draws all nodes, the leader and the replication streams', async () => {
     const { page } = await openLoaded();
+    await showView(page, 'Cluster');
+    await page.locator('.drawing .node.leader').waitFor();
     const names = await page
       .locator('.drawing .node')
       .evaluateAll((nodes) => nodes.map((node) => node.getAttribute('data-node')));
@@ -59,9 +68,14 @@ describe('when the leader is lost', () => {
     await waitFor('the gateway reports the next leader', () =>
       JSON.stringify(events.at(-1)).includes('ELECTED'),
     );
-    await page.locator(`.drawing .node.leader:not([data-node=${before}])`).waitFor();
+    const next = await untilLeader(page, { not: before });
+    await page.getByTestId('failover').getByText(`${before} to ${next}`).waitFor();
+    // Announcements do not move the focus.
+    expect(await page.evaluate('document.activeElement === document.body')).toBe(true);
+
+    await showView(page, 'Cluster');
+    await page.locator(`.drawing .node.leader[data-node=${next}]`).waitFor();
     await page.locator(`.drawing .node.unreachable[data-node=${before}]`).waitFor();
-    const next = await cluster().waitForLeader({ not: before });
     expect(await page.locator('.changes li').allTextContents()).toEqual(
       expect.arrayContaining([
         expect.stringContaining(`${before} lost`),
@@ -72,8 +86,6 @@ describe('when the leader is lost', () => {
       `Last time without a leader (${before} to ${next})`,
     );
     expect(await page.evaluate('window.loadedOnce')).toBe(true);
-    // Announcements do not move the focus.
-    expect(await page.evaluate('document.activeElement === document.body')).toBe(true);
   });
 });
 

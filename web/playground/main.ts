@@ -11,6 +11,8 @@ declare global {
     GraphQLPlayground: { init(root: Element | null, options: object): void };
     /** Its Redux store. */
     s: { dispatch(action: { type: string; payload: object }): void };
+    /** Its editor, with the element that has the results. */
+    g?: { readonly resultComponent: Element | null };
   }
 }
 
@@ -53,6 +55,15 @@ function openEditor(): void {
     window.s.dispatch({ type: 'EDIT_VARIABLES', payload: { variables } });
   }
   void watchSchema(() => window.s.dispatch({ type: 'REFETCH_SCHEMA', payload: {} }));
+  followResults();
+}
+
+/** Playground scrolls to the end of the results only when its editor changes, which a new event does not do. */
+function followResults(): void {
+  new MutationObserver((changes) => {
+    const results = window.g?.resultComponent;
+    if (changes.some(({ target }) => target === results)) results?.scrollTo({ top: results.scrollHeight });
+  }).observe(document.body, { childList: true, subtree: true });
 }
 
 async function reportBlockedSockets(): Promise<void> {

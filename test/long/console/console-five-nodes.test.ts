@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser } from '../../support/browser/browser.js';
-import { leaderInDrawing, untilLoaded } from '../../support/browser/console-page.js';
+import { leaderInDrawing } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 
@@ -33,9 +33,8 @@ const overlap = (a: Box, b: Box): boolean =>
 test.each([1280, 375])(
   'on a page of %s px, five nodes do not overlap, before and after a failover',
   async (width) => {
-    const { page } = await open(gateway.url, { width });
+    const { page } = await open(`${gateway.url}/#view=cluster`, { width });
     await page.locator('.drawing .node.leader').waitFor();
-    await untilLoaded(page);
     expect(await page.locator('.drawing .node').count()).toBe(5);
     expect(await page.locator('.drawing .stream').count()).toBe(20);
     await expectNoOverlap();

@@ -20,7 +20,7 @@ const press = (page: Page, action: string, node: string) =>
   page.getByRole('button', { name: `${action} ${node}`, exact: true }).click();
 
 test('under npm start, the console kills, starts, freezes and resumes a node', async () => {
-  const { page } = await open(place.url);
+  const { page } = await open(`${place.url}/#view=cluster`);
   await page.locator('.drawing .node.leader').waitFor();
   const before = (await leaderInDrawing(page)) ?? '';
   const state = (node: string, kind: string) =>

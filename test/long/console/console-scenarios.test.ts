@@ -6,7 +6,8 @@ import {
   dialog,
   employeeRows,
   fillIn,
-  leaderInDrawing,
+  showView,
+  untilLeader,
   untilLedAndLoaded,
   untilFeed,
   untilLoaded,
@@ -39,7 +40,7 @@ async function countOf(name: string): Promise<number> {
 }
 
 async function openLoaded(options: VisitOptions = {}) {
-  const opened = await open(gateway.url, options);
+  const opened = await open(`${gateway.url}/#space=employees&size=10`, options);
   await untilLedAndLoaded(opened.page);
   return opened;
 }
@@ -52,9 +53,11 @@ describe('the page', () => {
     const { page } = await openLoaded({ width, height: 800, colorScheme, forgives: badRequest });
     const pageWidth = () => page.evaluate('document.documentElement.scrollWidth');
     expect(await pageWidth()).toBe(width);
+    await showView(page, 'Cluster');
     await page.getByText('Replication details').click();
     await page.locator('.streams tbody tr').first().waitFor();
     expect(await pageWidth()).toBe(width);
+    await showView(page, 'Data');
     await page.getByRole('button', { name: 'Add employee' }).click();
     await fillIn(page, { name: 'x'.repeat(200), position: '', salary: 'abc' });
     await page.keyboard.press('Enter');
@@ -66,6 +69,7 @@ describe('the page', () => {
 
   test('has no process controls if the gateway does not run the nodes', async () => {
     const { page } = await openLoaded();
+    await showView(page, 'Cluster');
     await page
       .getByRole('button', { name: /^Make leader/ })
       .first()
@@ -80,7 +84,7 @@ describe('when the leader is lost', () => {
     const { page } = await openLoaded();
     const killed = [...cluster().names].slice(0, 2);
     await cluster().killAll();
-    await page.locator('[data-testid=no-leader]').waitFor();
+    await page.getByText('No leader: quorum lost').waitFor();
     await untilFeed(page, 'Not live: no leader');
 
     await page.getByRole('button', { name: 'Add employee' }).click();
@@ -107,7 +111,7 @@ describe('when the leader is lost', () => {
       expect(await dialog(page).getByRole('button', { name: 'Stop waiting' }).count()).toBe(1);
       await dialog(page).waitFor({ state: 'detached' });
       await page.locator('[role=status]', { hasText: 'Constance was added' }).waitFor();
-      await page.locator(`.drawing .node.leader:not([data-node=${frozen}])`).waitFor();
+      await untilLeader(page, { not: frozen });
     } finally {
       cluster().thaw(frozen);
     }
@@ -116,16 +120,15 @@ describe('when the leader is lost', () => {
 
   test('the new leader and a replica return the same employees', async () => {
     const { page } = await openLoaded();
-    const before = await leaderInDrawing(page);
-    await cluster().kill(before ?? '');
-    await page.locator(`.drawing .node.leader:not([data-node=${before}])`).waitFor();
+    const before = await untilLeader(page);
+    await cluster().kill(before);
+    const next = await untilLeader(page, { not: before });
     await untilLoaded(page);
-    const next = await leaderInDrawing(page);
     const replica = cluster().names.find((name) => name !== before && name !== next) ?? '';
 
     const lists: (readonly string[])[] = [];
-    for (const name of [next ?? '', replica]) {
-      await page.getByRole('radio', { name }).check();
+    for (const name of [next, replica]) {
+      await page.getByLabel('Read from').selectOption(name);
       await page.locator('[data-testid=answered-by]', { hasText: `Answered by ${name}` }).waitFor();
       await untilLoaded(page);
       lists.push(await employeeRows(page));
@@ -178,7 +181,8 @@ describe('employees', () => {
 
 test('the button "Make leader" transfers leadership', async () => {
   const { page } = await openLoaded();
-  const before = await leaderInDrawing(page);
+  const before = await untilLeader(page);
+  await showView(page, 'Cluster');
   const target = cluster().names.find((name) => name !== before) ?? '';
   await page.getByRole('button', { name: `Make leader ${target}` }).click();
   await page.locator(`.drawing .node.leader[data-node=${target}], .problem`).first().waitFor();

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
-import { addFilter, badRequest } from '../../support/browser/console-page.js';
+import { addFilter, badRequest, chooseSpace } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 
@@ -40,7 +40,7 @@ const button = (page: Page, name: string) => page.getByRole('button', { name, ex
 test.each([1280, 375])('a department is created, assigned and filtered by (%s px)', async (width) => {
   const title = `Research ${width}`;
   const { page } = await open(gateway.url, { width, forgives: badRequest });
-  await page.getByRole('radio', { name: 'Departments' }).check();
+  await chooseSpace(page, 'Departments');
   await button(page, 'Add department');
   await page.locator('dialog [name=title]').fill('Sales');
   await save(page);
@@ -49,7 +49,7 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   await save(page);
   await rowsOf(page, 'departments').filter({ hasText: title }).waitFor();
 
-  await page.getByRole('radio', { name: 'Employees' }).check();
+  await chooseSpace(page, 'Employees');
   await button(page, 'Edit Jane Smith');
   const department = page.locator('dialog [name=departmentId]');
   await department.fill('Research');
@@ -74,7 +74,7 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   await rowsOf(page, 'employees').filter({ hasText: 'Jane Smith' }).waitFor();
   expect(await rowsOf(page, 'employees').count()).toBe(1);
 
-  await page.getByRole('radio', { name: 'Departments' }).check();
+  await chooseSpace(page, 'Departments');
   await button(page, `Remove ${title}`);
   await button(page, 'Remove');
   await page.locator('dialog [role=alert]', { hasText: 'This department is in use' }).waitFor();

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
+import { untilLedAndLoaded } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 
@@ -17,15 +18,15 @@ interface Paint {
 }
 
 const recordDrawnMs = `new MutationObserver((_changes, observer) => {
-  if (document.querySelector('.drawing .node') === null) return;
+  if (document.querySelector('[data-testid=employees][aria-busy=false]') === null) return;
   window.drawnMs = performance.now();
   observer.disconnect();
-}).observe(document, { childList: true, subtree: true })`;
+}).observe(document, { childList: true, subtree: true, attributes: true })`;
 
 // Prints the times for docs/performance.md: they depend on the machine, so only the size is checked.
-test('the console loads less than 40 KiB', async () => {
+test('the first view of the console loads less than 60 KiB', async () => {
   const { page } = await open(gateway.url, { script: recordDrawnMs });
-  await page.locator('.drawing .node.leader').waitFor();
+  await untilLedAndLoaded(page);
   const drawnMs = await page.evaluate<number>('window.drawnMs');
   const { firstPaintMs, bytes } = await page.evaluate<Paint>(`({
       firstPaintMs: performance.getEntriesByName('first-contentful-paint')[0].startTime,
@@ -34,9 +35,9 @@ test('the console loads less than 40 KiB', async () => {
         .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0),
     })`);
   process.stderr.write(
-    `console-speed: ${bytes} bytes, first contentful paint ${Math.round(firstPaintMs)} ms, topology drawn ${Math.round(drawnMs)} ms\n`,
+    `console-speed: ${bytes} bytes, first contentful paint ${Math.round(firstPaintMs)} ms, rows drawn ${Math.round(drawnMs)} ms\n`,
   );
-  // All files of the page, compressed.
+  // All files that the page has asked for, compressed.
   expect(bytes).toBeGreaterThan(0);
-  expect(bytes).toBeLessThan(40 * 1024);
+  expect(bytes).toBeLessThan(60 * 1024);
 });

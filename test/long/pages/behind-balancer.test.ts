@@ -40,7 +40,7 @@ test.each(['a WebSocket', 'an event stream'])(
   async (transport) => {
     if (transport === 'an event stream') isBlocked = isSocket;
     other.replicaSet.elect('instance003');
-    const page = await open();
+    const page = await open('#view=cluster');
     const times = () => page.locator('.changes time').allTextContents();
     await seeText(page, '.leaderless-time', /^0 interruptions\s+instance001 leads/);
     streaming.replicaSet.loseLeader();

@@ -28,11 +28,13 @@ test('the console and GraphiQL work at /staff, without a slash at the end', asyn
   // The browser begins to load the files before the script of the page adds the slash.
   const forgives = /404 for .*\/pages\/console\/|Failed to load resource/;
   const { page, socketProtocols } = await visit(proxy.url, { forgives });
-  await page.locator('.drawing .node.leader').waitFor();
   await page.locator('[data-testid=employees][aria-busy=false]').waitFor();
   await page.getByTestId('link').filter({ hasText: 'Live' }).waitFor();
   expect(page.url()).toBe(`${proxy.url}/#space=employees`);
   expect(new Set(socketProtocols)).toEqual(new Set(['graphql-transport-ws']));
+  // The script and the styles of this view are loaded only now.
+  await page.getByRole('link', { name: 'Cluster' }).click();
+  await page.locator('.drawing .node.leader').waitFor();
 
   await page.getByRole('link', { name: 'GraphiQL' }).click();
   const run = page.locator('.graphiql-execute-button');

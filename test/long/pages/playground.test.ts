@@ -61,6 +61,12 @@ test('a Playground subscription receives a failover over subscriptions-transport
   await watchLeaderDie(playground, { cluster: cluster(), name: 'playground' });
   expect(new Set(playground.socketProtocols)).toEqual(new Set(['graphql-ws']));
   expect(await playground.page.locator('#link').textContent()).toBe('');
+  const newest = playground.page.locator('.CodeMirror-line', { hasText: '"ELECTED"' }).last();
+  const isInView = async () => {
+    const box = await newest.boundingBox();
+    return box !== null && box.y > 0 && box.y + box.height < (playground.page.viewportSize()?.height ?? 0);
+  };
+  await waitFor('the newest event is in view', isInView);
   // Playground scrolls results into view, which must not move the page.
   const left = await playground.page.getByText('List employees', { exact: true }).boundingBox();
   expect(left?.x).toBeLessThan(20);

@@ -5,7 +5,7 @@ import { SignJWT } from 'jose';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { savePicture, useBrowser } from '../../support/browser/browser.js';
-import { employeeRows, untilLoaded } from '../../support/browser/console-page.js';
+import { employeeRows, showView, untilLoaded } from '../../support/browser/console-page.js';
 import { seeText } from '../../support/browser/editor-scenario.js';
 import { asGraphiql } from '../../support/browser/graphiql.js';
 import { declareBooks, outputAfter } from '../../support/processes/edited-project.js';
@@ -51,6 +51,12 @@ async function viewAs(page: Page, viewer: string, checked: readonly string[] = [
   await button(page, `View as: ${viewer}`).waitFor();
 }
 
+async function seeInCluster(page: Page, action: RegExp): Promise<void> {
+  await showView(page, 'Cluster');
+  await button(page, action).first().waitFor();
+  await showView(page, 'Data');
+}
+
 async function firstRow(page: Page): Promise<string | undefined> {
   await untilLoaded(page);
   return (await employeeRows(page))[0];
@@ -87,12 +93,16 @@ describe('in the pages', () => {
   test('the console reloads and follows the rows, and offers only what the viewer can do', async () => {
     const { page } = await open(place.url);
     expect(await firstRow(page)).toMatch(/\d$/);
-    await button(page, /^Kill/).first().waitFor();
+    await seeInCluster(page, /^Kill/);
 
     await viewAs(page, 'Zoë', ['employees:read', 'cluster:read']);
     expect(await firstRow(page)).toMatch(/hidden$/);
+    expect(await button(page, /^(Add employee|Edit|Remove)/).count()).toBe(0);
+    await showView(page, 'Cluster');
     await page.locator('.drawing .node.leader').waitFor();
-    expect(await button(page, /^(Add employee|Edit|Remove|Kill|Freeze|Make leader)/).count()).toBe(0);
+    expect(await button(page, /^(Kill|Freeze|Make leader)/).count()).toBe(0);
+    await showView(page, 'Data');
+    await untilLoaded(page);
     await place.query('mutation { updateEmployee(input: { id: 1, position: "Chief" }) { bookmark } }');
     await seeText(page, '[data-testid=employees]', /Chief/);
     await savePicture(page, 'console-of-a-reader');
@@ -101,9 +111,7 @@ describe('in the pages', () => {
     await seeText(page, 'main', /no space that you can read/);
     await viewAs(page, 'unrestricted');
     await button(page, 'Add employee').waitFor();
-    await button(page, /^Make leader/)
-      .first()
-      .waitFor();
+    await seeInCluster(page, /^Make leader/);
   });
 
   test('a mistake is shown in the dialog', async () => {
@@ -166,7 +174,7 @@ describe('with visitors, and tokens of the project', () => {
     await viewAs(page, 'ann', ['hr']);
     expect(await firstRow(page)).toMatch(/\d$/);
     await viewAs(page, 'unrestricted');
-    await button(page, /^Kill/).first().waitFor();
+    await seeInCluster(page, /^Kill/);
     await viewAs(page, 'visitor');
 
     await button(page, 'Enter token').click();

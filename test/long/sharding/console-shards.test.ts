@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
-import { leaderInDrawing, untilFeed } from '../../support/browser/console-page.js';
+import { leaderInDrawing, showView, untilFeed } from '../../support/browser/console-page.js';
 import { useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 
 const fields = [
@@ -26,7 +26,7 @@ test('rows of two shards appear live, and are removed together', async () => {
 });
 
 test('the console shows a move, the chosen shard, and which shard has no leader', async () => {
-  const { page } = await open(gateway().url, { width: 360 });
+  const { page } = await open(`${gateway().url}/#view=cluster`, { width: 360 });
   const card = page.getByTestId('shard-shard-b');
   const finish = await cluster().pauseMove(5, 'shard-b', 'sending');
   await page.getByText('Moving data: 29 of 30 buckets in place').waitFor();
@@ -40,5 +40,6 @@ test('the console shows a move, the chosen shard, and which shard has no leader'
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
   await cluster().nodes.kill('b1');
   await page.getByTestId('cluster-status').getByText('No leader in shard-b').waitFor();
+  await showView(page, 'Data');
   await untilFeed(page, 'Not live: no leader in shard-b');
 });

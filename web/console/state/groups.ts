@@ -69,7 +69,7 @@ export function groupsOperation(
   const value = `{ value: ${number?.field.name} }`;
   const totals = number === undefined ? 'count' : `count sum ${value} average ${value}`;
   const relation = key?.field.relation ?? null;
-  const related = relation === null ? '' : `${relation.name} { id ${relation.label ?? ''} }`;
+  const related = relation === null ? '' : `${relation.name} { id ${relation.labelFields.join(' ')} }`;
   const order =
     rank === 'value'
       ? ''

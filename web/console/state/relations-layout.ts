@@ -91,9 +91,11 @@ function columnsOf(spaces: readonly SpaceDescription[]): ReadonlyMap<string, num
     return columns.get(space.many) ?? 0;
   }
   for (const space of spaces) columnOf(space);
-  for (const space of spaces.filter((each) => !spaces.some((other) => refers(other, each)))) {
-    const targets = spaces.filter((other) => refers(space, other));
-    if (targets.length > 0) columns.set(space.many, Math.min(...targets.map(columnOf)) - 1);
+  // A space with all its relations on the right moves next to them.
+  for (const space of spaces) {
+    const related = spaces.filter((other) => refers(space, other) || refers(other, space));
+    const nearest = Math.min(...related.map(columnOf));
+    if (related.length > 0 && nearest > columnOf(space)) columns.set(space.many, nearest - 1);
   }
   return columns;
 }

@@ -68,12 +68,12 @@ const failoverShownMs = 10 * 60_000;
 function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   const now = useNow(60_000);
   const last = lastLeaderlessInterval(snapshot?.history ?? []);
-  if (snapshot === null || last === null) return null;
+  if (snapshot === null || last?.from == null) return null;
   if (Date.parse(snapshot.at) - last.at + now - receivedAt > failoverShownMs) return null;
   return (
     <p class="failover" data-testid="failover">
-      Failover at {formatTime(new Date(last.at).toISOString(), snapshot.at)}: {last.from ?? 'no leader'} to{' '}
-      {last.to} in {formatDuration(last.ms)}
+      Failover at {formatTime(new Date(last.at).toISOString(), snapshot.at)}: {last.from} to {last.to},{' '}
+      {formatDuration(last.ms)} without a leader
     </p>
   );
 }

@@ -1,5 +1,5 @@
 import type { ComponentType } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { Button } from './button.js';
 
 /** A component whose code is loaded when it is first shown. */
@@ -7,7 +7,8 @@ export function lazy<Props extends object>(load: () => Promise<ComponentType<Pro
   let Loaded: ComponentType<Props> | null = null;
   return (props) => {
     const [state, setState] = useState<'failed' | 'loaded' | 'loading'>('loading');
-    useEffect(() => {
+    // A later effect could find the code loaded by another instance, and would leave this one empty.
+    useLayoutEffect(() => {
       if (Loaded !== null) return;
       load().then(
         (component) => {

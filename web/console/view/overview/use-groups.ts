@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
+import type { SpaceDescription } from '../../../spaces.js';
 import { query } from '../../api/query.js';
 import { ApiError } from '../../graphql/response.js';
 import { type Grouping, type Groups, groupsOperation } from '../../state/groups.js';
-import type { SpaceDescription } from '../../../spaces.js';
 
 interface Request {
   readonly space: SpaceDescription;

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
+import { describeSpaces } from '../../../src/records/api/description.js';
+import { boxWidth, layOutRelations, leftOf } from '../../../web/console/state/relations-layout.js';
+import { shop } from '../../support/browser/shop.js';
+import { declare } from '../../support/spaces.js';
+
+const id = { name: 'id', type: 'unsigned' };
+const spaces = declare({ ...shop, notes: { fields: [id, { name: 'text', type: 'string' }] } });
+const schema = buildGatewaySchema(spaces);
+const layOut = (has: (permission: string) => boolean) =>
+  layOutRelations(describeSpaces({ spaces, schema }, { has }));
+
+test('boxes are inside the drawing, and neither another box nor an arrow covers them', () => {
+  const { boxes, arrows, width, height } = layOut(() => true);
+  expect([boxes.length, arrows.length]).toEqual([13, 15]);
+  const lanes = arrows.flatMap(({ path }) =>
+    [...path.matchAll(/(\d+) (\d+) L(\d+)/g)].map(([, start, y, end]) => ({
+      left: Math.min(Number(start), Number(end)),
+      y: Number(y),
+      height: 0,
+    })),
+  );
+  expect(lanes).not.toEqual([]);
+  const all = [...boxes.map((box) => ({ left: leftOf(box), y: box.y, height: box.height })), ...lanes];
+  for (const one of all) {
+    const touching = all.filter(
+      ({ left, y, height: own }) => left === one.left && y <= one.y + one.height && one.y <= y + own,
+    );
+    expect(touching).toEqual([one]);
+    expect(
+      Math.min(one.left, one.y, width - one.left - boxWidth, height - one.y - one.height),
+    ).toBeGreaterThanOrEqual(0);
+  }
+});
+
+test('a space that the user may not read has no box, and no arrow', () => {
+  const { boxes, arrows } = layOut((permission) => permission === 'invoices:read');
+  expect(boxes).toMatchObject([{ space: { many: 'invoices' }, references: [], column: 0, y: 0 }]);
+  expect(arrows).toEqual([]);
+});
