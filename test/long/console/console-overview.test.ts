@@ -37,7 +37,7 @@ test.each([
 ] as const)(
   'at %s px, the console opens on rows, and keeps its list during a look at the cluster',
   async (width, colorScheme) => {
-    const { page } = await open(`${gateway.url}/#space=invoices&city-eq=Boston`, { width, colorScheme });
+    const { page } = await open(`${gateway.url}/#space=invoices&search=Boston`, { width, colorScheme });
     const first = page.locator('[data-testid=invoices][aria-busy=false] tbody tr').first();
     expect((await first.boundingBox())?.y).toBeLessThan(600);
     expect(await pageWidth(page)).toBe(width);

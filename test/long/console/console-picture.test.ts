@@ -2,33 +2,35 @@ import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
-import { untilLoaded } from '../../support/browser/console-page.js';
+import { untilFeed, untilLeader } from '../../support/browser/console-page.js';
+import { withShop } from '../../support/browser/shop.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 
 /** Limit for the picture in README.md. */
 const maxBytes = 170 * 1024;
 
-const cluster = useCluster();
+const cluster = useCluster({ adjust: withShop });
 const open = useBrowser();
 let gateway: TestGateway;
 beforeAll(async () => {
-  await writeFile(join(dirname(cluster().definition.path), 'package.json'), '{"name": "Employee gateway"}');
+  await writeFile(join(dirname(cluster().definition.path), 'package.json'), '{"name": "Record shop"}');
   gateway = await startGateway(cluster());
 });
 afterAll(() => gateway.stop());
 
 test('a screenshot shows the console after a failover, with changes of another client (PICTURE=docs/console.png saves it)', async () => {
-  const { page } = await open(gateway.url, { width: 1120, height: 1178 });
-  await page.locator('.drawing .node.leader').waitFor();
-  await untilLoaded(page);
-  const leader = await cluster().waitForLeader();
+  const address = '#space=invoices&direction=DESC';
+  const { page } = await open(`${gateway.url}/${address}`, { width: 1200, height: 680 });
+  await untilFeed(page, 'Live');
+  const leader = await untilLeader(page);
   await cluster().kill(leader);
-  await page.locator('.changes .elected', { hasText: 'after' }).waitFor();
-  await page.locator('.drawing .node.unreachable').waitFor();
+  const next = await untilLeader(page, { not: leader });
+  await page.getByTestId('failover').waitFor();
+  await page.getByTestId('answered-by').getByText(next).waitFor();
   await gateway.ask(`mutation {
-    addEmployee(input: {name: "Ada Lovelace", position: "Engineer", salary: 6000}) { bookmark }
-    updateEmployee(input: {id: 1, salary: 5500}) { bookmark }
+    addInvoice(input: {customerId: 2, issuedOn: "2026-03-01", city: "New York", status: open, total: "64.00"}) { bookmark }
+    updateInvoice(input: {id: 118, status: paid, paidAt: "2026-03-01T09:30:00Z"}) { bookmark }
   }`);
   await page.locator('[data-mark=changed]').waitFor();
   const picture = await page.screenshot({ animations: 'disabled' });
