@@ -11,13 +11,18 @@ const cluster = useShardedCluster({ spaces: { notes: { fields, sharding_key: ['i
 const gateway = useShardedGateway(cluster);
 const open = useBrowser();
 
-test('rows of two shards appear live, and are removed together', async () => {
+test('rows of two shards appear live, make one group, and are removed together', async () => {
   const { page } = await open(gateway().url);
   await untilFeed(page, 'Live');
   for (const id of [2, 3, 20])
     await gateway().ask(`mutation { addNote(input: { id: ${id}, text: "a" }) { bookmark } }`);
   await page.getByTestId('count').getByText('3 notes').waitFor();
   expect(await page.getByText('Linearizable').count()).toBe(0);
+  await page.getByRole('link', { name: 'Groups' }).click();
+  const group = page.locator('.groups tbody tr');
+  expect(await group.locator('.number').innerText()).toBe('3');
+  await group.getByRole('link', { name: 'a' }).click();
+  await page.locator('[data-testid=notes][aria-busy=false]').waitFor();
   await page.getByLabel('Select all on this page').check();
   await page.getByRole('button', { name: 'Remove 3 selected' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();

@@ -76,10 +76,11 @@ export function layOutRelations(spaces: readonly SpaceDescription[]) {
   };
 }
 
+const refers = (from: SpaceDescription, to: SpaceDescription): boolean =>
+  from !== to && from.fields.some(({ relation }) => relation?.many === to.many);
+
 /** Two related spaces never share a column. In a cycle, one arrow points to the left. */
 function columnsOf(spaces: readonly SpaceDescription[]): ReadonlyMap<string, number> {
-  const refers = (from: SpaceDescription, to: SpaceDescription) =>
-    from !== to && from.fields.some(({ relation }) => relation?.many === to.many);
   const columns = new Map<string, number>();
   function columnOf(space: SpaceDescription): number {
     if (!columns.has(space.many)) {
