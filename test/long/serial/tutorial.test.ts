@@ -134,6 +134,7 @@ test('the tutorial leads from init to a page that stays current through a failov
   expect(urls.filter((url) => url.includes('/stream'))).toEqual([]);
 
   const { page: webConsole } = await visit(`${gatewayUrl}/`);
+  await webConsole.getByRole('link', { name: 'Cluster' }).click();
   await webConsole.getByRole('button', { name: /^Start/ }).click();
   await start.waitForOutput(/^Started instance/m);
 });
