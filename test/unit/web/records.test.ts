@@ -6,9 +6,10 @@ import {
   liveText,
   removeManyOperation,
   rowOperation,
-  searchOperation,
   writeOperation,
 } from '../../../web/console/graphql/records.js';
+import { familyOperation, searchOperation } from '../../../web/console/graphql/row-queries.js';
+import { childListsOf } from '../../../web/console/state/child-forms.js';
 import { invalidInputOf, parseForm } from '../../../web/console/state/record-form.js';
 import { describeWithout, personSpace, schema } from './console-spaces.js';
 
@@ -21,9 +22,10 @@ test('the operations of every space are valid for the schema', () => {
     { text: liveText(rowOperation(space)) },
     removeManyOperation(space),
     ...(['add', 'update', 'remove'] as const).map((kind) => writeOperation(kind, space)),
-    ...space.fields.flatMap(({ relation }) => (relation === null ? [] : searchOperation(relation))),
+    searchOperation(space),
+    { text: liveText(familyOperation(space, childListsOf(space, described), { isCounted: true })) },
   ]);
-  expect(operations).toHaveLength(17);
+  expect(operations).toHaveLength(20);
   for (const { text } of operations) expect(validate(schema, parse(text))).toEqual([]);
 });
 

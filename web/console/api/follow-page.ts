@@ -1,6 +1,8 @@
 import { backoffMs } from '../../socket-client.js';
+import type { Subscription } from '../graphql/operations.js';
 import type { Page } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
+import type { Address } from '../state/address.js';
 import { describeInterruption } from '../state/messages.js';
 import { type PageRequest, type PageResult, pageOf, readPage } from './read-page.js';
 import { listen } from './transports.js';
@@ -12,33 +14,55 @@ const silenceLimitMs = 15_000;
 /** Longer than an election. For users who may not view the cluster, this is the first sign of a missing leader. */
 const overdueAfterMs = 5_000;
 
-interface Follower {
+interface Follower<Value> {
   readonly signal: AbortSignal;
-  readonly onRead: (result: Page | ApiError) => void;
+  readonly onRead: (result: Value | ApiError) => void;
   /** Why changes do not arrive; null when they do. */
   readonly onInterruption: (reason: string | null) => void;
 }
 
-/** Reads a page, then keeps it current with a live query, until the signal aborts or the tab is hidden. Polls where that fails. */
-export async function followPage(request: PageRequest, follower: Follower): Promise<void> {
+/** What a query has returned, and the live query whose results `valueOf` turns into the next values. */
+export interface Reading<Value, Result> {
+  readonly value: Value;
+  readonly live: Subscription;
+  readonly valueOf: (result: Result) => Value;
+}
+
+/** Rejects like `query`. */
+type Reader<Value, Result> = (signal: AbortSignal) => Promise<Reading<Value, Result>>;
+
+/** Follows the rows of an address. */
+export function followPage(request: PageRequest, follower: Follower<Page>): Promise<void> {
+  async function read(signal: AbortSignal) {
+    const { page, live } = await readPage(request, signal);
+    return { value: page, live, valueOf: (result: PageResult) => pageOf(result, page.search) };
+  }
+  return follow(request.address, read, follower);
+}
+
+/** Reads a value, then keeps it current with a live query, until the signal aborts or the tab is hidden. Polls where that fails. */
+export async function follow<Value, Result>(
+  source: Pick<Address, 'node' | 'read'>,
+  reader: Reader<Value, Result>,
+  follower: Follower<Value>,
+): Promise<void> {
   const { signal, onRead, onInterruption } = follower;
   for (let failures = 0; !signal.aborted;) {
     const startedAt = performance.now();
-    const read = await tryRead(request, follower);
+    const read = await tryRead(reader, follower);
     if (read === null || signal.aborted) return;
     const isRefused = read instanceof ApiError && !read.retryable;
     const nextReadAt =
       startedAt + (isRefused ? silenceLimitMs : intervalAfter(performance.now() - startedAt));
-    onRead(read instanceof ApiError ? read : read.page);
+    onRead(read instanceof ApiError ? read : read.value);
     if (document.hidden) return;
 
     if (read instanceof ApiError) onInterruption(describeInterruption(read));
-    else if (request.address.node !== '' || request.address.read !== 'LEADER')
-      onInterruption('this source is polled');
+    else if (source.node !== '' || source.read !== 'LEADER') onInterruption('this source is polled');
     else {
-      const onResult = (result: PageResult): void => {
+      const onResult = (result: Result): void => {
         failures = 0;
-        onRead(pageOf(result, read.page.search));
+        onRead(read.valueOf(result));
         onInterruption(null);
       };
       const end = await listen(read.live, { onResult, silenceLimitMs, signal });
@@ -52,10 +76,13 @@ export async function followPage(request: PageRequest, follower: Follower): Prom
 }
 
 /** Resolves to null after the signal. */
-async function tryRead(request: PageRequest, { signal, onInterruption }: Follower) {
+async function tryRead<Value, Result>(
+  reader: Reader<Value, Result>,
+  { signal, onInterruption }: Follower<Value>,
+) {
   const overdue = setTimeout(() => signal.aborted || onInterruption('no response'), overdueAfterMs);
   try {
-    return await readPage(request, signal);
+    return await reader(signal);
   } catch (error) {
     if (error instanceof ApiError) return error;
     if (signal.aborted) return null;

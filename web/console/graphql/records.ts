@@ -1,4 +1,4 @@
-import type { FieldDescription, RelationDescription, SpaceDescription } from '../../spaces.js';
+import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import type { Operation } from './operations.js';
 import { invalidMarkOf } from './response.js';
 
@@ -111,18 +111,3 @@ export const removeManyOperation = ({ types, removeMany }: SpaceDescription): Mu
   name: `Remove${types}`,
   text: `mutation Remove${types}($input: ${removeMany.input}!) { written: ${removeMany.name}(input: $input) { bookmark } }`,
 });
-
-type LabelFilter = { readonly contains: string } | { readonly eq: string };
-
-const maxSuggestions = 10;
-
-/** Finds rows that a reference can have, by their label. */
-export function searchOperation({
-  many,
-  label,
-}: RelationDescription): Operation<{ readonly page: Pick<Page, 'nodes'> }, LabelFilter> {
-  return {
-    name: 'Search',
-    text: `query Search($contains: String, $eq: String) { page: ${many}(first: ${maxSuggestions}, filter: { ${label}: { contains: $contains, eq: $eq } }) { nodes { id ${label} } } }`,
-  };
-}

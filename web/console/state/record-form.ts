@@ -1,6 +1,7 @@
 import { isSerialId, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import { fieldValueOf, isInvalid, type Row, type Value } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
+import type { Address } from './address.js';
 import { describeError, sentence } from './messages.js';
 import { inputText, parseValue, problemOf } from './values.js';
 
@@ -18,18 +19,24 @@ export const inputsOf = ({ fields }: SpaceDescription, row: Row | null) =>
 export interface Form {
   readonly row: Row | null;
   readonly edits: Edits;
+  /** The texts with which a new row begins, by the names of their fields. */
+  readonly filled?: ReadonlyMap<string, string>;
 }
 
-export const textOf = ({ row, edits }: Form, field: FieldDescription): string =>
-  edits[field.name]?.text ?? (row === null ? '' : inputText(row, field));
+export const textOf = ({ row, edits, filled }: Form, field: FieldDescription): string =>
+  edits[field.name]?.text ?? (row === null ? (filled?.get(field.name) ?? '') : inputText(row, field));
+
+/** The values that all rows of the list have, so that a new row belongs to it. */
+export function filledBy({ filter, match }: Address): ReadonlyMap<string, string> {
+  const certain = match === 'any' && filter.length > 1 ? [] : filter;
+  return new Map(certain.filter(({ operator }) => operator === 'eq').map(({ path, text }) => [path, text]));
+}
 
 /** A field that has the text of the row again is not edited. */
-export function withText(
-  { row, edits }: Form,
-  { field, text }: { field: FieldDescription; text: string },
-): Edits {
+export function withText(form: Form, { field, text }: { field: FieldDescription; text: string }): Edits {
+  const { row, edits } = form;
   const { [field.name]: before = { seen: row && fieldValueOf(row, field) }, ...others } = edits;
-  return text === textOf({ row, edits: {} }, field)
+  return text === textOf({ ...form, edits: {} }, field)
     ? others
     : { ...others, [field.name]: { text, seen: before.seen } };
 }
@@ -49,7 +56,7 @@ const toVariable = (value: Value, { input }: FieldDescription): unknown =>
 /** The input of the mutation, and the problems with its types. A change sends and compares only the edited fields. */
 export function parseForm(
   space: SpaceDescription,
-  { row, edits }: Form,
+  { row, edits, filled }: Form,
 ): { readonly input: object; readonly problems: FormProblems } {
   const values: Record<string, unknown> = {};
   const expected: Record<string, unknown> = {};
@@ -57,7 +64,7 @@ export function parseForm(
   for (const field of inputsOf(space, row)) {
     const { name, isNullable, isReadable, isRequired } = field;
     if (row !== null && !Object.hasOwn(edits, name)) continue;
-    const { text = '', seen = null } = edits[name] ?? {};
+    const { text = (row === null && filled?.get(name)) || '', seen = null } = edits[name] ?? {};
     const isEmpty = text.trim() === '';
     // A new row gets the default. A hidden value is kept.
     if (isEmpty && (row === null ? !isRequired : !isReadable)) continue;
@@ -86,13 +93,16 @@ export function invalidInputOf(
     : { ...input, ...Object.fromEntries(invalid.map(({ name }) => [name, []])) };
 }
 
-/** Assigns the errors of the gateway to the inputs of a form: `input.title` belongs to `title`. */
-export function problemsOf(inputs: readonly FieldDescription[], { errors }: ApiError): FormProblems {
+/** Assigns the errors of the gateway to the first input that contains their place: `input.title` belongs to `title`. */
+export function problemsOf(
+  inputs: readonly Pick<FieldDescription, 'name'>[],
+  { errors }: ApiError,
+): FormProblems {
   return Object.fromEntries(
     errors.toReversed().map((error) => {
-      const field = inputs.find(({ name }) => error.field === `input.${name}`);
-      if (field === undefined) return ['', describeError(error)];
-      return [field.name, error.reason === null ? describeError(error) : sentence(error.reason)];
+      const input = inputs.find(({ name }) => `${error.field}.`.startsWith(`input.${name}.`));
+      if (input === undefined) return ['', describeError(error)];
+      return [input.name, error.reason === null ? describeError(error) : sentence(error.reason)];
     }),
   );
 }

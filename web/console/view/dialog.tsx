@@ -14,12 +14,13 @@ export interface RowDialogProps {
 
 interface Props {
   readonly title: string;
+  readonly isWide?: boolean;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
 
 /** A native modal dialog: it traps the focus, closes with Escape and then restores the focus. */
-export function Dialog({ title, onClose, children }: Props) {
+export function Dialog({ title, isWide = false, onClose, children }: Props) {
   const element = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const dialog = element.current;
@@ -29,6 +30,7 @@ export function Dialog({ title, onClose, children }: Props) {
   return (
     <dialog
       ref={element}
+      class={isWide ? 'wide' : undefined}
       aria-labelledby="dialog-title"
       // Browsers ignore `preventDefault` for a second Escape.
       onClose={() => element.current?.showModal()}

@@ -1,11 +1,13 @@
 import { clearEditorStorage } from '../../editor-storage.js';
 import { readStorage, writeStorage } from '../../tab-storage.js';
 import { clearToken } from '../../token-store.js';
+import type { ChildEdits } from '../state/child-forms.js';
 import type { Edits } from '../state/record-form.js';
 
 /** The unfinished work of one dialog. It lasts in this browser tab until it is saved or discarded, or the user changes. */
 export interface Draft {
   readonly edits: Edits;
+  readonly children?: ChildEdits;
   /** The input, as JSON, of a mutation with an unknown outcome. */
   readonly sent: { readonly input: string; readonly idempotencyKey: string } | null;
 }

@@ -3,6 +3,7 @@ import { type Abilities, fetchAbilities } from '../../fetch-spaces.js';
 import { pageHeaders, watchSchema } from '../../page-headers.js';
 import { backoff } from '../../socket-client.js';
 import { onTokenChange, type TokenState, tokenState } from '../../token-store.js';
+import { setKnownSpaces } from '../api/known-spaces.js';
 import { type LocalNode, hasLocalNodes, listLocalNodes } from '../api/local-nodes.js';
 import type { TopologyState } from '../graphql/operations.js';
 
@@ -65,7 +66,10 @@ export function useAbilities(): Abilities | null {
     async function load(): Promise<void> {
       for (let failures = 0; !unmounted.signal.aborted; failures++) {
         const found = await fetchAbilities();
-        if (found !== null) return setAbilities(found);
+        if (found !== null) {
+          setKnownSpaces(found.spaces);
+          return setAbilities(found);
+        }
         await backoff(failures);
       }
     }

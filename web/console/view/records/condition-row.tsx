@@ -1,4 +1,5 @@
 import type { FieldDescription } from '../../../spaces.js';
+import { completeReference } from '../../api/find-rows.js';
 import { type Condition, newList, parseAddress } from '../../state/address.js';
 import {
   type FilterField,
@@ -9,7 +10,7 @@ import {
 import { Button } from '../button.js';
 import { entryOfTyping, navigate } from '../navigation.js';
 import { Select } from '../select.js';
-import { completeReference, ValueInput } from './value-input.js';
+import { ValueInput } from './value-input.js';
 
 interface Props {
   readonly fields: readonly FilterField[];
@@ -68,7 +69,7 @@ export function ConditionRow({ fields, condition, index }: Props) {
   );
 }
 
-/** Applies a reference that was typed by its label. If the lookup fails, the input stays marked as invalid. */
+/** Applies a reference that was typed by its label. If the lookup fails, the text stays. */
 async function complete(index: number, field: FieldDescription): Promise<void> {
   const typed = currentFilter()[index];
   if (typed === undefined) return;

@@ -4,6 +4,8 @@ import { ValueInput } from './value-input.js';
 
 interface Props {
   readonly field: FieldDescription;
+  /** Of its name, if the form has the field more than once. */
+  readonly prefix?: string;
   readonly value: string;
   /** Null if the field is required. */
   readonly placeholder: string | null;
@@ -12,8 +14,8 @@ interface Props {
 }
 
 /** A labelled input with its error message. */
-export function Field({ field, value, placeholder, problem, onInput }: Props) {
-  const { name, description } = field;
+export function Field({ field, prefix = '', value, placeholder, problem, onInput }: Props) {
+  const name = prefix + field.name;
   const problemId = `${name}-problem`;
   return (
     <div class="field">
@@ -23,7 +25,7 @@ export function Field({ field, value, placeholder, problem, onInput }: Props) {
         name={name}
         field={field}
         value={value}
-        title={description ?? undefined}
+        title={field.description ?? undefined}
         placeholder={placeholder ?? undefined}
         required={placeholder === null}
         aria-invalid={problem !== null}

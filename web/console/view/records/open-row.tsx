@@ -19,7 +19,8 @@ interface Props extends RowDialogProps {
 }
 
 /** The dialog that the address names. Its row is loaded unless the list has it. */
-export function OpenRow({ address: { edit, remove }, records, ...shared }: Props) {
+export function OpenRow({ address, records, ...shared }: Props) {
+  const { edit, remove } = address;
   const { space, live } = shared;
   const id = fromAddress(edit || remove);
   const listed =
@@ -48,7 +49,8 @@ export function OpenRow({ address: { edit, remove }, records, ...shared }: Props
   }, [space]);
 
   if (row !== null && edit === '') return <RemoveDialog {...shared} rows={[row]} onCancel={closeDialog} />;
-  if (isReady && problem === null) return <RecordDialog {...shared} row={row} reloadRow={load} />;
+  if (isReady && problem === null)
+    return <RecordDialog {...shared} address={address} row={row} reloadRow={load} />;
   return (
     <Dialog title={`${titleOf(space.one)} ${id}`} onClose={closeDialog}>
       {problem === null ? (

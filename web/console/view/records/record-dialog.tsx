@@ -1,85 +1,57 @@
-import { useLayoutEffect, useState } from 'preact/hooks';
-import { wordsOf } from '../../../spaces.js';
-import { inputErrorOf } from '../../api/mutate.js';
-import { type Row, writeOperation } from '../../graphql/records.js';
-import { toAddress } from '../../state/address.js';
-import {
-  type Edits,
-  type FormProblems,
-  inputsOf,
-  invalidInputOf,
-  parseForm,
-  problemsOf,
-  rebase,
-  textOf,
-  withText,
-} from '../../state/record-form.js';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { titleOf, wordsOf } from '../../../spaces.js';
+import type { Row } from '../../graphql/records.js';
+import type { Address } from '../../state/address.js';
+import { partsOfList } from '../../state/child-forms.js';
+import { type Edits, inputsOf, rebase } from '../../state/record-form.js';
 import { fieldTitle, formatValue, nameOf } from '../../state/values.js';
 import { Button } from '../button.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
-import { readDraft, writeDraft } from '../drafts.js';
 import { closeDialog } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
-import { useMutation } from '../use-mutation.js';
-import { Field } from './field.js';
-import { completeReference } from './value-input.js';
+import { FormFields, NewChildren } from '../row/form-fields.js';
+import { useRecordForm } from '../row/use-record-form.js';
 
 interface Props extends RowDialogProps {
+  readonly address: Address;
   /** Null to add a row. */
   readonly row: Row | null;
   readonly reloadRow: () => Promise<Row | null>;
 }
 
-/** Adds or changes a row. A change fails if another user has changed one of the edited fields. */
-export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
-  const draftName = `${space.many} edit ${row === null ? 'new' : toAddress(row.id)}`;
-  const [edits, setEdits] = useState(readDraft(draftName).edits);
-  const edited = inputsOf(space, row).filter(({ name }) => Object.hasOwn(edits, name));
-  const [notice, setNotice] = useState<'restored' | 'conflict' | null>(edited.length > 0 ? 'restored' : null);
-  /** Replace the error of the last mutation. */
-  const [ownProblems, setOwnProblems] = useState<FormProblems | null>(null);
-  const operation = writeOperation(row === null ? 'add' : 'update', space);
-  const { isPending, error, submit } = useMutation(operation, draftName);
-  const problems = ownProblems ?? (error === null ? {} : problemsOf(inputsOf(space, row), error));
+/** More inputs stand in columns. */
+const maxNarrowInputs = 6;
+
+/** Adds or changes a row, with new children. A change fails if another user has changed one of the edited fields. */
+export function RecordDialog({ space, address, row, live, reloadRow, onFinish }: Props) {
+  const form = useRecordForm(space, row, address);
+  const { family, edited, problems, error, isPending } = form;
+  const unsaved = [...edited.map(fieldTitle), ...form.editedLists.map(({ name }) => titleOf(name))];
+  const [notice, setNotice] = useState<'restored' | 'conflict' | null>(
+    unsaved.length > 0 ? 'restored' : null,
+  );
+  if (notice !== null && unsaved.length === 0) setNotice(null);
 
   // Focuses the first invalid field before the error is painted.
+  const element = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => {
-    const invalid = inputsOf(space, row).find(({ name }) => problems[name] !== undefined);
-    if (invalid !== undefined) document.getElementById(`field-${invalid.name}`)?.focus();
-  }, [error, ownProblems]);
-
-  function edit(next: Edits): void {
-    writeDraft(draftName, { edits: next });
-    setEdits(next);
-    if (Object.keys(next).length === 0) setNotice(null);
-  }
+    const invalid = element.current?.querySelector<HTMLElement>('[aria-invalid=true]');
+    invalid?.focus();
+    (invalid?.parentElement ?? element.current?.querySelector('[role=alert]'))?.scrollIntoView({
+      block: 'nearest',
+    });
+  }, [form.failure]);
 
   function close(): void {
     if (isPending) return onFinish('Stopped waiting. The change may still be saved.');
-    if (edited.length > 0 && !confirm('Discard what you have typed?')) return;
-    writeDraft(draftName, null);
+    if (unsaved.length > 0 && !confirm('Discard what you have typed?')) return;
+    form.discard();
     closeDialog();
   }
 
-  async function readInput(): Promise<object | null> {
-    const completed = { ...edits };
-    for (const field of edited) {
-      const typed = edits[field.name];
-      if (typed !== undefined)
-        completed[field.name] = { ...typed, text: await completeReference(field, typed.text) };
-    }
-    const parsed = parseForm(space, { row, edits: completed });
-    if (Object.keys(parsed.problems).length === 0) return parsed.input;
-    const invalid = invalidInputOf(space, parsed);
-    const refusal = invalid && (await inputErrorOf(operation, invalid));
-    setOwnProblems({ ...(refusal && problemsOf(inputsOf(space, row), refusal)), ...parsed.problems });
-    return null;
-  }
-
   async function save(): Promise<void> {
-    if (row !== null && edited.length === 0) return close();
-    setOwnProblems(null);
-    const written = await submit(readInput);
+    if (row !== null && unsaved.length === 0) return close();
+    const written = await form.save();
     if (written !== null)
       onFinish(`${nameOf(space, written.row)} was ${row === null ? 'added' : 'changed'}`, written);
   }
@@ -87,66 +59,84 @@ export function RecordDialog({ space, row, live, reloadRow, onFinish }: Props) {
   async function showCurrent(): Promise<void> {
     const current = await reloadRow();
     if (current === null) return;
-    edit(rebase(space, { edits: readDraft(draftName).edits, row: current }));
-    setOwnProblems({});
+    form.edit({ edits: rebase(space, { edits: form.currentEdits(), row: current }) });
+    form.clearProblems();
     setNotice('conflict');
   }
 
+  function editChildren(name: string, all: readonly Edits[]): void {
+    // Problems are known by the places of their children.
+    if (all.length < (family.children[name] ?? []).length) form.clearProblems();
+    form.edit({ children: { ...family.children, [name]: all } });
+  }
+
   const one = wordsOf(space.one);
+  const isWide =
+    inputsOf(space, row).length > maxNarrowInputs ||
+    family.lists.some((list) => partsOfList(family, list).length > 0);
   return (
-    <Dialog title={row === null ? `Add ${one}` : `Edit ${one} ${row.id}`} onClose={close}>
+    <Dialog title={row === null ? `Add ${one}` : `Edit ${one} ${row.id}`} isWide={isWide} onClose={close}>
       <form
+        ref={element}
         noValidate
         onSubmit={(event) => {
           event.preventDefault();
           if (!isPending) void save();
         }}
       >
-        {inputsOf(space, row).map((field) => {
-          const { name, isReadable, isRequired, isNullable } = field;
-          const isHidden = row !== null && !isReadable;
-          // Only a new row gets the default.
-          const isOptional = row === null ? !isRequired : isNullable;
-          return (
-            <Field
-              key={name}
-              field={field}
-              value={textOf({ row, edits }, field)}
-              placeholder={isHidden ? 'hidden – leave empty to keep' : isOptional ? 'optional' : null}
-              problem={problems[name] ?? null}
-              onInput={(text) => edit(withText({ row, edits }, { field, text }))}
-            />
-          );
-        })}
-        {problems[''] !== undefined && (
-          <p class="problem" role="alert">
-            {problems['']}{' '}
-            {error?.code.endsWith('_CHANGED') === true && (
-              <Button kind="small" onPress={() => void showCurrent()}>
-                Show current values
+        <FormFields
+          prefix=""
+          space={space}
+          form={family.form}
+          problems={problems}
+          onEdit={(edits) => form.edit({ edits })}
+        />
+        {family.lists.map((list) => (
+          <NewChildren
+            key={list.name}
+            list={list}
+            parts={partsOfList(family, list)}
+            problems={problems}
+            onEdit={(all) => editChildren(list.name, all)}
+          />
+        ))}
+        <footer>
+          {problems[''] !== undefined && (
+            <p class="problem" role="alert">
+              {problems['']}{' '}
+              {error?.code.endsWith('_CHANGED') === true && (
+                <Button kind="small" onPress={() => void showCurrent()}>
+                  Show current values
+                </Button>
+              )}
+            </p>
+          )}
+          {notice !== null && (
+            <p class="notice" role="status">
+              {row === null || notice === 'restored'
+                ? `This is what you typed earlier. Not saved yet: ${unsaved.join(', ')}.`
+                : `Saving replaces the current values. ${edited.map((field) => `${fieldTitle(field)}: ${formatValue(row, field)}`).join('. ')}.`}{' '}
+              <Button
+                kind="small"
+                onPress={() => {
+                  form.edit({ edits: {}, ...(notice === 'restored' && { children: {} }) });
+                  setNotice(null);
+                }}
+              >
+                {row === null ? 'Clear form' : 'Use current values'}
               </Button>
-            )}
-          </p>
-        )}
-        {notice !== null && (
-          <p class="notice" role="status">
-            {row === null || notice === 'restored'
-              ? `This is what you typed earlier. Not saved yet: ${edited.map(fieldTitle).join(', ')}.`
-              : `Saving replaces the current values. ${edited.map((field) => `${fieldTitle(field)}: ${formatValue(row, field)}`).join('. ')}.`}{' '}
-            <Button kind="small" onPress={() => edit({})}>
-              {row === null ? 'Clear form' : 'Use current values'}
-            </Button>
-          </p>
-        )}
-        {isPending && <PendingNotice live={live} action="Saving" />}
-        <div class="buttons">
-          <button type="button" onClick={close}>
-            {isPending ? 'Stop waiting' : 'Cancel'}
-          </button>
-          <button type="submit" class="primary" aria-disabled={isPending}>
-            {error?.retryable === true ? 'Try again' : 'Save'}
-          </button>
-        </div>
+            </p>
+          )}
+          {isPending && <PendingNotice live={live} action="Saving" />}
+          <div class="buttons">
+            <button type="button" onClick={close}>
+              {isPending ? 'Stop waiting' : 'Cancel'}
+            </button>
+            <button type="submit" class="primary" aria-disabled={isPending}>
+              {error?.retryable === true ? 'Try again' : 'Save'}
+            </button>
+          </div>
+        </footer>
       </form>
     </Dialog>
   );

@@ -72,13 +72,15 @@ export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
 
 function SearchBox({ space, address: { search } }: List) {
   const [{ fields }] = searchesOf(space);
-  if (fields.length === 0) return null;
+  const place =
+    space.search?.isDeclared === true ? fields.map(fieldTitle).join(', ').toLowerCase() : wordsOf(space.many);
   return (
     <input
       type="search"
       name="search"
       aria-label="Search"
-      placeholder={`Search ${fields.map(fieldTitle).join(', ').toLowerCase()}`}
+      placeholder={`Search ${place}`}
+      maxLength={200}
       autocomplete="off"
       value={search}
       onInput={({ currentTarget: { value } }) =>
