@@ -5,6 +5,11 @@ import { query } from './query.js';
 const retryForMs = 60_000;
 const retryDelayMs = 400;
 
+let bookmark: string | null = null;
+
+/** That of the last mutation of this page; null before the first. */
+export const lastBookmark = (): string | null => bookmark;
+
 /**
  * Sends an operation with one mutation. Retryable errors and missing responses are retried with the same idempotency key,
  * so that it is applied once. Rejects with ApiError, or with the signal's reason.
@@ -19,6 +24,7 @@ export async function mutate<Payload>(
     try {
       const { written } = await query(operation, { input }, signal);
       if (written === null) throw noResponse('The response has no payload');
+      if (typeof written === 'object' && 'bookmark' in written) bookmark = String(written.bookmark);
       return written;
     } catch (error) {
       const canRetry = error instanceof ApiError && error.retryable && performance.now() < retryUntil;

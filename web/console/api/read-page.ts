@@ -9,11 +9,13 @@ import {
 } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import { fromAddress } from '../state/address.js';
-import { type ListRequest, readOptionsOf, searchesOf, variablesOf } from '../state/list-request.js';
+import { type ListRequest, readOptionsOf, variablesOf } from '../state/list-request.js';
+import { searchesOf } from '../state/search.js';
+import { lastBookmark } from './mutate.js';
 import { query } from './query.js';
 
 export interface PageRequest extends ListRequest {
-  readonly bookmark: string | null;
+  readonly bookmark?: string | null;
 }
 
 export type PageResult = { readonly page: Page } | { readonly row: Row | null };
@@ -29,13 +31,13 @@ export function pageOf(result: PageResult, search: Search | undefined): Page {
  * serve, then for no count. Rejects like `query`.
  */
 export async function readPage(request: PageRequest, signal: AbortSignal) {
-  const { space, address, bookmark } = request;
+  const { space, address } = request;
   async function ask<Variables>(
     operation: Operation<PageResult, Variables>,
     given: Variables,
     search?: Search,
   ) {
-    const variables = { ...given, read: readOptionsOf(address, bookmark) };
+    const variables = { ...given, read: readOptionsOf(address, lastBookmark()) };
     const live: Subscription = { query: liveText(operation), variables };
     return { page: pageOf(await query(operation, variables, signal), search), live };
   }

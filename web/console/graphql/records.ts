@@ -69,6 +69,7 @@ export function listOperation(
     ['after', 'String'],
     ['last', 'Int'],
     ['before', 'String'],
+    ['offset', 'Int'],
     ['filter', `${type}Filter`],
     ['orderBy', `${type}Order`],
     ['read', 'ReadOptions'],
@@ -105,6 +106,12 @@ export function writeOperation(
     text: `mutation ${name}($input: ${name}Input!) { written: ${field}(input: $input) { bookmark row: ${space.one} { ${selectionOf(space)} } } }`,
   };
 }
+
+/** Changes all rows of its input, or none. */
+export const updateManyOperation = ({ types, updateMany }: SpaceDescription): Mutation<Written> => ({
+  name: `Update${types}`,
+  text: `mutation Update${types}($input: ${updateMany.input}!) { written: ${updateMany.name}(input: $input) { bookmark } }`,
+});
 
 /** Removes all rows of its input, or none. */
 export const removeManyOperation = ({ types, removeMany }: SpaceDescription): Mutation<Written> => ({

@@ -1,12 +1,11 @@
 import type { SpaceDescription } from '../../spaces.js';
 import type { Search } from '../graphql/records.js';
-import type { Address } from './address.js';
+import { type Address, formatAddress } from './address.js';
 import { type Filter, filterFieldsOf, filterOfCondition } from './conditions.js';
+import { windowOf } from './pages.js';
 import { filterOfText } from './search.js';
 
 export { searchesOf } from './search.js';
-
-const pageSize = 10;
 
 export interface ListRequest {
   /** All that the user may read. */
@@ -15,12 +14,16 @@ export interface ListRequest {
   readonly address: Address;
 }
 
+/** Equal for addresses that list the same rows. Pure. */
+export const listKeyOf = (address: Address): string =>
+  formatAddress({ ...address, view: '', columns: '', groups: '', row: '', edit: '', remove: '' });
+
 /** The variables of the query for a page, without `read`. Pure. */
 export function variablesOf(request: ListRequest, search: Search) {
-  const { order, direction, thenBy, after, before } = request.address;
+  const { order, direction, thenBy } = request.address;
   const [field, thenDirection = 'ASC'] = thenBy.split('-');
   return {
-    ...(before === '' ? { first: pageSize, ...(after !== '' && { after }) } : { last: pageSize, before }),
+    ...windowOf(request.address),
     filter: filterOf(request, search),
     orderBy: {
       field: order,

@@ -56,6 +56,16 @@ function shiftedIds({ before, after, isBackward }: Update): ReadonlySet<string> 
   return new Set([...(growth < 0 ? [] : left), ...(growth > 0 ? [] : entered)]);
 }
 
+/** The current rows in the places of the held ones. Those that have left stay, and new ones follow, up to twice the page. */
+export function holdRows(held: readonly MarkedRow[], current: readonly MarkedRow[]): readonly MarkedRow[] {
+  const byId = new Map(
+    current.flatMap((each) => (each.mark === 'gone' ? [] : [[each.row.id, each] as const])),
+  );
+  const added = [...byId.values()].filter((each) => !held.some(({ row }) => row.id === each.row.id));
+  const kept = held.map(({ row }) => byId.get(row.id) ?? { row });
+  return [...kept, ...added.slice(0, Math.max(0, 2 * byId.size - kept.length))];
+}
+
 export const expireMarks = (rows: readonly MarkedRow[], now: number): readonly MarkedRow[] =>
   rows.flatMap((each) => {
     if ((each.markedUntil ?? Infinity) > now) return each;

@@ -1,8 +1,8 @@
 import type { NodeState } from '../../graphql/operations.js';
 import type { Address } from '../../state/address.js';
 import { roleOf } from '../../state/messages.js';
-import { Choice } from '../choice.js';
 import { navigate } from '../navigation.js';
+import { Select } from '../select.js';
 
 interface Props {
   readonly address: Address;
@@ -19,34 +19,26 @@ const consistencies = [
 ] as const;
 
 export function ReadSourceSelect({ address, nodes, isSharded, answeredBy }: Props) {
-  const offered = consistencies.filter(([value]) => !isSharded || value !== 'LINEARIZABLE');
+  const offered = [
+    ...consistencies.filter(([value]) => !isSharded || value !== 'LINEARIZABLE'),
+    ...nodes.map(({ name }) => [name, name, `Reads from ${name}, regardless of its role`] as const),
+  ];
+  const chosen = address.node || address.read;
   const answeringNode = nodes.find(({ name }) => name === answeredBy);
   return (
-    <fieldset class="source">
-      <legend>Read from</legend>
-      <div class="choices">
-        {offered.map(([value, label, title]) => (
-          <Choice
-            key={value}
-            name="source"
-            label={label}
-            title={title}
-            chosen={address.node === '' && address.read === value}
-            onChoose={() => navigate({ read: value, node: '' })}
-          />
-        ))}
-        {nodes.map((node) => (
-          <Choice
-            key={node.name}
-            name="source"
-            label={node.name}
-            title={`Reads from ${node.name}, regardless of its role`}
-            chosen={address.node === node.name}
-            onChoose={() => navigate({ node: node.name })}
-          />
-        ))}
-      </div>
-      <p class="muted answered" role="status" data-testid="answered-by">
+    <div class="source" title={offered.find(([value]) => value === chosen)?.[2]}>
+      <span aria-hidden="true">Read from</span>
+      <Select
+        aria-label="Read from"
+        value={chosen}
+        options={offered.map(([value, label]) => [value, label])}
+        onInput={(value) =>
+          navigate(
+            consistencies.some(([each]) => each === value) ? { read: value, node: '' } : { node: value },
+          )
+        }
+      />
+      <p class="answered" role="status" data-testid="answered-by">
         {answeredBy !== null && (
           <>
             Answered by <strong>{answeredBy}</strong>
@@ -54,6 +46,6 @@ export function ReadSourceSelect({ address, nodes, isSharded, answeredBy }: Prop
           </>
         )}
       </p>
-    </fieldset>
+    </div>
   );
 }

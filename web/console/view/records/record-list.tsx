@@ -1,11 +1,18 @@
 import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { type Address, allRows, firstPage, fromAddress, inSpace, typedIn } from '../../state/address.js';
+import { type Address, allRows, fromAddress, inSpace, typedIn } from '../../state/address.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
+import { isFar } from '../../state/pages.js';
 import { fieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
+import { useCellEdits } from '../table/cell-edits.js';
+import { ColumnChooser, columnsOf } from '../table/columns.js';
+import { Pager, PageSize } from '../table/pager.js';
+import { SelectionActions } from '../table/selection-actions.js';
+import { UnsavedCount, UnsavedElsewhere } from '../table/unsaved-cells.js';
+import { useHeldRows } from '../table/use-held-rows.js';
 import { ReadSourceSelect } from './read-source-select.js';
 import { RecordFilterForm } from './record-filter.js';
 import { RecordTable } from './record-table.js';
@@ -28,23 +35,25 @@ interface Props extends List {
 
 /** A page of rows, with the controls that choose it. */
 export function RecordList({ spaces, live, onReload, ...list }: Props) {
-  const { space, address, selection } = list;
-  const { page, isLoading, error } = list.records;
-  const steady = useSteadyLayout(list.records);
+  const { space, address, selection, records } = list;
+  const { page, isLoading, error } = records;
+  const columns = columnsOf(space, address);
+  const steady = useSteadyLayout(records);
+  const held = useHeldRows(records);
+  useCellEdits(records.key);
   return (
     <>
-      <ReadSourceSelect
-        address={address}
-        nodes={live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? []}
-        isSharded={space.fields.some(({ sharding }) => sharding !== undefined)}
-        answeredBy={page?.answeredBy ?? null}
-      />
-      <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
+      <div class="list-start">
+        <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
+        <ColumnChooser space={space} columns={columns} />
+      </div>
       <SearchNotice {...list} />
       {isLoading && <PendingNotice key={typedIn(address)} live={live} action="Loading" />}
       {error !== null && (
         <p class="problem" role="alert">
-          {describeError(error)}{' '}
+          {error.code === 'LIMIT_EXCEEDED' && isFar(address)
+            ? 'This list cannot skip so many rows. Go on with Next, reverse the order, or narrow the filter.'
+            : describeError(error)}{' '}
           <Button kind="small" onPress={onReload}>
             Try again
           </Button>
@@ -55,16 +64,35 @@ export function RecordList({ spaces, live, onReload, ...list }: Props) {
           )}
         </p>
       )}
+      {!isLoading && <UnsavedElsewhere space={space} address={address} columns={columns} rows={held.rows} />}
       <div ref={steady}>
-        <RecordTable {...list} />
-        <Explanation {...list} />
+        {page === null && isLoading && <div class="placeholder rows" aria-hidden="true" />}
+        {page !== null && <RecordTable key={space.many} {...list} columns={columns} held={held} />}
+        {(held.rows.length === 0 || address.id !== '') && <Explanation {...list} />}
         <div class="list-end">
-          {selection.rows.length > 0 && (
-            <Button kind="danger" onPress={() => selection.setRemoving(selection.rows)}>
-              Remove {selection.rows.length} selected
-            </Button>
-          )}
-          <Pager {...list} />
+          <div class="list-actions">
+            <SelectionActions
+              key={space.many}
+              space={space}
+              selection={selection}
+              live={live}
+              onReload={onReload}
+            />
+            <UnsavedCount space={space} live={live} />
+            {held.isOutdated && (
+              <Button kind="small" onPress={onReload}>
+                Rows have moved: sort again
+              </Button>
+            )}
+          </div>
+          <ReadSourceSelect
+            address={address}
+            nodes={live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? []}
+            isSharded={space.fields.some(({ sharding }) => sharding !== undefined)}
+            answeredBy={page?.answeredBy ?? null}
+          />
+          {address.id === '' && <PageSize address={address} />}
+          {page?.pageInfo !== undefined && <Pager space={space} address={address} page={page} />}
         </div>
       </div>
     </>
@@ -88,7 +116,7 @@ const showAll = (label: string) => (
 );
 
 /** Says why the list has one row, or none. */
-function Explanation({ space, address: { id, filter, search }, records: { page, rows, isLoading } }: List) {
+function Explanation({ space, address: { id, filter, search }, records: { page, isLoading } }: List) {
   if (page === null || isLoading) return null;
   const [one, many] = [wordsOf(space.one), wordsOf(space.many)];
   if (id !== '') {
@@ -102,8 +130,8 @@ function Explanation({ space, address: { id, filter, search }, records: { page, 
       </p>
     );
   }
-  if (rows.length > 0) return null;
-  if ((page.totalCount ?? 0) > 0) return <p class="empty">No {many} are left on this page.</p>;
+  if ((page.totalCount ?? 0) > 0 || page.pageInfo?.hasPreviousPage === true)
+    return <p class="empty">No {many} are left on this page.</p>;
   if (filter.length === 0 && search === '')
     return (
       <p class="empty">
@@ -114,27 +142,5 @@ function Explanation({ space, address: { id, filter, search }, records: { page, 
     <p class="empty">
       No {many} match this filter. {showAll('Clear filter')}
     </p>
-  );
-}
-
-function Pager({ space, address, records: { page } }: List) {
-  if (page?.pageInfo === undefined) return null;
-  const { hasPreviousPage, hasNextPage, startCursor, endCursor } = page.pageInfo;
-  const before = hasPreviousPage ? (startCursor ?? '') : '';
-  const after = hasNextPage ? (endCursor ?? '') : '';
-  const isFirst = address.after === '' && address.before === '';
-  if (isFirst && after === '') return null;
-  return (
-    <nav class="pager" aria-label={`Pages of ${wordsOf(space.many)}`}>
-      <Button isDisabled={isFirst} onPress={() => navigate(firstPage)}>
-        First
-      </Button>
-      <Button isDisabled={before === ''} onPress={() => navigate({ before, after: '' })}>
-        Previous
-      </Button>
-      <Button isDisabled={after === ''} onPress={() => navigate({ before: '', after })}>
-        Next
-      </Button>
-    </nav>
   );
 }

@@ -1,178 +1,63 @@
-import { isSerialId, titleOf, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
-import { fieldValueOf, type Row } from '../../graphql/records.js';
-import { type Address, firstPage, formatAddress, inSpace, toAddress } from '../../state/address.js';
-import type { MarkedRow } from '../../state/marked-rows.js';
-import { fieldTitle, formatValue, isNumber, nameOf, referenceText } from '../../state/values.js';
-import { navigate } from '../navigation.js';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { titleOf } from '../../../spaces.js';
+import { copyCells } from '../table/copy-cells.js';
+import type { Cursor, Grid } from '../table/grid.js';
+import { TableHead } from '../table/table-head.js';
+import { TableRow } from '../table/table-row.js';
+import type { HeldRows } from '../table/use-held-rows.js';
 import type { RecordsState } from './use-records.js';
-import type { Selection } from './use-selection.js';
 
-interface Props {
-  readonly space: SpaceDescription;
-  readonly address: Address;
+interface Props extends Pick<Grid, 'space' | 'address' | 'columns' | 'selection'> {
   readonly records: RecordsState;
-  readonly selection: Selection;
+  readonly held: HeldRows;
 }
 
-function classOf(field: FieldDescription): string {
-  if (isSerialId(field)) return 'number serial';
-  return isNumber(field) ? 'number' : '';
-}
+/** The rows of a page, with the keys of a spreadsheet. */
+export function RecordTable({ records: { page, isLoading }, held: { rows, hold }, ...list }: Props) {
+  const { space, address, columns } = list;
+  const [chosen, setCursor] = useState<Cursor | null>(null);
+  const id = (rows.find(({ row }) => row.id === chosen?.id) ?? rows[0])?.row.id ?? '';
+  const name = (columns.find((field) => field.name === chosen?.name) ?? columns[0])?.name ?? '';
+  const grid: Grid = {
+    ...list,
+    listed: page?.nodes ?? [],
+    cursor: { id, name, mode: id === chosen?.id && name === chosen.name ? chosen.mode : null },
+    point: (rowId, field) => setCursor({ id: rowId, name: field, mode: null }),
+    edit: ({ row, field }, mode) => {
+      hold();
+      setCursor({ id: row.id, name: field.name, mode });
+    },
+  };
 
-export function RecordTable({ space, address, selection, records: { page, rows, isLoading } }: Props) {
-  const { order: orderedBy, direction } = address;
-  const orderBy = (order: string) =>
-    navigate({
-      ...firstPage,
-      order,
-      direction: order === orderedBy && direction === 'ASC' ? 'DESC' : 'ASC',
-      ...(order !== orderedBy && { thenBy: '' }),
-    });
-  if (page === null) return isLoading ? <div class="placeholder rows" aria-hidden="true" /> : null;
+  const scroller = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const element = scroller.current;
+    if (element === null) return undefined;
+    // The table ends with the window: see records.css.
+    element.style.setProperty('--top', `${element.getBoundingClientRect().top + scrollY}px`);
+    element.style.setProperty('--columns', String(columns.length));
+    const copy = (event: ClipboardEvent) =>
+      copyCells(event, element, { space, columns, rows: rows.map(({ row }) => row) });
+    document.addEventListener('copy', copy);
+    return () => document.removeEventListener('copy', copy);
+  });
+  useLayoutEffect(
+    () => scroller.current?.scrollTo({ top: 0 }),
+    [address.page, address.after, address.before, address.order, address.direction],
+  );
+
   return (
-    <div class="scroll">
-      <table
-        class={
-          space.fields.length > 4 || space.referrers.length > 0 || !space.fields.some(isSerialId)
-            ? 'records wide'
-            : 'records'
-        }
-        aria-busy={isLoading}
-        data-testid={space.many}
-      >
+    // Its cells scroll it: it needs no stop of its own.
+    <div ref={scroller} class="scroll rows" tabIndex={-1}>
+      <table class="records" role="grid" aria-multiselectable aria-busy={isLoading} data-testid={space.many}>
         <caption class="visually-hidden">{titleOf(space.many)}</caption>
-        <thead>
-          <tr>
-            {space.can.removeMany && (
-              <th scope="col" class="select">
-                <Checkbox label="Select all on this page" rows={page.nodes} selection={selection} />
-              </th>
-            )}
-            {space.fields.map((field) => {
-              const { name, order } = field;
-              const sort = order !== orderedBy ? 'none' : direction === 'ASC' ? 'ascending' : 'descending';
-              return (
-                <th key={name} scope="col" class={classOf(field)} aria-sort={sort}>
-                  {order === null ? (
-                    fieldTitle(field)
-                  ) : (
-                    <button type="button" class="order" onClick={() => orderBy(order)}>
-                      {fieldTitle(field)}
-                      <span aria-hidden="true" class="mark">
-                        {sort === 'none' ? '' : sort === 'ascending' ? '↑' : '↓'}
-                      </span>
-                    </button>
-                  )}
-                </th>
-              );
-            })}
-            <th scope="col">
-              <span class="visually-hidden">Actions</span>
-            </th>
-          </tr>
-        </thead>
+        <TableHead grid={grid} />
         <tbody>
           {rows.map((each) => (
-            <RecordRow key={each.row.id} {...each} space={space} address={address} selection={selection} />
+            <TableRow key={each.row.id} {...each} grid={grid} />
           ))}
         </tbody>
       </table>
     </div>
-  );
-}
-
-function RecordRow({ space, address, selection, row, mark }: Omit<Props, 'records'> & MarkedRow) {
-  const reference = space.fields.some(isSerialId) ? referenceText(row.id, nameOf(space, row)) : row.id;
-  const hiddenName = <span class="visually-hidden"> {nameOf(space, row)}</span>;
-  return (
-    <tr data-mark={mark}>
-      {space.can.removeMany && (
-        <td class="select">
-          <Checkbox label={`Select ${nameOf(space, row)}`} rows={[row]} selection={selection} />
-        </td>
-      )}
-      {space.fields.map((field) => (
-        <Cell
-          key={field.name}
-          isName={field.name === space.label}
-          field={field}
-          row={row}
-          address={address}
-        />
-      ))}
-      <td class="actions">
-        {mark !== undefined && <span class="row-mark">{mark}</span>}
-        {space.referrers.map(({ name, many, field }) => (
-          <button
-            key={name}
-            type="button"
-            class="small"
-            onClick={() =>
-              navigate({
-                ...inSpace(address, many),
-                filter: [{ path: field, operator: 'eq', text: reference }],
-              })
-            }
-          >
-            {titleOf(name)}
-            {hiddenName}
-          </button>
-        ))}
-        {actionsOf(space).map((action) => (
-          <button
-            key={action}
-            type="button"
-            class="small"
-            onClick={() => navigate({ [action]: toAddress(row.id) })}
-          >
-            {titleOf(action)}
-            {hiddenName}
-          </button>
-        ))}
-      </td>
-    </tr>
-  );
-}
-
-function Checkbox({ label, rows, selection }: { label: string; rows: readonly Row[]; selection: Selection }) {
-  const others = selection.rows.filter(({ id }) => !rows.some((row) => row.id === id));
-  const count = selection.rows.length - others.length;
-  return (
-    <input
-      type="checkbox"
-      aria-label={label}
-      checked={count > 0 && count === rows.length}
-      indeterminate={count > 0 && count < rows.length}
-      onChange={() => selection.select(count === rows.length ? others : [...others, ...rows])}
-    />
-  );
-}
-
-const actionsOf = ({ can }: SpaceDescription) =>
-  (['edit', 'remove'] as const).filter((action) => (action === 'edit' ? can.update : can.remove));
-
-interface CellProps {
-  readonly address: Address;
-  readonly field: FieldDescription;
-  readonly row: Row;
-  readonly isName: boolean;
-}
-
-/** A reference is a link to the row that it refers to. */
-function Cell({ field, row, isName, address }: CellProps) {
-  const text = formatValue(row, field);
-  if (isName) return <th scope="row">{text}</th>;
-  const { relation } = field;
-  const value = fieldValueOf(row, field);
-  return (
-    <td class={classOf(field)} data-label={fieldTitle(field)}>
-      {relation !== null && value !== null ? (
-        <a href={formatAddress({ ...inSpace(address, relation.many), id: toAddress(String(value)) })}>
-          {text}
-        </a>
-      ) : (
-        <span class={isSerialId(field) || value === null ? 'muted' : ''}>{text}</span>
-      )}
-    </td>
   );
 }

@@ -3,8 +3,9 @@ import { followPage } from '../../api/follow-page.js';
 import type { PageRequest } from '../../api/read-page.js';
 import type { Page } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { formatAddress, typedIn } from '../../state/address.js';
+import { typedIn } from '../../state/address.js';
 import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
+import { listKeyOf } from '../../state/list-request.js';
 import { expireMarks, type MarkedRow, markRows } from '../../state/marked-rows.js';
 import { typingPauseMs } from './value-input.js';
 
@@ -13,6 +14,8 @@ export interface RecordsState {
   readonly page: Page | null;
   /** Those of the page, and those that have just left it. */
   readonly rows: readonly MarkedRow[];
+  /** Of the rows: changes when those of another address, or of a reload, have arrived. */
+  readonly key: string;
   readonly isLoading: boolean;
   /** True if the page was read again without an action of the user. */
   readonly isUpdate: boolean;
@@ -26,12 +29,11 @@ interface Request extends PageRequest {
   readonly revision: number;
 }
 
-type Loaded = Omit<RecordsState, 'isLoading' | 'interruption'> & { readonly request: Request | null };
+type Loaded = Omit<RecordsState, 'key' | 'isLoading' | 'interruption'> & { readonly request: Request | null };
 
 const nothing: Loaded = { request: null, page: null, rows: [], isUpdate: false, error: null };
 
-const keyOf = ({ address, revision }: Request): string =>
-  `${formatAddress({ ...address, edit: '', remove: '' })} ${revision}`;
+const keyOf = ({ address, revision }: Request): string => `${listKeyOf(address)} ${revision}`;
 
 /** Loads the rows of an address, and keeps them current. A new value of `restarts` connects again, and keeps the rows. */
 export function useRecords(request: Request, restarts: number): RecordsState {
@@ -55,9 +57,10 @@ export function useRecords(request: Request, restarts: number): RecordsState {
       replaced.abort();
     };
   }, [keyOf(request), space, restarts]);
-  if (last.request?.space !== space) return { ...nothing, isLoading: true, interruption };
-  const isLoading = keyOf(last.request) !== keyOf(request);
-  return { ...last, isLoading, interruption, error: isLoading ? null : last.error };
+  if (last.request?.space !== space) return { ...nothing, key: '', isLoading: true, interruption };
+  const key = keyOf(last.request);
+  const isLoading = key !== keyOf(request);
+  return { ...last, key, isLoading, interruption, error: isLoading ? null : last.error };
 }
 
 /** A state whose marks expire. */

@@ -11,14 +11,20 @@ export interface Selection {
   readonly setRemoving: (rows: readonly Row[]) => void;
 }
 
-/** The checked rows of a page. Another address has none. */
+/** Checks the rows; unchecks them if all are checked. */
+export function toggleRows(selection: Selection, rows: readonly Row[]): void {
+  const others = selection.rows.filter(({ id }) => !rows.some((row) => row.id === id));
+  selection.select(selection.rows.length - others.length === rows.length ? others : [...others, ...rows]);
+}
+
+/** The checked rows of a page. Another address has none, unless only the columns differ. */
 export function useSelection(address: Address, listed: readonly Row[]): Selection {
   const [checked, select] = useState<readonly Row[]>([]);
   const [removing, setRemoving] = useState<readonly Row[]>([]);
   useLayoutEffect(() => {
     select([]);
     setRemoving([]);
-  }, [formatAddress(address)]);
+  }, [formatAddress({ ...address, columns: '' })]);
   const rows = listed.filter((row) => checked.some(({ id }) => id === row.id));
   return { rows, select, removing, setRemoving };
 }

@@ -19,7 +19,10 @@ export function useSteadyLayout({ rows, isUpdate }: RecordsState) {
     before.focused?.focus({ preventScroll: true });
     const anchor = before.anchors.find(({ element }) => element.isConnected);
     if (anchor === undefined) return;
-    const shift = anchor.element.getBoundingClientRect().top - anchor.top;
+    const shiftOf = () => anchor.element.getBoundingClientRect().top - anchor.top;
+    // The window makes up for what the table cannot scroll.
+    anchor.element.closest('.scroll')?.scrollBy(0, shiftOf());
+    const shift = shiftOf();
     const missing = shift - (document.body.offsetHeight - window.innerHeight - window.scrollY);
     if (shift > 0 && missing > 0) list.style.minHeight = `${list.offsetHeight + missing}px`;
     if (shift !== 0) window.scrollBy(0, shift);

@@ -1,0 +1,55 @@
+import { wordsOf, titleOf } from '../../../spaces.js';
+import { formatAddress, inSpace, toAddress } from '../../state/address.js';
+import type { LiveState } from '../../state/live-state.js';
+import type { MarkedRow } from '../../state/marked-rows.js';
+import { beginningOf } from '../../state/messages.js';
+import { Button } from '../button.js';
+import { PendingNotice } from '../pending-notice.js';
+import { unsavedIn } from './cell-edits.js';
+import type { Grid } from './grid.js';
+
+interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {
+  readonly rows: readonly MarkedRow[];
+  readonly live: LiveState;
+}
+
+/** Counts the cells that are not stored, since the user may have typed on for a screen or more. */
+export function UnsavedCount({ space, live }: Pick<Props, 'space' | 'live'>) {
+  const unsaved = unsavedIn(space);
+  const { length } = unsaved.filter(({ problem }) => problem !== null);
+  const show = () => document.querySelector<HTMLElement>('[data-state=failed], .unsaved a')?.focus();
+  return (
+    <>
+      {length > 0 && (
+        <Button kind="small danger" onPress={show}>
+          {length === 1 ? '1 cell' : `${length} cells`} not saved
+        </Button>
+      )}
+      {unsaved.length > length && <PendingNotice live={live} action="Saving" />}
+    </>
+  );
+}
+
+/** The errors of cells that the table does not have: on another page, or in a hidden column. */
+export function UnsavedElsewhere({ space, address, columns, rows }: Omit<Props, 'live'>) {
+  const elsewhere = unsavedIn(space).filter(
+    ({ id, name, problem }) =>
+      problem !== null &&
+      !(rows.some(({ row }) => row.id === id) && columns.some((each) => each.name === name)),
+  );
+  return (
+    <>
+      {elsewhere.map(({ id, name, text, problem, discard }) => (
+        <p key={`${name} ${id}`} class="problem unsaved" role="alert">
+          <a href={formatAddress({ ...inSpace(address, space.many), id: toAddress(id), columns: name })}>
+            {titleOf(name)} of {wordsOf(space.one)} {id}
+          </a>
+          , “{beginningOf(text)}”: {problem}
+          <Button kind="small" onPress={discard}>
+            Discard
+          </Button>
+        </p>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,22 @@
+import { useRef } from 'preact/hooks';
+import { holdRows, type MarkedRow } from '../../state/marked-rows.js';
+import type { RecordsState } from '../records/use-records.js';
+
+export interface HeldRows {
+  readonly rows: readonly MarkedRow[];
+  /** True if the list has other rows by now, or another order. */
+  readonly isOutdated: boolean;
+  readonly hold: () => void;
+}
+
+/** After `hold`, rows keep their places until the list is read anew: a corrected price must not move its row away from the user. */
+export function useHeldRows({ key, rows: current }: RecordsState): HeldRows {
+  const held = useRef<{ readonly key: string; readonly rows: readonly MarkedRow[] } | null>(null);
+  held.current = held.current?.key === key ? { key, rows: holdRows(held.current.rows, current) } : null;
+  const rows = held.current?.rows ?? current;
+  return {
+    rows,
+    isOutdated: rows.some(({ row }, index) => row.id !== current[index]?.row.id),
+    hold: () => (held.current = { key, rows }),
+  };
+}
