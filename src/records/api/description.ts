@@ -14,6 +14,7 @@ import {
 import { filterKeysOf } from '../query/filter-keys.js';
 import { operatorsOf } from '../query/filter.js';
 import { conditionOf, ordersBy } from '../query/order.js';
+import { upsertKeysOf } from '../query/upserts.js';
 import { nameOfValue } from '../values/enum-type.js';
 import type { FieldType } from '../values/field-type.js';
 import { fieldTypeOf } from '../values/field-types.js';
@@ -26,6 +27,8 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, Label {
   /** `removeEmployees`, `RemoveEmployeesInput`; empty if there is no such mutation. */
   readonly removeMany: { readonly name: string; readonly input: string };
   readonly updateMany: { readonly name: string; readonly input: string };
+  /** The fields of each key by which an upsert can find a row, if the client may read them. The primary key is first. */
+  readonly upsertKeys: readonly (readonly string[])[];
   /** The `many` of a renamed space before the rename, which old links have. */
   readonly formerMany?: string | undefined;
   readonly groups: GroupsDescription;
@@ -180,6 +183,9 @@ function describeSpace(space: Space, view: View): SpaceDescription {
     ...names,
     removeMany: { name: removeMany.name, input: removeMany.input },
     updateMany: { name: updateMany.name, input: updateMany.input },
+    upsertKeys: upsertKeysOf(space)
+      .map((key) => key.map(({ graphqlName }) => graphqlName))
+      .filter((key) => key.every((name) => view.allows(`${names.type}.${name}`))),
     formerMany: view.spaces.find(({ renamedTo }) => renamedTo === space.name)?.names.many,
     groups: describeGroups(space, view.allows),
     filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },

@@ -47,6 +47,13 @@ function spacesWithFields(spaces: number, fields: number): string {
 const declarations: readonly Story[] = [
   ['nothing', '', ['spaces: must be a map with at least one space']],
   [
+    'a label that names no fields',
+    `  as: {label: [name], fields: [${id}]}
+  bs: {label: [], fields: [${id}]}
+  cs: {label: [title, id], fields: [${id}, ${title}]}`,
+    ['as', 'bs'].map((name) => `spaces.${name}.label: must be a list of different fields of the space`),
+  ],
+  [
     'a search in what is no text',
     `
   as: {search: [id], fields: [${id}]}
@@ -138,7 +145,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use add, description, existing, fields, indexes, is_sync, key, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
+      'spaces.bs.colour: is unknown; use add, description, existing, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
       'spaces.cs.fields: must be a list of 1 to 100 fields',

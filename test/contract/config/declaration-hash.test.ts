@@ -49,7 +49,7 @@ const scalar = oneof(
   bigInt({ min: -(2n ** 65n), max: 2n ** 65n }).map(String),
   double().map(String),
 );
-const key = constantFrom('a', 'b', 'rows', 'fields', 'é', '日本', '"1"', '""', '__proto__');
+const key = constantFrom('a', 'b', 'rows', 'label', 'fields', 'é', '日本', '"1"', '""', '__proto__');
 const mapOf = (value: Arbitrary<string>) =>
   uniqueArray(tuple(key, value), { selector: ([name]) => name, maxLength: 4 }).map(
     (entries) => `{${entries.map((entry) => entry.join(': ')).join(', ')}}`,

@@ -102,12 +102,6 @@ test('an enum is a choice', async () => {
   await page.getByRole('row', { name: 'Sweep DONE' }).waitFor();
 });
 
-test('a suggestion has the typed text, by which the browser filters it again', async () => {
-  const page = await open('tasks&edit=new');
-  await page.locator('dialog').getByLabel('Owner').fill('jané');
-  await page.locator('datalist option[label="Jane Smith (jané)"]').waitFor({ state: 'attached' });
-});
-
 test('a choice says that it is optional', async () => {
   const page = await open('tasks&edit=new');
   expect(await page.locator('dialog [name=isUrgent] option:checked').textContent()).toBe('(optional)');

@@ -54,6 +54,7 @@ const shop = {
   },
 };
 const cluster = useCluster({
+  names: ['instance001'],
   adjust: (config) => void Object.assign(Object(config).roles_cfg['roles.records'].spaces, shop),
 });
 let gateway: TestGateway;
