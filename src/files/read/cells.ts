@@ -2,7 +2,7 @@ import { BadInputError, messageOf } from '../../errors.js';
 import { parseJson } from '../../json.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { parseValue } from '../../records/model/values.js';
-import { dateTime, isNodeTime } from '../../records/values/date-time.js';
+import { dateTime } from '../../records/values/date-time.js';
 import { nameOfValue } from '../../records/values/enum-type.js';
 import { plainNumber } from '../../records/values/exact-number.js';
 import { fieldTypeOf, fieldTypes, type TypeName } from '../../records/values/field-types.js';
@@ -10,8 +10,8 @@ import { jsonScalar } from '../../records/values/json.js';
 import { utc, type Offsets } from '../../records/values/periods.js';
 import { isAcceptedBy } from '../../records/values/scalars.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import { Convention, type Survey } from './convention.js';
-import { inCentury, offsetsAt, readDay, splitMoment } from './dates.js';
+import { Convention, type Doubts } from './convention.js';
+import { inCentury, isTime, offsetsAt, readDay, splitMoment } from './dates.js';
 import { readNumber } from './numbers.js';
 import { Mistake, readChoices, type ReadOptions } from './row-file.js';
 
@@ -23,7 +23,7 @@ export interface Settings extends ReadOptions {
   readonly zone: Offsets | null;
   /** True if the kind of file has decimal points, so that `1.234` is no question. */
   readonly hasPoints: boolean;
-  readonly survey: Survey;
+  readonly doubts: Doubts;
 }
 
 /** Gets a trimmed text that is not empty, and returns an input for `parseValue` or a Mistake. */
@@ -32,16 +32,19 @@ type CreateReader = (settings: Settings, field: SpaceField) => Reader;
 
 function numberReader(
   convert: (number: string) => unknown,
-  { decimal, hasPoints, survey }: Settings,
+  noun: string,
+  { decimal, hasPoints, doubts }: Settings,
 ): Reader {
-  const convention = new Convention('decimal', decimal ? [decimal] : readChoices.decimal, survey);
-  const example = decimal === 'comma' ? '1234,5 (--decimal comma)' : '1234.5';
+  const convention = new Convention('decimal', decimal ? [decimal] : readChoices.decimal, doubts);
+  const invalid = new Mistake(
+    `must be ${noun}${decimal ? ` that fits --decimal ${decimal}` : ''}, without words or units`,
+  );
   return (text) => {
     if (/^-?\d+$/.test(text)) return convert(text);
     const usual = hasPoints && text.includes('.') ? 'point' : undefined;
     const number = convention.decide((choice) => readNumber(text, choice), usual);
     if (typeof number === 'string') return convert(number);
-    return number ?? new Mistake(`must be a number such as ${example}, without a unit`);
+    return number ?? invalid;
   };
 }
 
@@ -56,7 +59,7 @@ function toInteger(number: string): unknown {
   return Number.isSafeInteger(Number(digits)) ? Number(digits) : digits;
 }
 
-const integer: CreateReader = (settings) => numberReader(toInteger, settings);
+const integer: CreateReader = (settings) => numberReader(toInteger, 'a whole number', settings);
 
 /** An id keeps all digits of a long integer. */
 const float: CreateReader = (settings, field) =>
@@ -64,10 +67,12 @@ const float: CreateReader = (settings, field) =>
     (number) =>
       (field.isKey || field.references !== null ? fieldTypes[field.type].parseId?.(number) : null) ??
       Number(number),
+    'a number',
     settings,
   );
 
-const decimal: CreateReader = (settings) => numberReader((number) => plainNumber(number) ?? number, settings);
+const decimal: CreateReader = (settings) =>
+  numberReader((number) => plainNumber(number) ?? number, 'a number', settings);
 
 /** With the words that spreadsheets save in other languages. */
 const booleans = new Map([
@@ -82,8 +87,8 @@ const booleans = new Map([
 /** Longer texts are no dates, and could make the patterns slow. */
 const maxDateLength = 100;
 
-function dayReader({ dates, century, survey }: Settings): (text: string) => string | Mistake {
-  const convention = new Convention('dates', dates ? [dates] : readChoices.dates, survey);
+function dayReader({ dates, century, doubts }: Settings): (text: string) => string | Mistake {
+  const convention = new Convention('dates', dates ? [dates] : readChoices.dates, doubts);
   return (text) => {
     if (fieldTypes.date.accepts(text)) return text;
     const day = text.length > maxDateLength ? null : convention.decide((order) => readDay(text, order));
@@ -93,7 +98,7 @@ function dayReader({ dates, century, survey }: Settings): (text: string) => stri
       return new Mistake(
         `must be an existing date such as 2026-01-31${dates ? `, or in the order of --dates ${dates}` : ''}`,
       );
-    if (day instanceof Mistake || day.length === 'yyyy-mm-dd'.length) return day;
+    if (day instanceof Mistake || !day.startsWith('??')) return day;
     if (century !== undefined) return inCentury(day, Number(century));
     return new Mistake(
       'has no century: use --century 2000 for the years 2000 to 2099, or --century 1930 for 1930 to 2029',
@@ -120,12 +125,15 @@ const datetime: CreateReader = (settings) => {
     'must be an existing time such as 2026-01-31 13:00, or 2026-01-31T13:00:00+01:00',
   );
   return (text) => {
-    if (isAcceptedBy(dateTime, text)) return text;
+    if (isTime(text)) return text;
+    // Rare forms of ISO 8601: a year beyond 9999, no separators, the name of a zone.
+    if (/^[+-]\d{6}-|^\d{8}T|\]$/.test(text))
+      return isAcceptedBy(dateTime, text) ? dateTime.parseValue(text).toISOString() : invalid;
     const moment = splitMoment(text);
     const day = read(moment.day);
     if (day instanceof Mistake) return day.question === undefined && text.includes(':') ? invalid : day;
     const time = `${day}T${moment.time}${moment.offset ?? 'Z'}`;
-    if (!isNodeTime(time) || !isAcceptedBy(dateTime, time)) return invalid;
+    if (!isTime(time)) return invalid;
     return moment.offset === null ? inZone(time, settings) : time;
   };
 };
@@ -192,13 +200,14 @@ const readers: Readonly<Record<Exclude<TypeName, 'string'>, CreateReader>> = {
   scalar: json,
 };
 
+const loose = (text: string): string =>
+  text
+    .trim()
+    .toLowerCase()
+    .replace(/\b[\s-]+\b/g, '_');
+
 /** Finds `in-progress` also as `in_progress`, its name in GraphQL, and as `In Progress`. */
 function choiceReader(values: readonly string[]): (text: string) => string {
-  const loose = (text: string) =>
-    text
-      .trim()
-      .toLowerCase()
-      .replace(/\b[\s-]+\b/g, '_');
   const exact = new Map([
     ...values.map((value) => [nameOfValue(value), value] as const),
     ...values.map((value) => [value, value] as const),
@@ -243,10 +252,13 @@ export function cellReader(
   }
   // The console has such titles.
   const read = readers[type](/\(UTC\)/i.test(header) ? { ...settings, zone: utc } : settings, field);
+  // A time has no limits, and the scalar would only parse it once more.
+  const isFinal = fieldTypeOf(field) === fieldTypes.datetime;
   return (cell) => {
     if (cell === '') return empty;
     const text = cell.trim();
-    const value = text === '' ? null : toValue(read(text), field);
+    const input = text === '' ? null : read(text);
+    const value = isFinal && typeof input === 'string' ? input : toValue(input, field);
     return value instanceof Mistake && nothing.test(text) ? null : value;
   };
 }

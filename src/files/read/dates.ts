@@ -48,14 +48,15 @@ const plain = (word: string): string => word.normalize('NFD').replace(/\P{L}/gu,
 /** The number of each month by its names, and 0 for words that tell nothing. Created on demand: Intl starts slowly. */
 let words: ReadonlyMap<string, number> | undefined;
 
+const namesOf = (unit: 'month' | 'weekday', dates: readonly number[]) =>
+  languages.flatMap((language) =>
+    ['long', 'short'].flatMap((style) => {
+      const format = new Intl.DateTimeFormat(language, { [unit]: style, timeZone: 'UTC' });
+      return dates.map((date, at) => [plain(format.format(date)), unit === 'month' ? at + 1 : 0] as const);
+    }),
+  );
+
 function createWords(): ReadonlyMap<string, number> {
-  const namesOf = (unit: 'month' | 'weekday', dates: readonly number[]) =>
-    languages.flatMap((language) =>
-      ['long', 'short'].flatMap((style) => {
-        const format = new Intl.DateTimeFormat(language, { [unit]: style, timeZone: 'UTC' });
-        return dates.map((date, at) => [plain(format.format(date)), unit === 'month' ? at + 1 : 0] as const);
-      }),
-    );
   const months = Array.from({ length: 12 }, (_, month) => Date.UTC(2000, month));
   const week = Array.from({ length: 7 }, (_, day) => Date.UTC(2000, 0, day));
   const fillers = ['st', 'nd', 'rd', 'th', 'er', 'of', 'de'].map((word) => [word, 0] as const);
@@ -81,26 +82,33 @@ function partsOf(text: string, order: Choice<'dates'>): Parts | null {
   return first.length === 4 ? [first, String(months[0]), second] : [second, String(months[0]), first];
 }
 
-/** `2026-01-31`, or `26-01-31` if the year has two digits. Null if there is no such day. */
+/** `2026-01-31`, or `??26-01-31` if the year has two digits. Null if there is no such day. */
 export function readDay(text: string, order: Choice<'dates'>): string | null {
   const [year = '', month = '', day = ''] = partsOf(text, order) ?? [];
   const date = `${year}-${twoDigits(month)}-${twoDigits(day)}`;
-  return isDate(year.length === 2 ? `20${date}` : date) ? date : null;
+  if (year.length === 2) return isDate(`20${date}`) ? `??${date}` : null;
+  return isDate(date) ? date : null;
 }
+
+/** True for an existing time in the form that the nodes take. Much faster than the scalar. */
+export const isTime = (text: string): boolean =>
+  /^.{10}T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d{1,9})?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$/.test(text) &&
+  isDate(text.slice(0, 10));
 
 /** Completes a year of two digits: it is one of the hundred from `firstYear` on. */
 export function inCentury(date: string, firstYear: number): string {
-  const year = firstYear + ((Number(date.slice(0, 2)) - (firstYear % 100) + 100) % 100);
-  return `${year}${date.slice(2)}`;
+  const year = firstYear + ((Number(date.slice(2, 4)) - (firstYear % 100) + 100) % 100);
+  return `${year}${date.slice(4)}`;
 }
 
 /** The offsets in seconds with which clocks of a zone show this time: none if they skip it, two if they repeat it. */
 export function offsetsAt(localSeconds: number, zone: Offsets): readonly number[] {
   const found: number[] = [];
-  for (let at = 0; at < zone.length; at += 2) {
+  for (let at = 0, from = -Infinity; at < zone.length; at += 2) {
     const offset = zone[at] ?? 0;
-    const seconds = localSeconds - offset;
-    if (seconds >= (zone[at - 1] ?? -Infinity) && seconds < (zone[at + 1] ?? Infinity)) found.push(offset);
+    const until = zone[at + 1] ?? Infinity;
+    if (localSeconds - offset >= from && localSeconds - offset < until) found.push(offset);
+    from = until;
   }
   return found;
 }

@@ -29,7 +29,9 @@ export async function openText(source: Source, given: Encoding | undefined): Pro
   if (reason !== undefined) throw unreadable(null, `The file is ${reason}`);
   const hasUtf8Mark = start.startsWith('\xEF\xBB\xBF');
   const evident = hasUtf8Mark ? 'utf-8' : utf16Of(start);
-  if (evident === undefined && given === undefined && start.includes('\0'))
+  // One control character is the problem of its cell.
+  const isBinary = start.split(/[^\P{Cc}\s\x80-\x9F]/u).length > 10;
+  if (evident === undefined && given === undefined && isBinary)
     throw unreadable(null, `The file is not a text: ${saveAsCsv}`);
   const encoding = given ?? evident ?? (await detectEncoding(source));
   return { hasUtf8Mark, chunks: () => decodeStrictly(source, encoding) };

@@ -69,8 +69,13 @@ export function jsonLinesPass(
     const row: Draft = { line, values: [], problems: [] };
     const object = parseJson(json);
     if (!isObject(object)) {
-      if (keys.size === 0) throw notJsonLines(line, json);
-      report(row, null, json, new Mistake('must be one JSON object, with nothing before or behind it'));
+      if (keys.size === 0 && !json.startsWith('{"')) throw notJsonLines(line, json);
+      report(
+        row,
+        null,
+        json,
+        new Mistake('must be one object in valid JSON, without NaN, comments or a comma behind it'),
+      );
       return row;
     }
     if (incompleteMarker in object) throw incompleteFile(line);

@@ -13,6 +13,7 @@ const maxLength = 400;
 /** The number as JavaScript writes it, with all its digits: `-1234.50` for `(1.234,50 €)`. Null if it is none. */
 export function readNumber(text: string, decimal: Choice<'decimal'>): string | null {
   if (text.length > maxLength) return null;
+  if (decimal === 'point' && /^-?\d+\.\d+$/.test(text)) return text;
   const [sign, digits] = /^\d(.*\d)?$/.test(text) ? ['', text] : splitSign(text);
   const [number, whole = '', , fraction, exponent = ''] = patterns[decimal].exec(digits) ?? [];
   if (number === undefined) return null;

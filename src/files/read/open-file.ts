@@ -2,6 +2,7 @@ import type { Space } from '../../records/model/space.js';
 import { offsetsOf } from '../../records/values/periods.js';
 import type { Format } from '../transfer.js';
 import { Columns } from './columns.js';
+import type { Doubts } from './convention.js';
 import { csvPass, findHeader } from './csv.js';
 import { openText } from './encoding.js';
 import { Headers } from './headers.js';
@@ -20,17 +21,28 @@ export async function openFile(
   const zone = options.timezone === undefined ? null : await offsetsOf(options.timezone);
   // An export has the mark and commas. So has a file of Excel, but only where numbers have points.
   const hasPoints = header === null || (text.hasUtf8Mark && header.delimiter === ',');
-  const survey = { isNeeded: false, isDone: false };
-  const columns = new Columns(space, { ...options, zone, hasPoints, survey });
+  const doubts: Doubts = { count: 0, unsettled: new Set() };
+  const columns = new Columns(space, { ...options, zone, hasPoints, doubts });
   const pass =
     header === null ? jsonLinesPass(text, { headers, columns }) : csvPass(text, header, { headers, columns });
 
+  let hasSeenAll = false;
+
+  /** Reads ahead, with a pass of its own, until other cells have settled the ambiguous ones. */
+  async function settle(): Promise<void> {
+    for await (const read of pass()) {
+      if (doubts.unsettled.size === 0) return;
+      read();
+    }
+    hasSeenAll = true;
+  }
+
   async function* rows(): AsyncGenerator<readonly FileRow[]> {
     for await (const read of pass()) {
+      const { count } = doubts;
       let chunk = read();
-      if (survey.isNeeded && !survey.isDone) {
-        for await (const readOther of pass()) readOther();
-        survey.isDone = true;
+      if (doubts.count > count && !hasSeenAll) {
+        await settle();
         chunk = read();
       }
       if (chunk.length > 0) yield chunk;

@@ -1,10 +1,13 @@
 import { GraphQLError, GraphQLScalarType, Kind, type ValueNode } from 'graphql';
 
-/** True for a day that exists, such as `2026-01-31`. JavaScript takes February 30 for March 2. */
+const monthLengths = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
+
+/** True for a day that exists, such as `2026-01-31`. Without a Date, which is slow for the millions of an import. */
 export function isDate(value: unknown): value is string {
   if (typeof value !== 'string' || !/^\d{4}-\d\d-\d\d$/.test(value)) return false;
-  const midnight = new Date(value);
-  return !Number.isNaN(midnight.getTime()) && midnight.toISOString().startsWith(value);
+  const [year, month, day] = [Number(value.slice(0, 4)), Number(value.slice(5, 7)), Number(value.slice(8))];
+  if (month === 2 && day === 29) return year % (year % 100 === 0 ? 400 : 4) === 0;
+  return day >= 1 && day <= (monthLengths[month - 1] ?? 0);
 }
 
 function parse(value: unknown, nodes: ValueNode | null = null): string {
