@@ -63,7 +63,7 @@ test.each(['a WebSocket', 'an event stream'])(
 
 test('an event stream ends in a hidden tab, and resumes with what it has missed', async () => {
   isBlocked = isSocket;
-  const page = await open();
+  const page = await open('#view=cluster');
   // A headless browser hides no tab.
   const setHidden = (value: boolean) =>
     page.evaluate(`void Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true })`);
@@ -101,7 +101,7 @@ const declare = (name: string, hash: string) => {
 test('the console marks a node with another declaration while it differs', async () => {
   for (const name of ['instance001', 'instance002']) declare(name, '0123456789ab');
   declare('instance003', 'ba9876543210');
-  const page = await open();
+  const page = await open('#view=cluster');
   await seeText(page, '.deviations', /^Another declaration is on instance003/);
   expect(await page.locator('.nodes mark').allTextContents()).toEqual(['≠ ba9876543210']);
   declare('instance003', '0123456789ab');
