@@ -26,6 +26,7 @@ interface _Spaces {
       and?: readonly _Spaces['employees']['filter'][];
       or?: readonly _Spaces['employees']['filter'][];
       not?: _Spaces['employees']['filter'];
+      search?: string;
     };
     order: 'id' | 'name' | 'position' | 'salary';
     permission: 'employees:read' | 'employees:write' | 'salaries:read';
