@@ -48,7 +48,8 @@ const declarations: readonly Story[] = [
   ['nothing', '', ['spaces: must be a map with at least one space']],
   [
     'a label that names no fields',
-    `  as: {label: [name], fields: [${id}]}
+    `
+  as: {label: [name], fields: [${id}]}
   bs: {label: [], fields: [${id}]}
   cs: {label: [title, id], fields: [${id}, ${title}]}`,
     ['as', 'bs'].map((name) => `spaces.${name}.label: must be a list of different fields of the space`),

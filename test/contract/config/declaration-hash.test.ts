@@ -92,9 +92,9 @@ test.each(binaries)('%s and the gateway compute the same hash', (binary) => {
   expect(texts.filter((text, index) => hashOnGateway(text) !== hashes[index])).toEqual([]);
 });
 
-test('the order of keys and the first rows do not count, but the order of a list does', () => {
+test('the order of keys, the first rows and a label do not count, but the order of a list does', () => {
   const hash = hashOnGateway('a: {b: 1, c: [1, 2]}');
-  expect(hashOnGateway('a: {c: [1, 2], rows: [[1]], b: 1}')).toBe(hash);
+  expect(hashOnGateway('a: {c: [1, 2], rows: [[1]], label: [x], b: 1}')).toBe(hash);
   expect(hashOnGateway('a: {b: 1, c: [2, 1]}')).not.toBe(hash);
   expect(hashOnGateway('a: {b: "1", c: [1, 2]}')).not.toBe(hash);
 });

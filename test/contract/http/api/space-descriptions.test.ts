@@ -48,7 +48,9 @@ test('relations are described in both directions, except those that the client m
     { name: 'departmentId', relation: { name: 'department', many: 'departments', label: 'title' } },
     { name: 'mentorId', relation: null },
   ]);
-  expect(departments.referrers).toEqual([{ name: 'employees', many: 'employees', field: 'departmentId' }]);
+  expect(departments.referrers).toEqual([
+    { name: 'employees', many: 'employees', field: 'departmentId', canAddIn: { add: false, update: false } },
+  ]);
   expect(employees.referrers).toEqual([{ name: 'departments', many: 'departments', field: 'headId' }]);
 });
 

@@ -6,7 +6,7 @@ import type { Row } from '../../graphql/records.js';
 import { maxSuggestions } from '../../graphql/row-queries.js';
 import { detailsOf, type Found, isChosen, meantRows, textOfChoice } from '../../state/references.js';
 import { labelOf, nameOf } from '../../state/values.js';
-import type { ValueInputProps } from './value-input.js';
+import type { ValueInputProps } from './value-input-props.js';
 
 /** Sends one query per word, not one per letter. */
 export const typingPauseMs = 250;

@@ -1,28 +1,13 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { FieldDescription } from '../../../spaces.js';
 import { knownSpace } from '../../api/known-spaces.js';
 import { inputOf } from '../../state/inputs.js';
 import { declaredText } from '../../state/values.js';
 import { type Options, Select } from '../select.js';
 import { ReferencePicker } from './reference-picker.js';
+import type { ValueInputProps } from './value-input-props.js';
 
 export { completeReference } from '../../api/find-rows.js';
 export { typingPauseMs } from './reference-picker.js';
-
-export interface ValueInputProps {
-  readonly id?: string;
-  readonly name: string;
-  readonly field: FieldDescription;
-  readonly value: string;
-  readonly onInput: (value: string) => void;
-  readonly type?: 'search' | 'text';
-  readonly title?: string | undefined;
-  readonly placeholder?: string | undefined;
-  readonly required?: boolean;
-  readonly 'aria-label'?: string;
-  readonly 'aria-invalid': boolean;
-  readonly 'aria-describedby'?: string | undefined;
-}
 
 const yesOrNo: Options = [
   ['true', 'Yes'],
