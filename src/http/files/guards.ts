@@ -85,7 +85,9 @@ const ended = (reason: string): GraphQLHttpError =>
 
 function parseFile(file: string, spaces: readonly Space[]): { space: Space; format: Format } {
   const format = formats.find((each) => file.endsWith(`.${each}`));
-  const space = spaces.find(({ name }) => `${name}.${format}` === file);
+  const isFile = (name: string) => `${name}.${format}` === file;
+  // Clients know a space by the name of its list.
+  const space = spaces.find(({ name }) => isFile(name)) ?? spaces.find(({ names }) => isFile(names.many));
   if (format !== undefined && space !== undefined) return { space, format };
   throw new HttpRequestError(
     404,
