@@ -33,7 +33,7 @@ const spaces = {
       },
     ),
   },
-  stock: existing(fieldsOf('city:string shelf:unsigned label:string'), {
+  racks: existing(fieldsOf('city:string shelf:unsigned label:string'), {
     key: ['city', 'shelf'],
     read_only: true,
   }),
@@ -49,6 +49,7 @@ const request = (path: string) =>
 const download = async (path: string) => (await request(path)).text();
 const command = (...args: readonly string[]) =>
   run(['export', ...args], { CLUSTER_CONFIG: cluster().definition.path });
+const patience = { timeout: 30_000 };
 const lineOfShelf = (shelf: number) => `Köln,${shelf}`;
 
 beforeAll(async () => {
@@ -56,16 +57,15 @@ beforeAll(async () => {
     onLeader(`return require('records.schema.schema').is_ensured()`),
   );
   await onLeader(`
-    local stock = box.schema.space.create('stock', {format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'label', 'any'}}})
-    stock:create_index('primary', {parts = {'city', 'shelf'}})
-    box.atomic(function() for shelf = 1, 2500 do stock:insert({'Köln', shelf, ('x'):rep(4000)}) end end)
-    stock:insert({'Wien', 1, 42})`);
+    local racks = box.schema.space.create('racks', {format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'label', 'any'}}})
+    racks:create_index('primary', {parts = {'city', 'shelf'}})
+    box.atomic(function() for shelf = 1, 2500 do racks:insert({'Köln', shelf, ('x'):rep(4000)}) end end)
+    racks:insert({'Wien', 1, 42})`);
   gateway = await startWithTokens(cluster(), { REQUEST_TIMEOUT_MS: '30000' });
   bob = await gateway.as({ sub: 'bob' });
-  await waitFor(
-    'the spaces are served',
-    async () => (await bob.codesOf('{ stock { totalCount } }')).length === 0,
-  );
+  await expect
+    .poll(async () => (await bob.post('{ racks { totalCount } }')).errors, patience)
+    .toBeUndefined();
 });
 afterAll(() => gateway?.stop());
 
@@ -119,9 +119,9 @@ test('the command has no rules, and prints or saves the file', async () => {
 });
 
 test('a command that fails leaves an earlier file as it was, and names the row', async () => {
-  const path = join(cluster().directory, 'stock.csv');
+  const path = join(cluster().directory, 'racks.csv');
   await writeFile(path, 'earlier');
-  const { code, output } = await command('stock', '--output', path);
+  const { code, output } = await command('racks', '--output', path);
   expect(code).toBe(1);
   expect(output).toContain(
     'The stored value of label does not fit its declaration as string in the row Wien:1',
@@ -135,13 +135,13 @@ test('a command that fails leaves an earlier file as it was, and names the row',
 test('an export continues after its leader is killed, and has each row once', async () => {
   await waitFor('all nodes have the rows', async () => {
     const lengths = cluster().names.map((name) =>
-      cluster().evaluate(name, 'return box.space.stock and box.space.stock:len()'),
+      cluster().evaluate(name, 'return box.space.racks and box.space.racks:len()'),
     );
     return (await Promise.all(lengths)).every((length) => length === 2_501);
   });
   const leader = await cluster().waitForLeader();
   // Its 10 MB are more than the sockets take, so the export waits for the client.
-  const response = await request('stock.csv?filter={"city":{"eq":"Köln"}}');
+  const response = await request('racks.csv?filter={"city":{"eq":"Köln"}}');
   await cluster().kill(leader);
   const lines = (await response.text()).replaceAll(/,x+/g, '').trimEnd().split('\r\n');
   expect(lines.slice(1)).toEqual(Array.from({ length: 2_500 }, (_, at) => lineOfShelf(at + 1)));

@@ -180,10 +180,10 @@ test('a client that does not read holds up its export, which counts as a connect
   const statusOfAnother = async () =>
     (await download(gateway, `employees.csv?${query({ filter: '{"id":{"eq":"1"}}' })}`)).status;
   expect(await statusOfAnother()).toBe(429);
-  stalled.destroy();
-  await expect.poll(statusOfAnother, { timeout: 30_000 }).toBe(200);
   expect(JSON.stringify(gateway.replicaSet.calls.map(({ argument }) => argument))).not.toContain(
     '"after":[1000]',
   );
+  stalled.destroy();
+  await expect.poll(statusOfAnother, { timeout: 30_000 }).toBe(200);
   expect(gateway.logged()).not.toContain('Internal error');
 });

@@ -1,4 +1,10 @@
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { ListRequest } from '../../state/list-request.js';
+import { Button } from '../button.js';
+import { lazy } from '../lazy.js';
+
+const ExportDialog = lazy(async () => (await import('./export-dialog.js')).ExportDialog);
+const ImportDialog = lazy(async () => (await import('./import-dialog.js')).ImportDialog);
 
 interface Props extends ListRequest {
   /** Shows a status, and reads the list again. */
@@ -6,6 +12,39 @@ interface Props extends ListRequest {
 }
 
 /** Export, import and paste, for the list that the user looks at. */
-export function FileActions(_props: Props) {
-  return null;
+export const FileActions = (props: Props) =>
+  props.address.row === '' ? <Actions key={props.space.many} {...props} /> : null;
+
+function Actions({ onFinish, ...list }: Props) {
+  const [open, setOpen] = useState<'export' | 'import' | { readonly pasted: string } | null>(null);
+  const canImport = list.space.can.add;
+  useLayoutEffect(() => {
+    if (!canImport) return undefined;
+    function paste(event: ClipboardEvent): void {
+      const pasted = event.clipboardData?.getData('text/plain') ?? '';
+      const isTaken = document.querySelector(
+        'dialog[open], textarea:focus, input:not([type=checkbox], [type=radio]):focus',
+      );
+      if (isTaken !== null || pasted.trim() === '') return;
+      event.preventDefault();
+      setOpen({ pasted });
+    }
+    document.addEventListener('paste', paste);
+    return () => document.removeEventListener('paste', paste);
+  }, [canImport]);
+  function onClose(message?: string): void {
+    setOpen(null);
+    if (message !== undefined) onFinish(message);
+  }
+  return (
+    <>
+      <Button onPress={() => setOpen('export')}>Export</Button>
+      {canImport && <Button onPress={() => setOpen('import')}>Import</Button>}
+      {canImport && <Button onPress={() => setOpen({ pasted: '' })}>Paste</Button>}
+      {open === 'export' && <ExportDialog {...list} onClose={onClose} />}
+      {open !== null && open !== 'export' && (
+        <ImportDialog {...list} pasted={open === 'import' ? null : open.pasted} onClose={onClose} />
+      )}
+    </>
+  );
 }

@@ -1,0 +1,142 @@
+import { readFile } from 'node:fs/promises';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { savePicture, useBrowser } from '../../support/browser/browser.js';
+import { dialog } from '../../support/browser/console-page.js';
+import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
+
+/* Out to a spreadsheet and back, on a real node and with a token. */
+
+const fields = fieldsOf('id:unsigned title:string price:decimal due:date?', { title: { unique: true } });
+const rows = [
+  [1, 'Lamp', '12.5', null],
+  [2, '=Löffel', '3.25', null],
+  [3, 'Desk', '200', null],
+];
+const notes = { fields: fieldsOf('id:unsigned text:string rank:integer') };
+const spaces = {
+  parts: { fields, rows },
+  tools: { fields, rows },
+  notes,
+  archives: { fields, mutations: false },
+};
+
+const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces }) });
+let gateway: GatewayWithTokens;
+let caller: Caller;
+beforeAll(async () => {
+  gateway = await startWithTokens(cluster(), { WEB_PAGES: 'console' });
+  caller = await gateway.as({ sub: 'ann' }, 'cluster:read');
+  await expect.poll(() => caller.codesOf('{ archives { totalCount } }'), { timeout: 30_000 }).toEqual([]);
+});
+afterAll(() => gateway?.stop());
+const open = useBrowser();
+
+async function visit(fragment: string, options: Parameters<typeof open>[1] = {}): Promise<Page> {
+  const { page } = await open(caller.url.replace('graphql', fragment), { ...options, forgives: /\b401\b/ });
+  await page.getByLabel('Token').fill(caller.headers['authorization']?.replace('Bearer ', '') ?? '');
+  await page.keyboard.press('Enter');
+  await page.getByTestId('count').getByText(/\d/).waitFor();
+  return page;
+}
+
+const press = (page: Page, name: string) =>
+  dialog(page).getByRole('button', { name, exact: true, disabled: false }).press('Enter');
+const begin = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).press('Enter');
+const untilText = (page: Page, text: string) => page.getByText(text).waitFor();
+const stored = async (file: string) =>
+  (await fetch(caller.url.replace('graphql', `export/${file}`), { headers: caller.headers })).text();
+
+test('an export has the filter, the order and the columns of the list, and no token in its URL', async () => {
+  const page = await visit('#space=parts&price-lt=100&direction=DESC&columns=title,price');
+  await begin(page, 'Export');
+  await dialog(page).getByLabel('CSV', { exact: true }).press('ArrowDown');
+  await savePicture(page, 'export');
+  const [download, request] = await Promise.all([
+    page.waitForEvent('download'),
+    page.waitForRequest(/\/export\//),
+    page.keyboard.press('Enter'),
+  ]);
+  expect([...new URL(request.url()).searchParams.keys()].join()).toBe(
+    'delimiter,decimal,columns,filter,order-by',
+  );
+  expect(download.suggestedFilename()).toBe('parts.csv');
+  expect(await readFile(await download.path(), 'utf8')).toBe(
+    `\uFEFFid;title;price\r\n2;'=Löffel;"3,25"\r\n1;Lamp;"12,5"\r\n`,
+  );
+  await untilText(page, 'Exported parts.csv');
+});
+
+test('an import asks what is ambiguous, lists errors by line and column, and updates by a unique field', async () => {
+  const page = await visit('#space=tools', { colorScheme: 'dark' });
+  await begin(page, 'Import');
+  const text = 'Prices\n\nTitle;Price;Due;Remark\nLamp;13,5;03/04/2025;x\nStühle;40;;\nSofa;cheap;;\n';
+  await dialog(page)
+    .getByLabel('A CSV or JSON Lines file')
+    .setInputFiles({ name: 'tools.csv', mimeType: 'text/csv', buffer: Buffer.from(text, 'latin1') });
+  await dialog(page).getByLabel('Skip the column Remark').press('Space');
+  await dialog(page).getByLabel('Order in dates').waitFor();
+  await savePicture(page, 'question');
+  await dialog(page).getByLabel('Order in dates').selectOption('dmy');
+  await dialog(page)
+    .getByRole('combobox', { name: /^Rows/ })
+    .selectOption({ label: 'Update by title, add the others' });
+  await untilText(page, '3 rows: 1 to add, 1 to update. 1 problem.');
+  const problem = await dialog(page)
+    .getByLabel('Problems', { exact: true })
+    .getByRole('cell')
+    .allTextContents();
+  expect(problem).toEqual(['6', 'Price', expect.stringContaining('"cheap"')]);
+  expect(await dialog(page).getByLabel('Preview').innerText()).toMatch(/Lamp\s+13\.5\s+2025-04-03/);
+  expect(await stored('tools.csv')).not.toContain('Stühle');
+  await dialog(page).getByLabel('Skip the rows with problems').press('Space');
+  await savePicture(page, 'checked');
+  await press(page, 'Import 2 rows');
+  await untilText(page, 'Imported 2 rows: 1 added, 1 updated, 1 skipped');
+  expect(await stored('tools.csv?columns=title,price,due')).toMatch(
+    /\nLamp,13.5,2025-04-03\r\n.*\r\n.*\r\nStühle,40,\r\n$/,
+  );
+});
+
+/** The first import is applied, but its response is lost. */
+const losesResponse = `{
+  const send = window.fetch;
+  let isLost = false;
+  window.fetch = async (url, init) => {
+    const response = await send(url, init);
+    if (isLost || !/import\\//.test(url) || /dry-run/.test(url)) return response;
+    isLost = true;
+    await response.text();
+    throw new TypeError('Failed to fetch');
+  };
+}`;
+
+test('pasted rows get the columns of the table, and a retry doubles none', async () => {
+  const page = await visit('#space=notes', { width: 390, script: losesResponse });
+  await page.context().grantPermissions(['clipboard-write']);
+  await page.evaluate(`navigator.clipboard.writeText('<b>one</b>\\t1\\tx\\ntwo, three\\t2\\ty\\n')`);
+  await page.locator('#records-title').press('ControlOrMeta+V');
+  await dialog(page).getByLabel('Column 1').selectOption('text');
+  await dialog(page).getByLabel('Column 2').selectOption('rank');
+  await dialog(page).getByLabel('Column 3').selectOption({ label: 'Skip' });
+  await untilText(page, '2 rows: 2 to add, 0 to update.');
+  await savePicture(page, 'pasted');
+  await dialog(page).getByLabel('Rows from a spreadsheet').fill('<b>one</b>\t1\ntwo, three\t2\nfour\t4');
+  await press(page, 'Import 3 rows');
+  await untilText(page, 'The connection to the gateway was lost');
+  await savePicture(page, 'lost');
+  await press(page, 'Continue');
+  await untilText(page, 'Imported 3 rows');
+  expect(await stored('notes.csv?columns=text,rank')).toBe(
+    'text,rank\r\n<b>one</b>,1\r\n"two, three",2\r\nfour,4\r\n',
+  );
+});
+
+test('a space without mutations can only be exported', async () => {
+  const page = await visit('#space=archives');
+  expect(await page.getByRole('button', { name: /^(Export|Import|Paste)$/ }).allTextContents()).toEqual([
+    'Export',
+  ]);
+});

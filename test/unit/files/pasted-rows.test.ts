@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
+import { describeSpaces } from '../../../src/records/api/description.js';
+import {
+  firstCellsOf,
+  guessFields,
+  isHeader,
+  withHeader,
+} from '../../../web/console/view/files/pasted-rows.js';
+import { spaces } from '../../support/spaces.js';
+
+const fields = describeSpaces({ spaces, schema: buildGatewaySchema(spaces) }, { has: () => true }).flatMap(
+  (space) => space.fields,
+);
+
+test.each([
+  ['a\tb\r\nc\td\te', ['a', 'b']],
+  ['\n\n\ta\t\n', ['', 'a', '']],
+  ['"two\nlines\t""x"""\t5" disk\n', ['"two\nlines\t""x"""', '5" disk']],
+  ['', ['']],
+])('the first cells of %j', (text, cells) => expect(firstCellsOf(text)).toEqual(cells));
+
+test.each([
+  [['Name', 'SALARY ', 'Remark'], true],
+  [['id;name'], true],
+  [['Ann', 'Position', '5'], false],
+  [['', ''], false],
+])('%j is a header: %s', (cells, expected) => expect(isHeader(cells, fields)).toBe(expected));
+
+test.each([
+  [['Ann', 'Clerk', '5'], 'name,position,salary'],
+  [['7', 'Ann'], 'id,name'],
+  [['', 'Ann', 'Clerk', '5', 'more'], 'id,name,position,salary,'],
+])('%j has the columns %s', (cells, names) => expect(guessFields(cells, fields).join()).toBe(names));
+
+test('a column without a field is skipped by a name of its own', () => {
+  expect(withHeader('1\tx\t5', ['id', '', 'salary'])).toEqual({
+    text: 'id\t#2\tsalary\n1\tx\t5',
+    skipped: ['#2'],
+  });
+});

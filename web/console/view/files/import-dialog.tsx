@@ -1,0 +1,159 @@
+import { useState } from 'preact/hooks';
+import type { ImportSummary } from '../../../../src/files/import/report.js';
+import { wordsOf, type SpaceDescription } from '../../../spaces.js';
+import { formatCount } from '../../state/format.js';
+import type { ListRequest } from '../../state/list-request.js';
+import '../../style/files.css';
+import { Button } from '../button.js';
+import { Dialog } from '../dialog.js';
+import { Select, type Options } from '../select.js';
+import { Preview, Problems, Progress } from './import-report.js';
+import { PastedText } from './pasted-text.js';
+import { Questions, type Answers } from './questions.js';
+import { useImport, type Source } from './use-import.js';
+
+interface Props extends ListRequest {
+  /** Null to choose a file. */
+  readonly pasted: string | null;
+  readonly onClose: (message?: string) => void;
+}
+
+const counted = (count: number, noun: string): string =>
+  `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
+
+function describe({ outcome, rows, added, updated, skipped, problemCount }: ImportSummary): string {
+  const problems = problemCount === 0 ? '' : ` ${counted(problemCount, 'problem')}.`;
+  if (outcome === 'refused') return `Nothing was imported.${problems}`;
+  const [adding, updating] = [formatCount(added), formatCount(updated)];
+  if (outcome === 'imported')
+    return `Imported ${counted(added + updated, 'row')}: ${adding} added, ${updating} updated${skipped === 0 ? '' : `, ${formatCount(skipped)} skipped`}`;
+  if (added + updated === 0) return problems.trim() || 'There are no rows.';
+  return `${counted(rows, 'row')}: ${adding} to add, ${updating} to update.${problems}`;
+}
+
+/** The value is that of the parameter `by`. */
+const modesOf = ({ can, upsertKeys }: SpaceDescription): Options => [
+  ['', 'Add all rows'],
+  ...(can.update ? upsertKeys : []).map(
+    (key) => [key.join(), `Update by ${key.map(wordsOf).join(' and ')}, add the others`] as const,
+  ),
+];
+
+function FileInput({ onSource }: { readonly onSource: (source: Source | null) => void }) {
+  return (
+    <label>
+      <span class="caption">A CSV or JSON Lines file</span>
+      <input
+        type="file"
+        accept=".csv,.tsv,.txt,.jsonl,.ndjson"
+        // Otherwise a corrected file of the same name would be no change.
+        onClick={({ currentTarget }) => {
+          currentTarget.value = '';
+          onSource(null);
+        }}
+        onChange={({ currentTarget }) => {
+          const body = currentTarget.files?.[0];
+          const ending = /\.(jsonl|ndjson)$/i.test(body?.name ?? '') ? 'jsonl' : 'csv';
+          onSource(body === undefined ? null : { body, ending, addedLines: 0, parameters: {} });
+        }}
+      />
+    </label>
+  );
+}
+
+function parametersOf(source: Source | null, answers: Answers): Answers {
+  const ignore = [source?.parameters['ignore'], answers['ignore']].filter(Boolean).join();
+  return Object.fromEntries(
+    Object.entries({ ...source?.parameters, ...answers, ignore }).filter(([, value]) => value !== ''),
+  );
+}
+
+export function ImportDialog({ pasted, onClose, ...list }: Props) {
+  const { space } = list;
+  const [source, setSource] = useState<Source | null>(null);
+  const [answers, setAnswers] = useState<Answers>({});
+  const [skipsInvalid, setSkipsInvalid] = useState(false);
+  const run = useImport(space.many, source, parametersOf(source, answers));
+  const { isRunning, hasBegun, problems, summary, failure } = run;
+  const addedLines = source?.addedLines ?? 0;
+  const valid = summary?.outcome === 'checked' ? summary.added + summary.updated : 0;
+  const canImport = valid > 0 && (problems.length === 0 || skipsInvalid);
+  const isImported = summary?.outcome === 'imported';
+
+  function close(): void {
+    if (isImported) onClose(describe(summary));
+    else onClose(hasBegun ? 'The import was stopped. Some of its rows may have been written.' : undefined);
+  }
+  async function write(): Promise<void> {
+    const result = await run.write(skipsInvalid ? { 'skip-invalid': '' } : {});
+    // Skipped rows that the check has not shown keep the dialog open.
+    if (result?.outcome === 'imported' && result.skipped <= (summary?.skipped ?? 0))
+      onClose(describe(result));
+  }
+  const [label, act] = isImported
+    ? ['Done', close]
+    : failure === null && summary?.outcome !== 'refused'
+      ? [valid === 0 ? 'Import' : `Import ${counted(valid, 'row')}`, canImport ? write : null]
+      : hasBegun
+        ? ['Continue', write]
+        : ['Check again', run.check];
+
+  return (
+    <Dialog title={`${pasted === null ? 'Import' : 'Paste'} ${wordsOf(space.many)}`} onClose={close}>
+      <div class="file-form import">
+        <fieldset class="file-form" disabled={hasBegun}>
+          {pasted === null ? (
+            <FileInput
+              onSource={(next) => {
+                setSource(next);
+                // An answer about another file would be a guess.
+                setAnswers({ by: answers['by'] ?? '' });
+              }}
+            />
+          ) : (
+            <PastedText {...list} pasted={pasted} onSource={setSource} />
+          )}
+          <div class="field-choices wide">
+            <label>
+              <span class="caption">Rows</span>
+              <Select
+                value={answers['by'] ?? ''}
+                options={modesOf(space)}
+                onInput={(by) => setAnswers({ ...answers, by })}
+              />
+            </label>
+            <Questions key={pasted ?? source} problems={problems} answers={answers} onAnswer={setAnswers} />
+          </div>
+        </fieldset>
+        {isRunning && <Progress progress={run.progress} />}
+        <p role="status" class="summary">
+          {summary !== null && describe(summary)}
+          {summary !== null &&
+            summary.problemCount > problems.length &&
+            ` (the first ${problems.length} are listed)`}
+        </p>
+        {failure !== null && (
+          <p class="problem" role="alert">
+            {failure}
+          </p>
+        )}
+        {problems.length > 0 && <Problems problems={problems} addedLines={addedLines} />}
+        {summary?.preview !== undefined && summary.preview.rows.length > 0 && (
+          <Preview space={space} preview={summary.preview} problems={problems} addedLines={addedLines} />
+        )}
+        <div class="buttons">
+          {valid > 0 && problems.length > 0 && (
+            <label class="option">
+              <input type="checkbox" checked={skipsInvalid} onChange={() => setSkipsInvalid(!skipsInvalid)} />
+              Skip the rows with problems
+            </label>
+          )}
+          {!isImported && <Button onPress={close}>{hasBegun ? 'Stop' : 'Cancel'}</Button>}
+          <Button kind="primary" isDisabled={isRunning || act === null} onPress={() => void act?.()}>
+            {label}
+          </Button>
+        </div>
+      </div>
+    </Dialog>
+  );
+}

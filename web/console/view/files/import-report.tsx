@@ -1,0 +1,103 @@
+import type { ImportPreview, ImportProblem, ImportProgress } from '../../../../src/files/import/report.js';
+import type { SpaceDescription } from '../../../spaces.js';
+import { formatCount } from '../../state/format.js';
+import { fieldTitle } from '../../state/values.js';
+
+const phases = { read: 'Reading', check: 'Checking', write: 'Importing' };
+
+export function Progress({ progress }: { readonly progress: ImportProgress | null }) {
+  if (progress === null)
+    return (
+      <label class="progress">
+        Sending <progress />
+      </label>
+    );
+  const { phase, rows, total } = progress;
+  return (
+    <label class="progress">
+      {phases[phase]}: {formatCount(rows)} {total !== null && `of ${formatCount(total)} `}rows
+      {total === null ? <progress /> : <progress value={rows} max={total} />}
+    </label>
+  );
+}
+
+interface Lines {
+  /** Those that the dialog has put in front of pasted rows. */
+  readonly addedLines: number;
+}
+
+/** The advice of a question names a flag of the command. The dialog has a control instead. */
+function textOf({ message, question }: ImportProblem): string {
+  if (question === undefined) return message;
+  return question.option === 'ignore'
+    ? message.replace(/ with --ignore .*$/s, ' above')
+    : message.replace(/^(.*): .*--[a-z]+ .*$/s, '$1: choose above');
+}
+
+export function Problems({ problems, addedLines }: Lines & { readonly problems: readonly ImportProblem[] }) {
+  return (
+    <div class="file-table problems" role="region" aria-label="Problems" tabIndex={0}>
+      <table>
+        <thead>
+          <tr>
+            <th class="number">Line</th>
+            <th>Column</th>
+            <th>Problem</th>
+          </tr>
+        </thead>
+        <tbody>
+          {problems.map((problem, at) => (
+            <tr key={at}>
+              <td class="number">{(problem.line ?? addedLines) - addedLines || ''}</td>
+              <td>{problem.column}</td>
+              <td>{textOf(problem)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+interface PreviewProps extends Lines {
+  readonly space: SpaceDescription;
+  readonly preview: ImportPreview;
+  readonly problems: readonly ImportProblem[];
+}
+
+export function Preview({ space, preview: { columns, rows }, problems, addedLines }: PreviewProps) {
+  const titleOf = (name: string) => space.fields.filter((field) => field.name === name).map(fieldTitle);
+  const isInvalid = (line: number, header?: string) =>
+    problems.some((each) => each.line === line && each.column === header);
+  return (
+    <div class="file-table preview" role="region" aria-label="Preview" tabIndex={0}>
+      <table>
+        <caption class="caption">The first rows, as they are understood</caption>
+        <thead>
+          <tr>
+            <th class="number">Line</th>
+            {columns.map(({ field }) => (
+              <th key={field}>{titleOf(field)}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ line, values }) => (
+            <tr key={line}>
+              <td class="number muted">{line - addedLines}</td>
+              {values.map((value, at) =>
+                isInvalid(line, columns[at]?.header) ? (
+                  <td key={at} class="invalid">
+                    {value ?? 'see the problem'}
+                  </td>
+                ) : (
+                  <td key={at}>{value ?? '–'}</td>
+                ),
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}

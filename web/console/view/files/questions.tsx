@@ -1,0 +1,79 @@
+import { useRef } from 'preact/hooks';
+import type { ImportProblem } from '../../../../src/files/import/report.js';
+import { Select } from '../select.js';
+
+export type Answers = Readonly<Record<string, string>>;
+
+const titles: Answers = {
+  encoding: 'Encoding',
+  delimiter: 'Delimiter',
+  decimal: 'Decimal sign',
+  dates: 'Order in dates',
+  century: 'Years with two digits',
+  timezone: 'Time zone',
+};
+
+const labels: Answers = {
+  'decimal point': 'Point: 1,234.5',
+  'decimal comma': 'Comma: 1.234,5',
+  'dates dmy': 'Day, month, year',
+  'dates mdy': 'Month, day, year',
+  'dates ymd': 'Year, month, day',
+};
+
+const labelOf = (option: string, choice: string): string =>
+  option === 'century' ? `${choice} to ${Number(choice) + 99}` : (labels[`${option} ${choice}`] ?? choice);
+
+interface Props {
+  readonly problems: readonly ImportProblem[];
+  readonly answers: Answers;
+  readonly onAnswer: (answers: Answers) => void;
+}
+
+function timeZones(): readonly string[] {
+  const own = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return [...new Set([own, 'UTC', ...Intl.supportedValuesOf('timeZone')])];
+}
+
+/** A control for each question of the check. It stays after its answer, so that this can be changed. */
+export function Questions({ problems, answers, onAnswer }: Props) {
+  const asked = useRef(new Map<string, readonly string[]>()).current;
+  for (const { option, choices } of problems.flatMap(({ question }) => question ?? []))
+    asked.set(option, [...new Set([...(asked.get(option) ?? []), ...choices])]);
+  const ignored = answers['ignore']?.split(',').filter((name) => name !== '') ?? [];
+  const toggle = (name: string) =>
+    ignored.includes(name) ? ignored.filter((each) => each !== name) : [...ignored, name];
+  const unknown = new Set(asked.get('ignore')?.flatMap((names) => names.split(',')));
+  return (
+    <>
+      {[...asked]
+        .filter(([option]) => option !== 'ignore')
+        .map(([option, choices]) => (
+          <label key={option}>
+            <span class="caption">{titles[option] ?? option}</span>
+            <Select
+              value={answers[option] ?? ''}
+              aria-invalid={!answers[option]}
+              options={[
+                ['', 'Choose…'],
+                ...(option === 'timezone' ? timeZones() : choices).map(
+                  (each) => [each, labelOf(option, each)] as const,
+                ),
+              ]}
+              onInput={(value) => onAnswer({ ...answers, [option]: value })}
+            />
+          </label>
+        ))}
+      {[...unknown].map((name) => (
+        <label key={name} class="option">
+          <input
+            type="checkbox"
+            checked={ignored.includes(name)}
+            onChange={() => onAnswer({ ...answers, ignore: toggle(name).join() })}
+          />
+          Skip the column {name}
+        </label>
+      ))}
+    </>
+  );
+}
