@@ -27,7 +27,7 @@ const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces }) });
 let gateway: GatewayWithTokens;
 let caller: Caller;
 beforeAll(async () => {
-  gateway = await startWithTokens(cluster(), { WEB_PAGES: 'console' });
+  gateway = await startWithTokens(cluster(), { WEB_UIS: 'console' });
   caller = await gateway.as({ sub: 'ann' }, 'cluster:read');
   await expect.poll(() => caller.codesOf('{ archives { totalCount } }'), { timeout: 30_000 }).toEqual([]);
 });
@@ -36,7 +36,9 @@ const open = useBrowser();
 
 async function visit(fragment: string, options: Parameters<typeof open>[1] = {}): Promise<Page> {
   const { page } = await open(caller.url.replace('graphql', fragment), { ...options, forgives: /\b401\b/ });
-  await page.getByLabel('Token').fill(caller.headers['authorization']?.replace('Bearer ', '') ?? '');
+  await page
+    .getByLabel('Access token', { exact: true })
+    .fill(caller.headers['authorization']?.replace('Bearer ', '') ?? '');
   await page.keyboard.press('Enter');
   await page.getByTestId('count').getByText(/\d/).waitFor();
   return page;
