@@ -49,7 +49,7 @@ const request = (path: string) =>
 const download = async (path: string) => (await request(path)).text();
 const command = (...args: readonly string[]) =>
   run(['export', ...args], { CLUSTER_CONFIG: cluster().definition.path });
-const patience = { timeout: 30_000 };
+const patience = { timeoutMs: 30_000 };
 const lineOfShelf = (shelf: number) => `Köln,${shelf}`;
 
 beforeAll(async () => {
@@ -63,9 +63,11 @@ beforeAll(async () => {
     racks:insert({'Wien', 1, 42})`);
   gateway = await startWithTokens(cluster(), { REQUEST_TIMEOUT_MS: '30000' });
   bob = await gateway.as({ sub: 'bob' });
-  await expect
-    .poll(async () => (await bob.post('{ racks { totalCount } }')).errors, patience)
-    .toBeUndefined();
+  await waitFor(
+    'the spaces are served',
+    async () => (await bob.codesOf('{ racks { totalCount } }')).length === 0,
+    patience,
+  );
 });
 afterAll(() => gateway?.stop());
 

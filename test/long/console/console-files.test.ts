@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { savePicture, useBrowser } from '../../support/browser/browser.js';
 import { dialog } from '../../support/browser/console-page.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
@@ -29,7 +30,8 @@ let caller: Caller;
 beforeAll(async () => {
   gateway = await startWithTokens(cluster(), { WEB_UIS: 'console' });
   caller = await gateway.as({ sub: 'ann' }, 'cluster:read');
-  await expect.poll(() => caller.codesOf('{ archives { totalCount } }'), { timeout: 30_000 }).toEqual([]);
+  const isServed = async () => (await caller.codesOf('{ archives { totalCount } }')).length === 0;
+  await waitFor('the spaces are served', isServed, { timeoutMs: 30_000 });
 });
 afterAll(() => gateway?.stop());
 const open = useBrowser();

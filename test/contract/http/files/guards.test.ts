@@ -16,7 +16,9 @@ interface Request {
 
 /** Resolves to the status, and the code of the error. */
 async function send({ url }: GatewayUnderTest, route: string, request: Request = {}): Promise<string> {
-  const { file = 'employees.csv', method = route === 'export' ? 'GET' : 'POST', headers } = request;
+  // The simulated nodes cannot write an import.
+  const { file = `employees.csv${route === 'import' ? '?dry-run' : ''}` } = request;
+  const { method = route === 'export' ? 'GET' : 'POST', headers } = request;
   const { body = 'name,position,salary\nAnn,Clerk,1\n' } = request;
   const response = await fetch(`${url}/${route}/${file}`, {
     method,
@@ -86,7 +88,7 @@ describe.each([
 test('an import takes no content type that a form can send', async () => {
   await using gateway = await startGateway();
   for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'multipart/form-data; boundary=x'])
-    expect(await send(gateway, 'import', { headers: { 'content-type': type } })).toBe(
+    expect(await send(gateway, 'import', { file: 'employees.csv', headers: { 'content-type': type } })).toBe(
       '415 UNSUPPORTED_MEDIA_TYPE',
     );
   expect(gateway.replicaSet.writes).toEqual([]);
