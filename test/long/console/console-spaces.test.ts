@@ -53,13 +53,15 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   await button(page, 'Edit Jane Smith');
   const department = page.locator('dialog [name=departmentId]');
   await department.fill('Research');
+  await department.press('Tab');
   await save(page);
   await page.locator('dialog #departmentId-problem', { hasText: 'Choose one from the list' }).waitFor();
-  const suggestion = page.locator(`dialog datalist option[value$=" · ${title}"]`);
-  await suggestion.waitFor({ state: 'attached' });
-  const chosen = (await suggestion.getAttribute('value')) ?? '';
+  await department.fill(title);
+  await page.getByRole('option', { name: title }).click();
+  const chosen = await department.inputValue();
   // The exact title is enough.
   await department.fill(title);
+  await department.press('Tab');
   await save(page);
   await rowsOf(page, 'employees').filter({ hasText: title }).waitFor();
 
@@ -69,8 +71,10 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
 
   // Relations lead from a row to its department, and back.
-  await page.getByRole('link', { name: title }).click();
-  await button(page, `Employees ${title}`);
+  await page.keyboard.press('Tab');
+  await rowsOf(page, 'employees').getByRole('link', { name: title }).click();
+  await page.getByRole('heading', { name: title }).waitFor();
+  await page.getByRole('article').getByRole('link', { name: 'Employees', exact: true }).click();
   await rowsOf(page, 'employees').filter({ hasText: 'Jane Smith' }).waitFor();
   expect(await rowsOf(page, 'employees').count()).toBe(1);
 

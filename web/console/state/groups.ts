@@ -48,7 +48,7 @@ export function groupingOf({ groups, fields }: SpaceDescription, address: Addres
   const keys = groups.keys
     .flatMap(withField)
     .map((key) => (key.period === null ? key : { ...key, title: `${key.title}: ${key.period}` }));
-  const numbers = groups.numbers.flatMap(withField);
+  const numbers = groups.numbers.flatMap(withField).filter(({ field }) => !field.isKey);
   const key = keys.find(({ name }) => name === address.groups) ?? keys.find(hasFewValues) ?? keys[0];
   const [kind, numberName] = address.measure.split('-');
   const measured = numbers.find(({ name }) => name === numberName);

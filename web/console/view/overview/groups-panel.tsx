@@ -1,4 +1,5 @@
 import { type SpaceDescription, wordsOf } from '../../../spaces.js';
+import { lastBookmark } from '../../api/mutate.js';
 import { ApiError } from '../../graphql/response.js';
 import { type Address, firstPage, typedIn } from '../../state/address.js';
 import { type Grouping, groupingOf, groupsPerPage, matchesAny } from '../../state/groups.js';
@@ -33,7 +34,7 @@ export function GroupsPanel({ spaces, space, address, records, live, revision, o
   const isListed = !records.isLoading && records.page !== null;
   const { filter } = variablesOf({ spaces, space, address }, records.page?.search ?? searchesOf(space)[0]);
   const offset = (page - 1) * groupsPerPage;
-  const variables = isListed ? { filter, offset, read: readOptionsOf(address, null) } : null;
+  const variables = isListed ? { filter, offset, read: readOptionsOf(address, lastBookmark()) } : null;
   const { loaded, isLoading } = useGroups({ space, grouping, variables, revision });
   const isBusy = records.isLoading || (isListed && isLoading);
   const result = isListed || records.isLoading ? (loaded?.result ?? null) : records.error;

@@ -90,7 +90,7 @@ function Space(box: Box) {
     <g transform={`translate(${leftOf(box)} ${box.y})`}>
       <rect width={boxWidth} height={box.height} rx="8" />
       <text class="name" x="12" y={titleHeight / 2}>
-        {shorten(titleOf(box.space.many), 17)}
+        {shorten(titleOf(box.space.many), 16)}
       </text>
       {box.references.map((field, line) => (
         <text

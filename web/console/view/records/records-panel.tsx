@@ -1,6 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
-import type { Written } from '../../graphql/records.js';
 import { type Address, newList, ungrouped } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
@@ -31,22 +30,17 @@ interface Props {
 
 /** The rows of one space. */
 export function RecordsPanel({ spaces, space, address, live, status, setStatus }: Props) {
-  const [bookmark, setBookmark] = useState<string | null>(null);
   const [reloads, setReloads] = useState(0);
   const reload = () => setReloads((before) => before + 1);
   const isList = address.row === '';
   const isGrouped = isList && address.groups !== '';
   const listed = isGrouped ? { ...address, ...ungrouped } : address;
-  const records = useRecords(
-    { spaces, space, address: listed, bookmark, revision: reloads },
-    useRestarts(live),
-  );
+  const records = useRecords({ spaces, space, address: listed, revision: reloads }, useRestarts(live));
   const selection = useSelection(address, records.page?.nodes ?? []);
   const isRemoving = selection.removing.length > 0;
   const close = isRemoving ? () => selection.setRemoving([]) : closeDialog;
 
-  function finish(message: string, written?: Written): void {
-    if (written !== undefined) setBookmark(written.bookmark);
+  function finish(message: string): void {
     setStatus(message);
     selection.select([]);
     reload();
