@@ -26,7 +26,7 @@ const csv: CreateEncoder = (columns, parameters) => {
   const delimiter = choose('delimiter', parameters.get('delimiter') || 'comma', delimiters);
   const decimalSign = choose('decimal', parameters.get('decimal') || 'point', decimalSigns);
   // The quotes tell the empty text from null, and keep a cell whole for readers that trim, or expect another delimiter.
-  const quoted = /^$|^\s|\s$|[,;\t]/;
+  const quoted = /^$|^\s|\s$|[,;\t\r\n]/;
   const lines = (records: (string | null)[][]): string =>
     stringify(records, { delimiter, record_delimiter: 'windows', quoted_match: quoted });
   const writers = columns.map((field) => cellWriterOf(field, decimalSign));
@@ -44,10 +44,9 @@ const csv: CreateEncoder = (columns, parameters) => {
 };
 
 function cellWriterOf(field: SpaceField, decimalSign: string): (value: unknown) => string {
-  const { input } = fieldTypeOf(field);
-  if (input === 'json') return (value) => escapeText(JSON.stringify(value));
+  if (fieldTypeOf(field).input === 'json') return (value) => escapeText(JSON.stringify(value));
   if (!numberTypes.includes(field.type)) return (value) => escapeText(String(value));
-  return input === 'key' ? String : (value) => String(value).replace('.', decimalSign);
+  return (value) => String(value).replace('.', decimalSign);
 }
 
 function choose(option: string, given: string, choices: Readonly<Record<string, string>>): string {

@@ -36,9 +36,9 @@ function atSecondPage({ replicaSet }: GatewayUnderTest, act: () => unknown): voi
 }
 
 test('a CSV file has a byte order mark, a header, and no text that a spreadsheet would run', async () => {
-  await using gateway = await startGateway({ rows: [[1, 'Zoë "Z", Ltd', '=1+1', 5]] });
+  await using gateway = await startGateway({ rows: [[1, 'Zoë "Z", Ltd', '=1+1\n=2', 5]] });
   const { headers, text, isComplete } = await download(gateway, 'employees.csv');
-  expect(text).toBe(`\uFEFFid,name,position,salary\r\n1,"Zoë ""Z"", Ltd",'=1+1,5\r\n`);
+  expect(text).toBe(`\uFEFFid,name,position,salary\r\n1,"Zoë ""Z"", Ltd","'=1+1\n=2",5\r\n`);
   expect(isComplete).toBe(true);
   expect(headers).toMatchObject({
     'content-type': 'text/csv; charset=utf-8; header=present',

@@ -96,9 +96,7 @@ export function ExportDialog({ onClose, ...list }: Props) {
           if (bytes === null && !isInvalid) void run();
         }}
       >
-        <p class="muted">
-          {isFiltered ? 'All rows that match the filter' : 'All rows'}, in the order of the list.
-        </p>
+        <p class="muted">{isFiltered ? 'All matching rows' : 'All rows'}, in the order of the list.</p>
         <fieldset>
           <legend>Format</legend>
           {formats.map((each) => (

@@ -26,9 +26,9 @@ interface Lines {
   readonly addedLines: number;
 }
 
-/** The advice of a question names a flag of the command. The dialog has a control instead. */
+/** The advice of a problem can name a flag of the command. The dialog has a control instead. */
 function textOf({ message, question }: ImportProblem): string {
-  if (question === undefined) return message;
+  if (question === undefined) return message.replace(/use --upsert$/, 'choose an update under "Rows"');
   return question.option === 'ignore'
     ? message.replace(/ with --ignore .*$/s, ' above')
     : message.replace(/^(.*): .*--[a-z]+ .*$/s, '$1: choose above');
