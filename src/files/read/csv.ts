@@ -5,6 +5,7 @@ import type { Text } from './encoding.js';
 import { problemWithDuplicate, type Headers, type Target } from './headers.js';
 import {
   incompleteFile,
+  maxProblemsOfLine,
   Mistake,
   quote,
   unreadable,
@@ -101,6 +102,7 @@ function bindColumns(
   });
   const unknown = named
     .filter(({ target, isNamed }) => target === undefined && isNamed)
+    .slice(0, maxProblemsOfLine)
     .map(({ name }) => name);
   const problems: Problem[] = unknown.map((name) => headers.problemWithUnknown(name, line, unknown));
   const seen = new Map<Target, string>();
@@ -108,7 +110,7 @@ function bindColumns(
     if (target === undefined || target === 'skipped') continue;
     const first = seen.get(target);
     if (first === undefined) seen.set(target, name);
-    else problems.push(problemWithDuplicate(name, first, line));
+    else if (problems.length < maxProblemsOfLine) problems.push(problemWithDuplicate(name, first, line));
   }
   if (problems.length > 0) throw new UnreadableFileError(problems);
   return named.map(({ name, target }) => (target === undefined ? null : columns.add(name, target)));
@@ -162,6 +164,7 @@ export function csvPass(
     }
     for (const [at, cell] of cells.entries()) {
       const column = bound[at];
+      if (row.problems.length >= maxProblemsOfLine) break;
       if (cell === hiddenMarker) continue;
       if (column) column(row, cell && unescapeText(cell));
       else if (!isBlank(cell)) report(row, unnamed(at), cell ?? '', strayCell(at, header));

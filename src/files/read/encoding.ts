@@ -33,7 +33,7 @@ export async function openText(source: Source, given: Encoding | undefined): Pro
   const isBinary = start.split(/[^\P{Cc}\s\x80-\x9F]/u).length > 10;
   if (evident === undefined && given === undefined && isBinary)
     throw unreadable(null, `The file is not a text: ${saveAsCsv}`);
-  const encoding = given ?? evident ?? (await detectEncoding(source));
+  const encoding = evident ?? given ?? (await detectEncoding(source));
   return { hasUtf8Mark, chunks: () => decodeStrictly(source, encoding) };
 }
 

@@ -5,7 +5,15 @@ import { incompleteMarker } from '../markers.js';
 import { report, type Column, type Columns, type Draft } from './columns.js';
 import type { Text } from './encoding.js';
 import { problemWithDuplicate, type Headers, type Target } from './headers.js';
-import { incompleteFile, maxRowLength, Mistake, quote, unreadable, type Pass } from './row-file.js';
+import {
+  incompleteFile,
+  maxProblemsOfLine,
+  maxRowLength,
+  Mistake,
+  quote,
+  unreadable,
+  type Pass,
+} from './row-file.js';
 
 /** All lines, in a list for each chunk. */
 async function* splitLines(text: Text): AsyncGenerator<readonly { line: number; json: string }[]> {
@@ -31,6 +39,10 @@ const quoteLongNumbers = (json: string): string =>
   json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi, (token) =>
     /^-?[\d.]{16}/.test(token) ? `"${token}"` : token,
   );
+
+/** The text of a single value. A list or an object can be too deep to write. */
+const outlineOf = (value: unknown): string =>
+  Array.isArray(value) ? '[…]' : isObject(value) ? '{…}' : String(value);
 
 /** Bounds the memory if each line spells its keys in another way. */
 const maxKeys = 10_000;
@@ -82,6 +94,7 @@ export function jsonLinesPass(
     const exact = /[\d.]{16}/.test(json) ? asObject(parseJson(quoteLongNumbers(json))) : object;
     const names = Object.keys(object);
     for (const name of names) {
+      if (row.problems.length >= maxProblemsOfLine) break;
       const key = keys.get(name) ?? findKey(name);
       const value = object[name];
       if (key === undefined) row.problems.push(headers.problemWithUnknown(name, line));
@@ -94,16 +107,11 @@ export function jsonLinesPass(
           problemWithDuplicate(name, names.find((other) => findKey(other) === key) ?? name, line),
         );
       else if (value === null) key.column(row, null);
-      else if (key.isJson) key.column(row, JSON.stringify(value), value);
+      else if (key.isJson) key.column(row, outlineOf(value), value);
       else if (typeof value === 'number') key.numberColumn(row, String(exact[name]));
-      else if (typeof value !== 'object' || key.target === 'skipped') key.column(row, String(value));
+      else if (typeof value !== 'object' || key.target === 'skipped') key.column(row, outlineOf(value));
       else
-        report(
-          row,
-          name,
-          JSON.stringify(value),
-          new Mistake('must be a single value, not an object or a list'),
-        );
+        report(row, name, outlineOf(value), new Mistake('must be a single value, not an object or a list'));
     }
     return row;
   }

@@ -77,6 +77,9 @@ export const quote = (text: string): string =>
 /** Bounds the memory for a quote that is never closed, or a file without line breaks. Nodes take far less. */
 export const maxRowLength = 8 * 2 ** 20;
 
+/** More of one line would tell nothing new, and a line can have millions of cells. */
+export const maxProblemsOfLine = 100;
+
 export interface FileRow {
   /** Where the row begins. */
   readonly line: number;

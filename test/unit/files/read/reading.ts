@@ -1,0 +1,40 @@
+import { Readable } from 'node:stream';
+import { openFile } from '../../../../src/files/read/open-file.js';
+import {
+  UnreadableFileError,
+  type FileRow,
+  type Problem,
+  type ReadOptions,
+} from '../../../../src/files/read/row-file.js';
+import type { Format } from '../../../../src/files/transfer.js';
+import type { Space } from '../../../../src/records/model/space.js';
+
+export type Options = ReadOptions & { readonly format?: Format; readonly chunkSize?: number };
+
+/** All rows and problems of a file. */
+export async function read(
+  space: Space,
+  content: string | Buffer,
+  { format = 'csv', chunkSize = 65_536, ...options }: Options = {},
+) {
+  const bytes = Buffer.from(content);
+  const chunks = Array.from({ length: Math.ceil(bytes.length / chunkSize) }, (_, at) =>
+    bytes.subarray(at * chunkSize, (at + 1) * chunkSize),
+  );
+  const rows: FileRow[] = [];
+  const fatal: Problem[] = [];
+  try {
+    const file = await openFile(space, () => Readable.from(chunks), { format, ...options });
+    for await (const chunk of file.rows()) rows.push(...chunk);
+  } catch (error) {
+    if (!(error instanceof UnreadableFileError)) throw error;
+    fatal.push(...error.problems);
+  }
+  const problems = [...rows.flatMap((row) => row.problems), ...fatal];
+  return {
+    lines: rows.map(({ line }) => line),
+    values: rows.map(({ values }) => space.fields.map(({ index }) => values[index])),
+    problems,
+    messages: problems.map(({ line, column, message }) => `${line} ${column}: ${message}`),
+  };
+}
