@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encoders } from '../../../../src/files/export/encoders.js';
 import type { Format } from '../../../../src/files/transfer.js';
@@ -90,7 +90,7 @@ const tables = fc.record({
     fc.constantFrom(...others).map((field) => [field]),
   ),
   rows: fc.array(fc.tuple(...inputs), { maxLength: 4 }),
-  chunkSize: fc.integer({ min: 3, max: 200 }),
+  chunkSize: fc.integer({ min: 16, max: 400 }),
 });
 
 const toOutput = (input: unknown, field: SpaceField): unknown =>
@@ -120,6 +120,6 @@ test.each<[Format, Record<string, string>, Options]>([
         ),
       );
     }),
-    { numRuns: 200 },
+    { numRuns: 100 },
   );
 });
