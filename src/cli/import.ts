@@ -8,13 +8,14 @@ import { Import, type Listener } from '../files/import/import.js';
 import { Journal } from '../files/import/journal.js';
 import { maxFileBytes, tooLargeMessage } from '../files/import/options.js';
 import type { ImportProblem, ImportSummary } from '../files/import/report.js';
+import type { Batch } from '../files/import/run.js';
 import { sourceOf } from '../files/import/source.js';
 import { StoredRows } from '../files/import/stored-rows.js';
 import type { Source } from '../files/read/row-file.js';
 import { formats, type Format, type Transfer } from '../files/transfer.js';
 import { internalCauseOf } from '../graphql/errors/format-error.js';
 import { openTerminal } from '../terminal.js';
-import { renderProgress, type Progress } from './progress-bar.js';
+import { renderProgress, withProgressBar, type Progress } from './progress-bar.js';
 import { withTransfer, type TransferArguments } from './transfer.js';
 
 interface Command {
@@ -44,12 +45,13 @@ export const importFile = (signal: AbortSignal, args: TransferArguments): Promis
     const work = withSource(path, (source) =>
       job.options.isDryRun ? job.dryRun(source) : write(source, command),
     );
-    const summary = await (
-      process.stdout.isTTY ? terminal.during(() => renderProgress(progress), work) : work
-    ).catch((error: unknown) => {
-      throw signal.aborted && !(error instanceof OperatorError)
-        ? new OperatorError('Interrupted: nothing was written', [])
-        : error;
+    // On one terminal, the problems must be printed above the bar.
+    const shown = process.stdout.isTTY
+      ? terminal.during(() => renderProgress(progress), work)
+      : withProgressBar(() => progress, work);
+    const summary = await shown.catch((error: unknown) => {
+      const isEarly = signal.aborted && !(error instanceof OperatorError);
+      throw isEarly ? new OperatorError('Interrupted before a row was written', []) : error;
     });
     if (summary === null) return 0;
     terminal.say(renderSummary(summary));
@@ -96,11 +98,8 @@ async function write(source: Source, command: Command): Promise<ImportSummary | 
   try {
     const summary = await job.write(source, journal);
     if (summary.outcome !== 'imported') return summary;
-    // Only rows without a key would be doubled by the same command.
-    const isRepeatable = (job.options.by ?? transfer.space.key) !== transfer.space.key;
-    if (isRepeatable || journal.checkpoints.every(({ pass, added }) => pass !== 'withoutIds' || added === 0))
-      journal.remove();
-    else journal.complete();
+    if (journal.checkpoints.some((each) => each.added > 0 && canDouble(each, command))) journal.complete();
+    else journal.remove();
     return summary;
   } catch (cause) {
     if (!journal.hasBegun || (internalCauseOf(cause) !== undefined && !transfer.signal.aborted)) throw cause;
@@ -111,30 +110,44 @@ async function write(source: Source, command: Command): Promise<ImportSummary | 
   }
 }
 
+/** False if its rows have a key, so that the nodes would refuse or update them the second time. */
+const canDouble = ({ pass }: Batch, { job, transfer }: Command): boolean =>
+  pass === 'withoutIds' && [null, transfer.space.key].includes(job.options.by);
+
 function reachedBy({ checkpoints }: Journal): string {
   const last = checkpoints.at(-1);
   return last === undefined ? 'The import has begun' : `The import has reached line ${last.to}`;
 }
 
 /** Rejects with OperatorError if to go on could double rows. */
-async function openJournal(source: Source, { transfer, cluster, job, path }: Command): Promise<Journal> {
+async function openJournal(source: Source, command: Command): Promise<Journal> {
+  const { transfer, cluster, job, path } = command;
   const { parameters, space, context } = transfer;
   const name = `${path}.${space.name}.import`;
   const state = parameters.get('state') ?? (isWritable(dirname(path)) ? name : basename(name));
-  const journal = Journal.read(state, await job.digestOf(source), context.clock);
+  const nodes = cluster.nodes.map(({ host, port }) => `${host}:${port}`).toSorted();
+  const journal = Journal.read(state, [await job.digestOf(source), ...nodes].join(' '), context.clock);
   const isOutdated = async () =>
+    !journal.isForeign &&
     journal.checkpoints.some(({ added }) => added > 0) &&
     new StoredRows(await transfer.nextBatch(), space).isEmpty();
   if (parameters.has('restart') || (journal.isComplete && journal.isForeign) || (await isOutdated()))
     journal.remove();
   if (journal.isForeign)
     throw new OperatorError(
-      `${state} records an unfinished import with other contents or options. ${reachedBy(journal)}`,
+      `${state} records an unfinished import with other contents, options or nodes. ${reachedBy(journal)}`,
       [
         'repeat that command with the file as it was; or remove the stored rows from the file, and use --restart',
       ],
     );
-  const { doubt } = journal;
+  settleDoubt(journal, command);
+  return journal;
+}
+
+/** The nodes keep the outcome of a batch for a limited time. After it, only the user can tell whether it was written. */
+function settleDoubt(journal: Journal, command: Command): void {
+  const [{ doubt }, { cluster, transfer }] = [journal, command];
+  const { parameters, space, context } = transfer;
   const line = parameters.get('resume-at');
   if (line !== undefined) {
     if (doubt === null)
@@ -150,7 +163,8 @@ async function openJournal(source: Source, { transfer, cluster, job, path }: Com
       refused: [],
     });
   } else if (
-    doubt?.pass === 'withoutIds' &&
+    doubt !== null &&
+    canDouble(doubt, command) &&
     context.clock.date().getTime() - doubt.at > cluster.timing.idempotencyTtlMs
   ) {
     throw new OperatorError(

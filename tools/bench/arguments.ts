@@ -10,6 +10,7 @@ export type BenchArguments =
   | ({ readonly kind: 'changes' } & ChangesPlan)
   | ({ readonly kind: 'live' } & ChangesPlan)
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
+  | { readonly kind: 'files'; readonly rows: number }
   | { readonly kind: 'filters'; readonly rounds: number }
   | ({ readonly kind: 'shards' } & ComparePlan)
   | ({ readonly kind: 'writes' } & ComparePlan)
@@ -24,6 +25,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --changes [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --live [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
+       npm run bench -- --files [--rows N]
        npm run bench -- --filters [--rounds N]
        npm run bench -- --shards [--rounds N] [--seconds S]
        npm run bench -- --writes [--rounds N] [--seconds S]
@@ -40,6 +42,8 @@ Then measures the change feed: its cost for writes, its latency, and many subscr
   --live          measures live queries instead, one for each subscriber
   --fan-out       measures how fast subscribers receive a change of leader instead
   --subscribers N up to 20,000 (default 10,000)
+  --files         times an import, an export and an upsert, and another client meanwhile, instead
+  --rows N        their rows, up to 1,000,000 (the default)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
   --shards        compares requests by key without sharding, on one shard and on two, instead
   --writes        compares increments, upserts, transactions, cascades and own mutations with an update, instead
@@ -56,6 +60,7 @@ const optionsByMode = {
   changes: ['subscribers', 'rounds', 'seconds'],
   live: ['subscribers', 'rounds', 'seconds'],
   'fan-out': ['subscribers', 'rounds'],
+  files: ['rows'],
   filters: ['rounds'],
   shards: ['rounds', 'seconds'],
   writes: ['rounds', 'seconds'],
@@ -66,7 +71,7 @@ const optionsByMode = {
 export function parseArguments(args: readonly string[]): BenchArguments {
   const problems: string[] = [];
   const mode =
-    (['fan-out', 'soak', 'changes', 'live', 'filters', 'shards', 'writes'] as const).find((name) =>
+    (['fan-out', 'soak', 'changes', 'live', 'files', 'filters', 'shards', 'writes'] as const).find((name) =>
       args.includes(`--${name}`),
     ) ?? 'compare';
   const isQuick = mode === 'compare' && args.includes('--quick');
@@ -82,8 +87,10 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   const limits = { usual: 10_000, from: 1, to: 20_000 };
   const subscribers = readInteger(given, 'subscribers', limits, problems);
   const minutes = readPositiveNumber(given, 'minutes', { usual: 10, upTo: 600 }, problems);
+  const rows = readInteger(given, 'rows', { usual: 1_000_000, from: 1, to: 1_000_000 }, problems);
   if (problems.length > 0) throw new ConfigError('Invalid arguments (see --help)', problems);
   if (mode === 'soak') return { kind: mode, minutes };
+  if (mode === 'files') return { kind: mode, rows };
   if (mode === 'filters') return { kind: mode, rounds };
   if (mode === 'fan-out') return { kind: mode, subscribers, rounds };
   const measureMs = seconds * 1_000;

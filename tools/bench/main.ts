@@ -16,6 +16,7 @@ import { clients } from './clients.js';
 import { type ComparePlan, type Output, compare } from './compare.js';
 import { describeEnvironment } from './environment.js';
 import { measureFanOut } from './fan-out.js';
+import { fileSpaces, measureFiles } from './files.js';
 import { filterSpaces, measureFilters } from './filters.js';
 import {
   renderByWorkload,
@@ -37,6 +38,12 @@ import { measureWrites, writeSpaces } from './writes/write-kinds.js';
 /** The exit code of a command that Ctrl-C has ended. */
 const interrupted = 130;
 
+const spacesByMode: Partial<Record<BenchArguments['kind'], object>> = {
+  files: fileSpaces,
+  filters: filterSpaces,
+  writes: writeSpaces,
+};
+
 /** `npm run bench` */
 await runCommand(async ({ signal }) => {
   const terminal = openTerminal(process.stdout, process.env);
@@ -56,7 +63,7 @@ await runCommand(async ({ signal }) => {
   const releases = new DisposeStack();
   releases.push(() => rm(directory, { recursive: true, force: true }));
   try {
-    const spaces = wanted.kind === 'filters' ? filterSpaces : wanted.kind === 'writes' ? writeSpaces : {};
+    const spaces = spacesByMode[wanted.kind] ?? {};
     const starting = BenchCluster.start(tarantool, directory, { spaces });
     const cluster = await terminal.during(`Starting three nodes of Tarantool ${tarantool.version}`, starting);
     releases.push(() => cluster.stop());
@@ -86,6 +93,7 @@ async function measure(
 ): Promise<string> {
   if (plan.kind === 'changes') return measureChanges(plan, options, output);
   if (plan.kind === 'fan-out') return renderFanOut(await measureFanOut(options, plan, output));
+  if (plan.kind === 'files') return measureFiles(options, plan.rows, output);
   if (plan.kind === 'filters') return renderFilters(await measureFilters(options, plan.rounds, output));
   if (plan.kind === 'live') return renderLive(await measureLive(options, plan, output));
   if (plan.kind === 'shards') return renderByWorkload(await measureShards(options, plan, output));

@@ -24,7 +24,7 @@ export class Plan {
   readonly by: Fields | null;
   /** Filled by the check. */
   readonly ids: KeyIndex;
-  /** Those of all unique keys, `ids` first. */
+  /** Those of all unique keys, `ids` first. One has `by` itself as its key. */
   readonly indexes: readonly KeyIndex[];
   /** The fields that a new row must have. */
   readonly required: readonly SpaceField[];
@@ -43,7 +43,8 @@ export class Plan {
       (field) => isRequired(space, field) || (lacksPreset(field) && !canBeGenerated(space, field)),
     );
     this.ids = new KeyIndex(space.key);
-    const others = uniqueKeysOf(space).filter((key) => key.length > space.key.length || !isKeyOf(space, key));
+    const keys = [space.key, by ?? space.key, ...uniqueKeysOf(space)];
+    const others = keys.filter((key, at) => at > 0 && keys.findIndex((each) => isSameKey(each, key)) === at);
     this.indexes = [this.ids, ...others.map((key) => new KeyIndex(key))];
     this.links = space.fields.filter(({ references }) => references === (space.renamedTo ?? space.name));
     this.#changeable = changeableFieldsOf(space).filter((field) => !by?.includes(field));
@@ -146,7 +147,8 @@ export class Plan {
   }
 }
 
-const isKeyOf = (space: Space, key: Fields): boolean => space.key.every((field) => key.includes(field));
+const isSameKey = (a: Fields, b: Fields): boolean =>
+  a.length === b.length && a.every((field) => b.includes(field));
 
 const maxQuoted = 40;
 

@@ -184,8 +184,24 @@ local function char_before(text, last)
     return text:sub(first, last)
 end
 
+-- True for printable ASCII without leading or trailing spaces. Such a text has only one form, and needs no pattern, which
+-- LuaJIT does not compile.
+local function is_plain(text)
+    local last = #text
+    for i = 1, last do
+        local byte = text:byte(i)
+        if byte > 126 or byte < 33 and (byte < 32 or i == 1 or i == last) then
+            return false
+        end
+    end
+    return true
+end
+
 -- Returns the text as it is stored; '' if it has no visible character.
 function texts.normal(text)
+    if is_plain(text) then
+        return text
+    end
     text = to_nfc(text)
     local first, last = 1, #text
     -- Advances to the first visible character.
@@ -212,18 +228,6 @@ function texts.untrimmed(text)
     return texts.normal(text) == '' and '' or to_nfc(text)
 end
 
--- True for printable ASCII without leading or trailing spaces. Such a text has only one form.
-local function is_plain(text)
-    local last = #text
-    for i = 1, last do
-        local byte = text:byte(i)
-        if byte > 126 or byte < 33 and (byte < 32 or i == 1 or i == last) then
-            return false
-        end
-    end
-    return true
-end
-
 -- Returns the forms of a text to look up in an index (as given, NFC, NFD), and the form that a write would store. With
 -- `is_part`, the text is a prefix or substring, and keeps its leading and trailing spaces.
 function texts.forms(text, is_part)
@@ -243,6 +247,9 @@ local MULTILINE_ONLY = {['\n'] = 'a line break', ['\t'] = 'a tab'}
 
 -- Returns a message if a normalized text contains a forbidden character, or nil.
 function texts.problem(text, is_multiline)
+    if is_plain(text) then
+        return nil
+    end
     local checked = is_multiline and text:gsub('[\n\t]', '') or text
     local char = checked:match('%c') or checked:match('\194[\128-\159]')
     if char == nil then

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { callerOf } from '../../support/callers.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
+import { useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
+import { csvOf, download, linesOf, upload } from './imports.js';
+
+const cluster = useShardedCluster({
+  spaces: {
+    folders: {
+      sharding_key: ['id'],
+      fields: fieldsOf('id:unsigned parent_id:unsigned?', { parent_id: { references: 'folders' } }),
+    },
+    notes: {
+      sharding_key: ['tenant'],
+      key: ['tenant', 'id'],
+      fields: fieldsOf('tenant:string id:uuid text:string'),
+    },
+  },
+});
+const gateway = useShardedGateway(cluster, { REQUEST_TIMEOUT_MS: '30000' });
+
+test('rows go to their shards, and can refer to earlier and later rows of the other', async () => {
+  const caller = callerOf(gateway().url);
+  const file = csvOf('id,parentId', 600, (id) => `${id},${((id * 7) % 600) + 1}`);
+  const send = (search = '') =>
+    upload(caller, `folders.csv${search}`, file, { 'idempotency-key': `folders${search}` });
+  expect(await send()).toMatchObject({ added: 600, problems: [] });
+  expect(await send()).toMatchObject({ added: 600, problems: [] });
+  expect(await send('?upsert')).toMatchObject({ updated: 600, problems: [] });
+  expect(linesOf(await download(caller, 'folders.csv'))).toEqual(file.split('\n').slice(1));
+  for (const shard of cluster().shards)
+    expect(await cluster().evaluate(shard, 'return box.space.folders:len()')).toBe(300);
+});
+
+test('the check finds keys on all shards', async () => {
+  const caller = callerOf(gateway().url);
+  const file = csvOf('tenant,id,text', 40, (at) => `t${at},${crypto.randomUUID()},note`);
+  expect(await upload(caller, 'notes.csv', file)).toMatchObject({ added: 40, problems: [] });
+  expect(await upload(caller, 'notes.csv', file)).toMatchObject({ outcome: 'refused', problemCount: 40 });
+});

@@ -1,0 +1,195 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
+import { existing, fieldsOf } from '../../support/existing-spaces.js';
+import { articles, salaries, withRows } from '../rules/documented.js';
+import { csvOf, download, linesOf, placesOf, upload } from './imports.js';
+
+const samples = {
+  fields: fieldsOf(
+    'id:unsigned text:string? price:decimal? at:datetime? is_new:boolean? extra:any? state:string?',
+    {
+      text: { min: 0, multiline: true },
+      state: { values: ['in-progress', 'done'] },
+    },
+  ),
+};
+const spaces = {
+  ...articles,
+  ...withRows(salaries, {
+    employees: [
+      [1, 'ann', null, 900],
+      [2, 'bob', 1, 500],
+    ],
+  }),
+  samples,
+  copies: samples,
+  twins: samples,
+  brands: { fields: fieldsOf('id:unsigned name:string'), rows: [[1, 'Acme']] },
+  products: {
+    fields: fieldsOf('id:unsigned sku:string price:unsigned brand_id:unsigned?', {
+      sku: { unique: true, collation: 'unicode_ci' },
+      brand_id: { references: 'brands' },
+    }),
+    rows: [[1, 'A-1', 10, 1]],
+  },
+  folders: { fields: fieldsOf('id:unsigned parent_id:unsigned', { parent_id: { references: 'folders' } }) },
+  notes: { fields: fieldsOf('id:unsigned text:string') },
+  stock: existing(fieldsOf('city:string shelf:unsigned count:unsigned'), { key: ['city', 'shelf'] }),
+};
+
+const cluster = useCluster({ names: ['instance001'], adjust: withSettings({ spaces }) });
+let gateway: GatewayWithTokens;
+let bob: Caller;
+const rowsOf = async (space: string, caller = bob) => linesOf(await download(caller, `${space}.csv`));
+
+beforeAll(async () => {
+  const run = (chunk: string) => cluster().evaluate('instance001', chunk);
+  await waitFor('the spaces exist', () => run(`return require('records.schema.schema').is_ensured()`));
+  await run(`
+    local format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'count', 'unsigned'}}
+    local stock = box.schema.space.create('stock', {format = format})
+    stock:create_index('primary', {parts = {'city', 'shelf'}})
+    stock:before_replace(function(_, row) if row[3] == 13 then error('unlucky', 0) end end)`);
+  gateway = await startWithTokens(cluster(), { REQUEST_TIMEOUT_MS: '30000' });
+  bob = await gateway.as({ sub: 'bob' });
+  await waitFor('the spaces are served', async () =>
+    (await download(bob, 'stock.csv')).includes('city,shelf'),
+  );
+});
+afterAll(() => gateway?.stop());
+
+test('what an export wrote comes back equal', async () => {
+  const texts = ['', null, '=1+1', "'=x", '#HIDDEN', 'Größe; "a",\nb'];
+  const rows = texts.map((text, at) => ({ id: String(at + 1), text, price: '-1.234', extra: { at } }));
+  const add = 'mutation ($rows: [NewSampleInput!]!) { addSamples(input: { samples: $rows }) { __typename } }';
+  const last = { id: '9', at: '2026-01-31T12:00:00.000Z', isNew: false, state: 'in_progress' };
+  expect((await bob.post(add, { rows: [...rows, last] })).errors).toBeUndefined();
+  for (const [format, space] of Object.entries({ csv: 'copies', jsonl: 'twins' })) {
+    const result = await upload(bob, `${space}.${format}`, await download(bob, `samples.${format}`));
+    expect(result).toMatchObject({ status: 200, outcome: 'imported', added: 7, problems: [] });
+    expect(await download(bob, `${space}.jsonl`)).toBe(await download(bob, 'samples.jsonl'));
+  }
+});
+
+const mixed = ['id,SKU,Price,Brand Id', '1,B-1,5,', '3,a-1,5,', '4,C-1,x,7', '5,c-1,,', '6,D-1,5,1'].join(
+  '\n',
+);
+
+test('a dry run lists all problems by line and column, and an import with problems writes nothing', async () => {
+  const dry = await upload(bob, 'products.csv?dry-run', mixed);
+  expect(placesOf(dry)).toEqual([
+    '2 id: 1 is already taken: to update its row, use --upsert',
+    '3 SKU: "a-1" is already taken: to update its row, use --upsert',
+    expect.stringMatching(/^4 Price: /),
+    '4 Brand Id: 7 does not exist in brands',
+    '5 Price: A value is required',
+    '5 SKU: "c-1" is also in line 4, and must be unique',
+  ]);
+  expect(dry).toMatchObject({ status: 200, outcome: 'checked', rows: 5, added: 1, skipped: 4 });
+  expect(dry.preview?.rows[0]).toEqual({ line: 2, values: ['1', 'B-1', '5', null] });
+  expect(await upload(bob, 'products.csv', mixed)).toMatchObject({
+    status: 422,
+    added: 0,
+    problems: dry.problems,
+  });
+  expect(await rowsOf('products')).toEqual(['1,A-1,10,1']);
+});
+
+test('skip-invalid writes the other rows, but never passes an open question', async () => {
+  expect(await upload(bob, 'products.csv?skip-invalid', mixed)).toMatchObject({ added: 1, skipped: 4 });
+  expect(await rowsOf('products')).toEqual(['1,A-1,10,1', '6,D-1,5,1']);
+  const asked = await upload(
+    bob,
+    'samples.csv?skip-invalid',
+    'id,at\n20,03/04/2025 10:00Z\n21,04/03/2025 10:00Z\n22,',
+  );
+  expect(asked).toMatchObject({ outcome: 'refused', problems: [{ line: 2, question: { option: 'dates' } }] });
+});
+
+test('an upsert keeps the columns that the file lacks, and adds only complete rows', async () => {
+  const prices = 'sku,price\nA-1,11\nE-1,12';
+  expect(await upload(bob, 'products.csv?by=sku', prices)).toMatchObject({ added: 1, updated: 1 });
+  expect(await upload(bob, 'products.csv?upsert', 'id,brandId\n6,')).toMatchObject({ added: 0, updated: 1 });
+  expect((await rowsOf('products')).toSorted()).toEqual(['1,A-1,11,1', '2,E-1,12,', '6,D-1,5,']);
+  expect(placesOf(await upload(bob, 'products.csv?upsert', 'id,price\n99,1'))).toEqual([
+    '2 id: 99 matches no stored row, and a new row needs sku',
+  ]);
+  expect(placesOf(await upload(bob, 'products.csv?upsert', prices))).toEqual([
+    expect.stringContaining('--by'),
+  ]);
+  expect((await upload(bob, 'products.csv?by=price', prices)).status).toBe(400);
+});
+
+test('a value that was hidden from the export is not overwritten', async () => {
+  const writer = await gateway.as({ sub: 'bob' }, 'salaries:write');
+  const edited = (await download(writer, 'employees.csv')).replace('ann', 'anna').replace('500', '600');
+  expect(edited).toContain('#HIDDEN');
+  expect(await upload(bob, 'employees.csv?upsert', edited)).toMatchObject({
+    status: 422,
+    problems: [{ line: 3, column: 'salary', question: { option: 'ignore', choices: ['salary'] } }],
+  });
+  expect(await upload(writer, 'employees.csv?upsert', edited)).toMatchObject({ updated: 2, problems: [] });
+  const lines = await download(writer, 'employees.jsonl');
+  expect(await upload(writer, 'employees.jsonl?upsert', lines)).toMatchObject({ updated: 2, problems: [] });
+  const reader = await gateway.as({ sub: 'cid' }, 'salaries:read');
+  expect(await rowsOf('employees', reader)).toEqual(['1,anna,,900', '2,bob,1,600']);
+});
+
+test('rules by row are checked before the first write, and presets come from the token', async () => {
+  const ann = await gateway.as({ sub: 'ann' });
+  expect(await upload(ann, 'articles.csv', 'id,isPublic\n1,true\n2,false')).toMatchObject({ added: 2 });
+  const foreign = await upload(bob, 'articles.csv?upsert', 'id,author,isPublic\n1,,false\n3,ann,\n4,,');
+  expect(foreign).toMatchObject({ outcome: 'refused', problems: [{ line: 2 }, { line: 3 }] });
+  // Only the node knows the row that Bob cannot see.
+  const unseen = await upload(bob, 'articles.csv?upsert', 'id,isPublic\n2,true\n4,true');
+  expect(unseen).toMatchObject({
+    outcome: 'imported',
+    added: 1,
+    skipped: 1,
+    problems: [{ line: 2, column: 'id' }],
+  });
+  expect(await rowsOf('articles', ann)).toEqual(['1,ann,true', '2,ann,false', '4,bob,true']);
+});
+
+test('rows can refer to later rows, also in a circle and by a required field', async () => {
+  const file = csvOf('id,parentId', 600, (id) => `${id},${(id % 600) + 1}`);
+  expect(await upload(bob, 'folders.csv', file)).toMatchObject({ added: 600, updated: 0, problems: [] });
+  expect(await rowsOf('folders')).toEqual(file.split('\n').slice(1));
+});
+
+test('a generated id is never that of a later row, and the same key doubles nothing', async () => {
+  const [file, headers] = ['id,text\n,first\n1,second', { 'idempotency-key': 'notes-1' }];
+  const first = await upload(bob, 'notes.csv', file, headers);
+  expect(await upload(bob, 'notes.csv', file, headers)).toEqual(first);
+  expect(await rowsOf('notes')).toEqual(['1,second', '2,first']);
+  const other = await upload(bob, 'notes.csv', 'text\nthird', headers);
+  expect(other.errors?.[0]?.extensions.code).toBe('IDEMPOTENCY_KEY_REUSED');
+});
+
+test('a refused file leaves its key unused', async () => {
+  const headers = { 'idempotency-key': 'notes-2' };
+  expect((await upload(bob, 'notes.csv', 'id,text\n1,taken', headers)).status).toBe(422);
+  expect(await upload(bob, 'notes.csv', 'id,text\n7,free', headers)).toMatchObject({ added: 1 });
+});
+
+test('an existing space with a composite key gets all rows but those that its trigger refuses', async () => {
+  const file = csvOf('city,shelf,count', 250, (shelf) => `Köln,${shelf},${shelf % 200}`);
+  const result = await upload(bob, 'stock.csv', file);
+  expect(result).toMatchObject({ outcome: 'imported', added: 248, skipped: 2 });
+  expect(placesOf(result)).toEqual(
+    [14, 214].map((line) => `${line} null: This row was refused by the database: unlucky`),
+  );
+  expect(await upload(bob, 'stock.csv?upsert', 'city,shelf,count\nKöln,1,7')).toMatchObject({ updated: 1 });
+});
+
+test('a client can ask for events', async () => {
+  const response = await fetch(bob.url.replace('graphql', 'import/notes.csv?dry-run'), {
+    method: 'POST',
+    headers: { ...bob.headers, 'content-type': 'text/csv', accept: 'application/x-ndjson' },
+    body: 'id,text\n1,taken',
+  });
+  const events = (await response.text()).trimEnd().split('\n');
+  expect(events.map((line) => JSON.parse(line).type)).toEqual(['problem', 'progress', 'done']);
+});
