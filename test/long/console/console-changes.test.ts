@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { savePicture, useBrowser, type VisitOptions } from '../../support/browser/browser.js';
-import { untilFeed, untilLoaded } from '../../support/browser/console-page.js';
+import { untilFeed, untilLedAndLoaded } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 
@@ -36,9 +36,8 @@ beforeEach(async () => {
 });
 
 async function open(address = '', options: VisitOptions = {}): Promise<Page> {
-  const { page } = await visit(`${gateway.url}/#space=employees${address}`, options);
-  await page.locator('.drawing .node.leader').waitFor();
-  await untilLoaded(page);
+  const { page } = await visit(`${gateway.url}/#space=employees&size=10${address}`, options);
+  await untilLedAndLoaded(page);
   return page;
 }
 
@@ -68,7 +67,7 @@ test.each([
 
   await page.getByRole('button', { name: 'Next' }).click();
   await untilRows(page, 'P14 P13 P12 P11');
-  await write(`put(3, 'P3') put(4, 'P4', 99)`);
+  await write(`put(3, 'P3')`);
   await untilRows(page, 'P14 P13 P12 P11 P3 new');
   await untilFeed(page, 'Live');
 });
@@ -114,4 +113,18 @@ test('the list follows 10,000 changes and an expired cursor', async () => {
   await write(`put(1, 'Again')`);
   await untilName(page, 'Again');
   await untilFeed(page, 'Live');
+});
+
+test('cells that are typed during a failover are all saved', async () => {
+  const page = await open();
+  await page.locator('[data-id="11"] [data-field=salary]').click();
+  await page.keyboard.type('101\n102\n10');
+  const leader = await cluster().waitForLeader();
+  await cluster().kill(leader);
+  await page.keyboard.type('3\n104\n');
+  await page.locator('[data-state]').first().waitFor({ state: 'detached' });
+  expect(await gateway.ask('{ employees(first: 5) { nodes { salary } } }')).toEqual({
+    employees: { nodes: [101, 102, 103, 104, 15].map((salary) => ({ salary })) },
+  });
+  await cluster().restart(leader);
 });

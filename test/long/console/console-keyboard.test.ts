@@ -1,7 +1,12 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { useBrowser } from '../../support/browser/browser.js';
-import { employeeRows, leaderInDrawing, untilLoaded } from '../../support/browser/console-page.js';
+import {
+  employeeRows,
+  untilLeader,
+  untilLedAndLoaded,
+  untilLoaded,
+} from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 
@@ -17,9 +22,8 @@ beforeAll(async () => {
   await gateway.ask('mutation { addEmployees(input: {employees: [' + employees.join() + ']}) { bookmark } }');
 });
 beforeEach(async () => {
-  ({ page } = await open(gateway.url));
-  await page.locator('.drawing .node.leader').waitFor();
-  await untilLoaded(page);
+  ({ page } = await open(`${gateway.url}/#space=employees&size=10`));
+  await untilLedAndLoaded(page);
 });
 afterAll(() => gateway.stop());
 
@@ -52,11 +56,14 @@ async function tabTo(name: string): Promise<void> {
   throw new Error(`Tab does not reach ${name}, only ${passed.join(', ')}`);
 }
 
+/** Presses keys that open a dialog, whose code can still be loading. */
+async function openDialog(...keys: readonly string[]): Promise<void> {
+  await press(...keys);
+  await page.locator('dialog[open]').waitFor();
+}
 const dialogIsGone = () => page.locator('dialog').waitFor({ state: 'detached' });
 
 test('Tab reaches all controls in page order, each with a visible focus outline', async () => {
-  const leader = await leaderInDrawing(page);
-  const followers = cluster().names.filter((name) => name !== leader);
   const order: string[] = [];
   for (;;) {
     await press('Tab');
@@ -65,44 +72,47 @@ test('Tab reaches all controls in page order, each with a visible focus outline'
     order.push(name);
     expect.soft(await hasVisibleOutline(), `${name} has a visible focus outline`).toBe(true);
   }
-  const rows = (await employeeRows(page)).map((row) => row.split(' | ')[1] ?? '');
-  expect(order).toEqual([
-    'Skip to employees',
-    'GraphiQL',
-    'Playground',
-    'Schema',
-    ...followers.map((name) => `Make leader ${name}`),
-    'Replication details',
+  expect(order.slice(0, 3)).toEqual(['Skip to employees', 'Data', 'Cluster']);
+  // The table is one stop, with the controls of its current row.
+  expect(order.slice(order.indexOf('Add employee'))).toEqual([
     'Add employee',
-    'Leader',
     'Search',
     'Add filter',
     'Refresh',
+    'Columns',
     'Select all on this page',
     'Id↑',
     'Name',
     'Position',
     'Salary',
-    ...rows.flatMap((name) => [`Select ${name}`, `Edit ${name}`, `Remove ${name}`]),
-    'First',
+    'Select John Doe',
+    '1',
+    'Open John Doe',
+    'Edit John Doe',
+    'Remove John Doe',
+    'Read from',
+    'Page size',
     'Previous',
+    'Page 1',
+    'Page 2',
     'Next',
   ]);
 });
 
-/** Radio buttons are hidden: their label shows the outline. */
 const hasVisibleOutline = (): Promise<boolean> =>
   page.evaluate(`(() => {
-    const { activeElement: element } = document;
-    const visible = element.type === 'radio' ? element.nextElementSibling : element;
+    const { activeElement: visible } = document;
     const { outlineStyle, outlineWidth } = getComputedStyle(visible);
     const { top, bottom } = visible.getBoundingClientRect();
     return outlineStyle === 'solid' && outlineWidth === '2px' && top >= 0 && bottom <= innerHeight;
   })()`);
 
 test('leadership is transferred, and the replication details are opened', async () => {
-  const leader = await leaderInDrawing(page);
+  const leader = await untilLeader(page);
   const target = cluster().names.find((name) => name !== leader) ?? '';
+  await tabTo('Cluster');
+  await press('Enter');
+  await page.getByRole('button', { name: `Make leader ${target}` }).waitFor();
   await tabTo(`Make leader ${target}`);
   await press('Enter');
   await page.locator(`.drawing .node.leader[data-node=${target}]`).waitFor();
@@ -115,15 +125,21 @@ test('leadership is transferred, and the replication details are opened', async 
 });
 
 test('arrow keys select the source of reads', async () => {
-  await tabTo('Leader');
-  await press('ArrowRight');
-  expect(await focused()).toBe('Linearizable');
-  await press('ArrowRight', 'ArrowRight');
+  await tabTo('Read from');
+  await press('ArrowDown', 'ArrowDown', 'ArrowDown');
   const [node = ''] = cluster().names;
-  expect(await focused()).toBe(node);
   await page.locator('[data-testid=answered-by]', { hasText: `Answered by ${node}` }).waitFor();
+  expect(await focused()).toBe('Read from');
+});
+
+test('arrow keys move between cells, and Enter on a key opens the page of its row', async () => {
+  await tabTo('1');
+  await press('ArrowDown', 'ArrowRight');
+  expect(await focused()).toBe('Jane Smith');
   await press('Tab');
-  expect(await focused()).toBe('Search');
+  expect(await focused()).toBe('Open Jane Smith');
+  await press('ArrowUp', 'End', 'Home', 'Enter');
+  await page.waitForURL(/row=1&|row=1$/);
 });
 
 test('the employees are filtered, sorted and paged', async () => {
@@ -145,8 +161,8 @@ test('the employees are filtered, sorted and paged', async () => {
   expect(await employeeRows(page)).toHaveLength(2);
   // The last page disables the button, which keeps the focus.
   expect(await focused()).toBe('Next');
-  await press('Shift+Tab');
-  expect(await focused()).toBe('Previous');
+  await press('Shift+Tab', 'Shift+Tab');
+  expect(await focused()).toBe('Page 1');
   await press('Enter');
   await page.locator('[data-testid=employees] tbody tr').nth(9).waitFor();
 });
@@ -155,12 +171,12 @@ test('an employee is added, changed and removed; each closed dialog restores the
   await tabTo('Skip to employees');
   await press('Enter');
   await tabTo('Add employee');
-  await press('Enter');
+  await openDialog('Enter');
   expect(await focused()).toBe('Name');
   await press('Escape');
   await dialogIsGone();
   expect(await focused()).toBe('Add employee');
-  await press('Enter');
+  await openDialog('Enter');
   await page.keyboard.type('Ada Lovelace');
   await press('Tab');
   await page.keyboard.type('Engineer');
@@ -175,7 +191,7 @@ test('an employee is added, changed and removed; each closed dialog restores the
   await page.keyboard.type('Ada');
   await page.locator('[data-testid=count]', { hasText: '1 employee' }).waitFor();
   await tabTo('Edit Ada Lovelace');
-  await press('Enter');
+  await openDialog('Enter');
   expect(await focused()).toBe('Name');
   await tabTo('Salary');
   await press('Control+A');
@@ -185,12 +201,12 @@ test('an employee is added, changed and removed; each closed dialog restores the
   expect(await focused()).toBe('Edit Ada Lovelace');
   await page.locator('[data-testid=employees]', { hasText: '7000' }).waitFor();
 
-  await press('Tab', 'Enter');
+  await openDialog('Tab', 'Enter');
   expect(await focused()).toBe('Cancel');
   await press('Enter');
   await dialogIsGone();
   expect(await focused()).toBe('Remove Ada Lovelace');
-  await press('Enter');
+  await openDialog('Enter');
   await tabTo('Remove');
   await press('Enter');
   await page.getByText('No employees match this filter.').waitFor();
@@ -204,7 +220,7 @@ test('an employee is added, changed and removed; each closed dialog restores the
 
 test('the focus stays inside an open dialog', async () => {
   await tabTo('Add employee');
-  await press('Enter');
+  await openDialog('Enter');
   const seen = new Set<string>();
   for (let presses = 0; presses < 12; presses++) {
     seen.add(await focused());
@@ -225,10 +241,12 @@ test('a condition is added, its rows are selected and removed, and the condition
   await tabTo('Select all on this page');
   await press('Space');
   await tabTo('Remove 2 selected');
-  await press('Enter', 'Escape');
+  await openDialog('Enter');
+  await press('Escape');
   await dialogIsGone();
   expect(await focused()).toBe('Remove 2 selected');
-  await press('Enter', 'Tab', 'Enter');
+  await openDialog('Enter');
+  await press('Tab', 'Enter');
   await page.getByText('No employees match this filter.').waitFor();
   expect(await focused()).toBe('Employees');
   await tabTo('Remove filter 1');

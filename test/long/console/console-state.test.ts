@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { savePicture, useBrowser } from '../../support/browser/browser.js';
-import { addFilter, employeeRows, untilLoaded } from '../../support/browser/console-page.js';
+import { addFilter, chooseSpace, employeeRows, untilLoaded } from '../../support/browser/console-page.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { declare } from '../../support/spaces.js';
 
@@ -66,6 +66,11 @@ test.each([
 test('a reference leads to exactly its row', async () => {
   const page = await open('employees');
   await page.getByRole('link', { name: 'Sales' }).press('Enter');
+  await page.waitForURL(/#space=departments&row=30$/);
+});
+
+test('an address with an id lists only that row', async () => {
+  const page = await open('departments&id=30');
   await see(page, 'Only department 30');
   expect(await page.locator('.records tbody th').allTextContents()).toEqual(['Sales']);
 });
@@ -85,16 +90,16 @@ test('the exact title of a reference is enough, without suggestions', async () =
 test.each([1280, 375])('a link opens at its rows (%s px)', async (width) => {
   const { page } = await visit(`${gateway.url}/#space=employees&name-contains=Person`, { width });
   await untilLoaded(page);
-  await page.locator('.drawing .node.leader').waitFor();
-  await waitFor('the third row is in view', async () => {
-    const box = await page.getByRole('rowheader', { name: 'Person 12' }).boundingBox();
+  await waitFor('the first row is in view', async () => {
+    const box = await page.getByRole('rowheader', { name: 'Person 10' }).boundingBox();
     return box !== null && box.y > 0 && box.y + box.height < 800;
   });
 });
 
 test('the address has space, filter, order, page and open row; Back undoes one at a time', async () => {
   const page = await open('departments');
-  await page.getByRole('radio', { name: 'Employees' }).check();
+  await chooseSpace(page, 'Employees');
+  await page.getByLabel('Page size').selectOption('10');
   await page.getByLabel('Search').pressSequentially('Person');
   await press(page, 'Id');
   await untilLoaded(page);
@@ -104,12 +109,15 @@ test('the address has space, filter, order, page and open row; Back undoes one a
   const { page: colleague } = await visit(page.url());
   expect(await input(colleague, 'name').inputValue()).toBe('Person 10');
   await untilLoaded(colleague);
-  expect(await employeeRows(colleague)).toEqual(['11 | Person 11 | 100 | –', '10 | Person 10 | 100 | –']);
+  expect((await employeeRows(colleague)).slice(0, 2)).toEqual([
+    '11 | Person 11 | 100 | –',
+    '10 | Person 10 | 100 | –',
+  ]);
 
   await page.reload();
   await press(page, 'Cancel');
   await untilClosed(page);
-  for (const rest of ['&search=Person&direction=DESC', '&search=Person', '']) {
+  for (const rest of ['&search=Person&direction=DESC&size=10', '&search=Person&size=10', '&size=10', '']) {
     await page.goBack();
     expect(new URL(page.url()).hash).toBe(`#space=employees${rest}`);
   }

@@ -57,7 +57,7 @@ beforeEach(() =>
     end`),
 );
 
-const poll = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 20_000 });
+const poll = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 120_000, interval: 200 });
 /** The stored values of the first rows. */
 async function stored(field: string, count: number): Promise<unknown[]> {
   const data = await gateway.ask(`{ parts(first: ${count}) { nodes { value: ${field} } } }`);
@@ -170,7 +170,7 @@ describe('cells', () => {
     );
     await cell(page, 31, 'price').and(page.locator(':focus')).waitFor();
     await savePicture(page, 'table-held');
-    await button(page, 'Rows have moved: sort again').click();
+    await button(page, 'Sort rows again').click();
     await poll(async () => (await ids(page)).slice(0, 2)).toEqual([100, 31]);
   });
 

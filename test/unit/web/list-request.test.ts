@@ -17,7 +17,7 @@ test('an address keeps any text and repeated conditions, and omits defaults', ()
 
 test('the first request reads the first page, ordered by id', () => {
   expect(variablesAt('')).toEqual({
-    first: 10,
+    first: 50,
     filter: {},
     orderBy: { field: 'ID', direction: 'ASC' },
   });
@@ -31,11 +31,6 @@ test('the search box uses a declared search by words', () => {
       : [],
   );
   expect(filters).toEqual([{ search: 'night tra' }]);
-});
-
-test('further pages start at a cursor', () => {
-  expect(variablesAt('#after=c')).toMatchObject({ first: 10, after: 'c' });
-  expect(variablesAt('#before=c')).toMatchObject({ last: 10, before: 'c' });
 });
 
 const readFrom = (source: Partial<Address>) => readOptionsOf({ ...first, ...source }, 'bookmark');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Page } from '../../../web/console/graphql/records.js';
-import { expireMarks, type MarkedRow, markRows } from '../../../web/console/state/marked-rows.js';
+import { expireMarks, holdRows, type MarkedRow, markRows } from '../../../web/console/state/marked-rows.js';
 
 /** Three rows of a list that has a row for each letter. */
 function pageOf(list: string, end: 'first' | 'last' = 'first'): Page {
@@ -45,4 +45,11 @@ test('at most ten rows stay after they are gone', () => {
     before = pageOf(id);
   }
   expect(rows).toHaveLength(11);
+});
+
+const rowsOf = (ids: string) => Array.from(ids, (id) => ({ row: { id } }));
+
+test('held rows keep their places, and new ones follow up to twice the page', () => {
+  expect(textOf(holdRows(rowsOf('abc'), rowsOf('dcb')))).toBe('a b c d');
+  expect(textOf(holdRows(rowsOf('abcde'), rowsOf('xyz')))).toBe('a b c d e x');
 });

@@ -6,6 +6,7 @@ import {
   liveText,
   removeManyOperation,
   rowOperation,
+  updateManyOperation,
   writeOperation,
 } from '../../../web/console/graphql/records.js';
 import { familyOperation, searchOperation } from '../../../web/console/graphql/row-queries.js';
@@ -21,11 +22,12 @@ test('the operations of every space are valid for the schema', () => {
     { text: liveText(listOperation(space)) },
     { text: liveText(rowOperation(space)) },
     removeManyOperation(space),
+    updateManyOperation(space),
     ...(['add', 'update', 'remove'] as const).map((kind) => writeOperation(kind, space)),
     searchOperation(space),
     { text: liveText(familyOperation(space, childListsOf(space, described), { isCounted: true })) },
   ]);
-  expect(operations).toHaveLength(20);
+  expect(operations).toHaveLength(22);
   for (const { text } of operations) expect(validate(schema, parse(text))).toEqual([]);
 });
 

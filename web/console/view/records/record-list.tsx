@@ -81,7 +81,7 @@ export function RecordList({ spaces, live, onReload, ...list }: Props) {
             <UnsavedCount space={space} live={live} />
             {held.isOutdated && (
               <Button kind="small" onPress={onReload}>
-                Rows have moved: sort again
+                Sort rows again
               </Button>
             )}
           </div>

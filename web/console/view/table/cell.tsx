@@ -97,7 +97,7 @@ export function Cell({ grid, row: listed, field }: Props) {
       )}
       {edit !== null && problem !== null && (
         <p class="cell-problem">
-          <span role="alert">{problem}</span> {action('Save mine', () => saveCell(place, edit.text, state))}{' '}
+          <span role="alert">{problem}</span> {action('Save again', () => saveCell(place, edit.text, state))}{' '}
           {action('Discard', () => discardCell(place))}
         </p>
       )}

@@ -60,7 +60,7 @@ export function ColumnChooser({ space, columns }: Props) {
         close();
       }}
     >
-      <summary>Columns{columns.length < fields.length && ` (${columns.length} of ${fields.length})`}</summary>
+      <summary>Columns{columns.length < fields.length && ` ${columns.length}/${fields.length}`}</summary>
       {/* Focusable, so that a click on a label keeps the focus inside. */}
       <div role="group" aria-label="Columns" tabIndex={-1}>
         {fields.map((field) => (

@@ -1,16 +1,19 @@
+import { useMemo } from 'preact/hooks';
 import { titleOf } from '../../../spaces.js';
 import type { Row } from '../../graphql/records.js';
-import { toAddress } from '../../state/address.js';
+import { formatAddress, toAddress } from '../../state/address.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
 import { nameOf } from '../../state/values.js';
 import { navigate } from '../navigation.js';
 import { type Selection, toggleRows } from '../records/use-selection.js';
+import { stateOf } from './cell-edits.js';
 import { Cell, pageOfRow } from './cell.js';
 import { onRowKey } from './grid-keys.js';
 import type { Grid } from './grid.js';
 
 export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid }) {
-  const { space, columns, selection, cursor } = grid;
+  const { space, selection, cursor } = grid;
+  const cells = useCells(grid, row);
   const name = nameOf(space, row);
   const hiddenName = <span class="visually-hidden"> {name}</span>;
   const tabIndex = cursor.id === row.id ? 0 : -1;
@@ -35,9 +38,7 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
           tabIndex={tabIndex}
         />
       </td>
-      {columns.map((field) => (
-        <Cell key={field.name} grid={grid} row={row} field={field} />
-      ))}
+      {cells}
       <td class="actions" onFocusIn={point}>
         {mark !== undefined && <span class="row-mark">{mark}</span>}
         <a href={pageOfRow(grid, row)} tabIndex={tabIndex}>
@@ -56,6 +57,16 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
         ))}
       </td>
     </tr>
+  );
+}
+
+/** A page can have thousands of cells. A key or a reply renders only those of its row. */
+function useCells(grid: Grid, row: Row) {
+  const { space, address, columns, cursor } = grid;
+  const states = columns.flatMap((field) => [field, ...Object.values(stateOf({ space, row, field }))]);
+  return useMemo(
+    () => columns.map((field) => <Cell key={field.name} grid={grid} row={row} field={field} />),
+    [row, formatAddress(address), cursor.id === row.id && `${cursor.name} ${cursor.mode}`, ...states],
   );
 }
 

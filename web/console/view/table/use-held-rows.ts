@@ -11,12 +11,13 @@ export interface HeldRows {
 
 /** After `hold`, rows keep their places until the list is read anew: a corrected price must not move its row away from the user. */
 export function useHeldRows({ key, rows: current }: RecordsState): HeldRows {
-  const held = useRef<{ readonly key: string; readonly rows: readonly MarkedRow[] } | null>(null);
-  held.current = held.current?.key === key ? { key, rows: holdRows(held.current.rows, current) } : null;
-  const rows = held.current?.rows ?? current;
+  const shown = useRef({ key, rows: current, isHeld: false });
+  const isHeld = shown.current.isHeld && shown.current.key === key;
+  const rows = isHeld ? holdRows(shown.current.rows, current) : current;
+  shown.current = { key, rows, isHeld };
   return {
     rows,
     isOutdated: rows.some(({ row }, index) => row.id !== current[index]?.row.id),
-    hold: () => (held.current = { key, rows }),
+    hold: () => (shown.current.isHeld = true),
   };
 }
