@@ -3,8 +3,9 @@ import type { Subscription } from '../graphql/operations.js';
 import type { Page } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import type { Address } from '../state/address.js';
+import type { ListRequest } from '../state/list-request.js';
 import { describeInterruption } from '../state/messages.js';
-import { type PageRequest, type PageResult, pageOf, readPage } from './read-page.js';
+import { type PageResult, pageOf, readPage } from './read-page.js';
 import { listen } from './transports.js';
 
 /** One read a second; a slow one takes a fifth of the time, unless it has waited for a leader. */
@@ -32,7 +33,7 @@ export interface Reading<Value, Result> {
 type Reader<Value, Result> = (signal: AbortSignal) => Promise<Reading<Value, Result>>;
 
 /** Follows the rows of an address. */
-export function followPage(request: PageRequest, follower: Follower<Page>): Promise<void> {
+export function followPage(request: ListRequest, follower: Follower<Page>): Promise<void> {
   async function read(signal: AbortSignal) {
     const { page, live } = await readPage(request, signal);
     return { value: page, live, valueOf: (result: PageResult) => pageOf(result, page.search) };

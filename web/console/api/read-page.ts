@@ -14,10 +14,6 @@ import { searchesOf } from '../state/search.js';
 import { lastBookmark } from './mutate.js';
 import { query } from './query.js';
 
-export interface PageRequest extends ListRequest {
-  readonly bookmark?: string | null;
-}
-
 export type PageResult = { readonly page: Page } | { readonly row: Row | null };
 
 export function pageOf(result: PageResult, search: Search | undefined): Page {
@@ -30,7 +26,7 @@ export function pageOf(result: PageResult, search: Search | undefined): Page {
  * Resolves to the rows of an address, and the live query for them. After a refusal it asks for less: for a search that indexes
  * serve, then for no count. Rejects like `query`.
  */
-export async function readPage(request: PageRequest, signal: AbortSignal) {
+export async function readPage(request: ListRequest, signal: AbortSignal) {
   const { space, address } = request;
   async function ask<Variables>(
     operation: Operation<PageResult, Variables>,

@@ -1,11 +1,10 @@
 import { useEffect, useState } from 'preact/hooks';
 import { followPage } from '../../api/follow-page.js';
-import type { PageRequest } from '../../api/read-page.js';
 import type { Page } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { typedIn } from '../../state/address.js';
 import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
-import { listKeyOf } from '../../state/list-request.js';
+import { listKeyOf, type ListRequest } from '../../state/list-request.js';
 import { expireMarks, type MarkedRow, markRows } from '../../state/marked-rows.js';
 import { typingPauseMs } from './value-input.js';
 
@@ -24,7 +23,7 @@ export interface RecordsState {
   readonly interruption: string | null;
 }
 
-interface Request extends PageRequest {
+interface Request extends ListRequest {
   /** A new value reloads the page. */
   readonly revision: number;
 }
