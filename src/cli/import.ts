@@ -175,7 +175,6 @@ function settleDoubt(journal: Journal, command: Command): void {
       ],
     );
   }
-  return journal;
 }
 
 function isWritable(directory: string): boolean {
