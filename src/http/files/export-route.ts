@@ -4,7 +4,7 @@ import { Export } from '../../files/export/export.js';
 import { exportOptionNames } from '../../files/export/request.js';
 import type { Format } from '../../files/transfer.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
-import { exportPath, openTransfer, reportFailure, statusOf } from './guards.js';
+import { beginStream, exportPath, openTransfer, reportFailure, statusOf } from './guards.js';
 import type { FileRequest, FileRouteOptions } from './guards.js';
 
 export interface ExportRouteOptions extends FileRouteOptions {
@@ -26,14 +26,17 @@ export function addExportRoute(app: FastifyInstance, options: ExportRouteOptions
 
 async function serveExport(request: FileRequest, reply: FastifyReply, options: ExportRouteOptions) {
   const { transfer, format } = openTransfer(request, reply, { ...options, names: exportOptionNames });
-  const { signal } = transfer;
-  const release = options.connections.open(request.identity.subject);
+  const [{ signal, space }, { subject }] = [transfer, request.identity];
+  const release = options.connections.open(subject);
   if (release === null) throw options.connections.error();
   try {
-    for await (const text of new Export(transfer, format).text()) {
-      if (!reply.sent) begin(reply, request.params.file, format);
+    const file = new Export(transfer, format);
+    for await (const text of file.text()) {
+      if (!reply.sent) beginStream(reply, headersOf(request.params.file, format));
       if (!reply.raw.write(text)) await once(reply.raw, 'drain', { signal });
     }
+    const facts = { requestId: request.id, subject, space: space.name, rows: file.rows };
+    options.logger.info(facts, 'Exported a list');
     return void reply.raw.end();
   } catch (error) {
     if (signal.aborted) return void reply.hijack();
@@ -46,15 +49,7 @@ async function serveExport(request: FileRequest, reply: FastifyReply, options: E
   }
 }
 
-function begin(reply: FastifyReply, file: string, format: Format): void {
-  reply.hijack();
-  for (const [name, value] of Object.entries(reply.getHeaders()))
-    if (value !== undefined) reply.raw.setHeader(name, value);
-  reply.raw.writeHead(200, {
-    'content-type': mediaTypes[format],
-    'content-disposition': `attachment; filename="${encodeURIComponent(file)}"`,
-    // Else nginx would store the file on its disk. A kept connection would delay a stop that has begun meanwhile.
-    'x-accel-buffering': 'no',
-    connection: 'close',
-  });
-}
+const headersOf = (file: string, format: Format) => ({
+  'content-type': mediaTypes[format],
+  'content-disposition': `attachment; filename="${encodeURIComponent(file)}"`,
+});

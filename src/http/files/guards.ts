@@ -108,6 +108,15 @@ function parseParameters(url: string, names: readonly string[]): ReadonlyMap<str
   return parameters;
 }
 
+/** Takes the response over from Fastify, with the headers that hooks have set. */
+export function beginStream(reply: FastifyReply, headers: Readonly<Record<string, string>>): void {
+  reply.hijack();
+  for (const [name, value] of Object.entries(reply.getHeaders()))
+    if (value !== undefined) reply.raw.setHeader(name, value);
+  // Else nginx would hold the parts back, and a kept connection would delay a stop that has begun meanwhile.
+  reply.raw.writeHead(200, { ...headers, 'x-accel-buffering': 'no', connection: 'close' });
+}
+
 /** The error that has ended a transfer, for the client. The cause of an internal one is logged. */
 export function reportFailure(error: unknown, { id }: FileRequest, logger: Logger): GraphQLFormattedError {
   const [formatted, cause] = [formatFailure(error), internalCauseOf(error)];

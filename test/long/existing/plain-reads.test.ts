@@ -62,6 +62,13 @@ test('the pages are told to offer no mutations', async () => {
   expect(new Set(spaces.match(/"isReadOnly":\w+/g))).toEqual(new Set(['"isReadOnly":true']));
 });
 
+test('the route and the command export the rows of a list', async () => {
+  const text = await (await fetch(`${gateway.url}/export/books.jsonl?columns=id`)).text();
+  expect(text).toBe((await walk('books(first: 200')).map((id) => `{"id":"${id}"}\n`).join(''));
+  const { output } = await run(['export', 'books', '--format', 'jsonl', '--columns', 'id'], environment);
+  expect(output).toContain(text);
+});
+
 test('rows are read by id and through relations, with any name and type', async () => {
   const query = `{
     book(id: 3) { author { fullName books(first: 2) { totalCount nodes { id } } } }

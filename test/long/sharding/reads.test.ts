@@ -49,6 +49,15 @@ test.each([
   await expectSamePages(`last: 190, ${args}`);
 });
 
+test('an export is as without sharding', async () => {
+  const order = 'order-by={"field":"NAME","direction":"DESC"}';
+  const download = async (space: string) =>
+    (await fetch(`${gateway().url}/export/${space}.csv?${order}`)).text();
+  const text = await download('items');
+  expect(text.trimEnd().split('\r\n')).toHaveLength(1201);
+  expect(text).toBe(await download('twins'));
+});
+
 test('a relation within a bucket can match any number of rows', async () => {
   for (const id of [1, 2, 20])
     await ask(`mutation { addPart(input: { itemId: ${id}, line: ${id} }) { bookmark } }`);

@@ -18,7 +18,7 @@ export interface FileRequest {
 async function* receive(
   route: string,
   { name, parameters, signal }: FileRequest,
-  init: RequestInit & { headers?: Record<string, string> } = {},
+  init: Pick<RequestInit, 'method' | 'body'> & { headers?: Record<string, string> } = {},
 ) {
   const { token } = tokenState();
   const silence = new AbortController();

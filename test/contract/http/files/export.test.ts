@@ -25,6 +25,8 @@ async function download(gateway: GatewayUnderTest, path: string) {
 
 const query = (parameters: Readonly<Record<string, string>>) => new URLSearchParams(parameters).toString();
 
+const fail = () => Promise.reject(new OverloadedError('full'));
+
 /** Calls back once, when the second page is read. */
 function atSecondPage({ replicaSet }: GatewayUnderTest, act: () => unknown): void {
   let isDone = false;
@@ -40,6 +42,7 @@ test('a CSV file has a byte order mark, a header, and no text that a spreadsheet
   const { headers, text, isComplete } = await download(gateway, 'employees.csv');
   expect(text).toBe(`\uFEFFid,name,position,salary\r\n1,"Zoë ""Z"", Ltd","'=1+1\n=2",5\r\n`);
   expect(isComplete).toBe(true);
+  expect(gateway.logged()).toContain('"space":"employees","rows":1,"msg":"Exported a list"');
   expect(headers).toMatchObject({
     'content-type': 'text/csv; charset=utf-8; header=present',
     'content-disposition': 'attachment; filename="employees.csv"',
@@ -125,7 +128,6 @@ test('a page that exceeds a limit is read in shorter ones', async () => {
 test('a failure before the first row is a status, and a later one the last line of a broken response', async () => {
   await using gateway = await startGateway({ rows: employees(1_500) });
   const overloaded = 'OVERLOADED: The request queue is full';
-  const fail = () => Promise.reject(new OverloadedError('full'));
   gateway.replicaSet.beforeCall = fail;
   expect((await download(gateway, 'employees.csv')).status).toBe(503);
   for (const [format, start] of [

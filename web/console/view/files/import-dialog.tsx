@@ -90,13 +90,13 @@ export function ImportDialog({ pasted, onClose, ...list }: Props) {
     if (result?.outcome === 'imported' && result.skipped <= (summary?.skipped ?? 0))
       onClose(describe(result));
   }
-  const [label, act] = isImported
-    ? ['Done', close]
-    : failure === null && summary?.outcome !== 'refused'
-      ? [valid === 0 ? 'Import' : `Import ${counted(valid, 'row')}`, canImport ? write : null]
-      : hasBegun
-        ? ['Continue', write]
-        : ['Check again', run.check];
+  function nextStep(): readonly [label: string, act: (() => unknown) | null] {
+    if (isImported) return ['Done', close];
+    if (failure !== null || summary?.outcome === 'refused')
+      return hasBegun ? ['Continue', write] : ['Check again', run.check];
+    return [valid === 0 ? 'Import' : `Import ${counted(valid, 'row')}`, canImport ? write : null];
+  }
+  const [label, act] = nextStep();
 
   return (
     <Dialog title={`${pasted === null ? 'Import' : 'Paste'} ${wordsOf(space.many)}`} onClose={close}>
