@@ -68,6 +68,7 @@ interface _Spaces {
       and?: readonly _Spaces['accounts']['filter'][];
       or?: readonly _Spaces['accounts']['filter'][];
       not?: _Spaces['accounts']['filter'];
+      search?: string;
     };
     order: 'id' | 'email' | 'userId';
     permission: 'accounts:read' | 'accounts:write';
@@ -127,6 +128,7 @@ interface _Spaces {
       and?: readonly _Spaces['comments']['filter'][];
       or?: readonly _Spaces['comments']['filter'][];
       not?: _Spaces['comments']['filter'];
+      search?: string;
     };
     order: 'id' | 'articleId' | 'authorId';
     permission: 'comments:read' | 'comments:write';
@@ -188,6 +190,7 @@ interface _Spaces {
       and?: readonly _Spaces['tags']['filter'][];
       or?: readonly _Spaces['tags']['filter'][];
       not?: _Spaces['tags']['filter'];
+      search?: string;
     };
     order: 'id' | 'articleId' | 'name';
     permission: 'tags:read' | 'tags:write';
@@ -220,6 +223,7 @@ interface _Spaces {
       and?: readonly _Spaces['users']['filter'][];
       or?: readonly _Spaces['users']['filter'][];
       not?: _Spaces['users']['filter'];
+      search?: string;
     };
     order: 'id' | 'username';
     permission: 'users:read' | 'users:write';

@@ -75,7 +75,7 @@ test('a list with a condition on a related row follows the changes of both space
   await gateway.ask('mutation { updateEmployee(input: {id: 2, position: "Barista"}) { bookmark } }');
   await listed(page).toEqual(['Order beans']);
   await gateway.ask('mutation { updateTask(input: {id: 2, hours: 77}) { bookmark } }');
-  await page.getByRole('cell', { name: '77' }).waitFor();
+  await page.getByRole('gridcell', { name: '77' }).waitFor();
   await untilFeed(page, 'Live');
 });
 
@@ -124,7 +124,7 @@ test('a large space is searched by beginnings, and a refused filter says what to
       box.atomic(function() for id = from + 1, from + 1000 do box.space.parts:insert({id, 'Part ' .. id}) end end)
     end`,
   );
-  const page = await open('parts&search=part 5999', { colorScheme: 'dark' });
+  const page = await open('parts&size=10&search=part 5999', { colorScheme: 'dark' });
   await page.getByText('whose title starts with').waitFor();
   await page.getByText('11 parts').waitFor();
   await press(page, 'Next');

@@ -27,7 +27,7 @@ async function show(space: string) {
 
 test('the row with the id "new" gets JSON, bytes, and a value in place of one that does not fit', async () => {
   const { page, press, save, closed } = await show('books');
-  await page.getByRole('cell', { name: 'invalid value' }).waitFor();
+  await page.getByRole('gridcell', { name: 'invalid value' }).waitFor();
   await press('Edit Emma');
   await save({ pages: '474', details: '{year', cover: '/wA=' });
   await page.locator('#details-problem', { hasText: 'Must be JSON' }).waitFor();
@@ -37,11 +37,12 @@ test('the row with the id "new" gets JSON, bytes, and a value in place of one th
   expect(records.space('book').rows.get('new')).toEqual(['Emma', 'new', 474, '{"year":1815}', '/wA=']);
 });
 
-test('a row with a composite key is added and changed in the list of the row that it refers to', async () => {
+test('a row with a composite key is added from the page of the row that it refers to', async () => {
   const { page, press, save, closed } = await show('books');
-  await press('Copies Dune');
-  await press('Add copy');
-  await save({ bookId: 'a:1', id_: '3', room: 'Cellar', shelf: '1' });
+  await page.getByRole('link', { name: 'Open Dune' }).click();
+  await page.getByRole('link', { name: 'Add copy' }).click();
+  await page.locator('dialog').getByText('a:1 · Dune').waitFor();
+  await save({ id_: '3', room: 'Cellar', shelf: '1' });
   await closed();
   await press('Edit Cellar');
   await save({ shelf: '2' });
@@ -58,7 +59,7 @@ test('a read-only space is listed without counts and changes', async () => {
       throw new NotAvailableError({ message: 'Add the role' });
   };
   const { page } = await show('rules');
-  await page.getByRole('cell', { name: '[14,"days"]' }).hover();
+  await page.getByRole('gridcell', { name: '[14,"days"]' }).hover();
   await page.getByText('Not live: changes are not recorded').waitFor();
   await savePicture(page, 'keys-read-only');
   expect(await page.getByRole('button', { name: /^(Add|Edit|Remove) (?!filter)/ }).count()).toBe(0);

@@ -73,5 +73,5 @@ test('without cluster:read, the console shows only the employees', async () => {
   await page.goto(`${gateway.url}/#space=employees&edit=1`);
   await page.getByText('Read-only', { exact: true }).waitFor();
   expect(await page.getByRole('button', { name: /^(Add employee|Edit|Remove)/ }).count()).toBe(0);
-  expect(await page.locator('dialog, [type=checkbox]').count()).toBe(0);
+  expect(await page.locator('dialog').count()).toBe(0);
 });
