@@ -162,7 +162,8 @@ export function csvPass(
       row.problems.push({ line, column: null, message: 'This line repeats the header: remove it' });
       return row;
     }
-    for (const [at, cell] of cells.entries()) {
+    for (let at = 0; at < cells.length; at++) {
+      const cell = cells[at] ?? null;
       const column = bound[at];
       if (row.problems.length >= maxProblemsOfLine) break;
       if (cell === hiddenMarker) continue;

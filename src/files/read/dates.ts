@@ -101,14 +101,19 @@ export function inCentury(date: string, firstYear: number): string {
   return `${year}${date.slice(4)}`;
 }
 
+const secondsPerDay = 86_400;
+
 /** The offsets in seconds with which clocks of a zone show this time: none if they skip it, two if they repeat it. */
 export function offsetsAt(localSeconds: number, zone: Offsets): readonly number[] {
-  const found: number[] = [];
-  for (let at = 0, from = -Infinity; at < zone.length; at += 2) {
-    const offset = zone[at] ?? 0;
-    const until = zone[at + 1] ?? Infinity;
-    if (localSeconds - offset >= from && localSeconds - offset < until) found.push(offset);
-    from = until;
+  // Bisects to the offset of the day before. Offsets stand at even places, and the times of their ends behind them.
+  let [low, high] = [0, (zone.length - 1) / 2];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((zone[2 * middle + 1] ?? Infinity) < localSeconds - secondsPerDay) low = middle + 1;
+    else high = middle;
   }
+  const [before = 0, changeAt = Infinity, after = 0] = zone.slice(2 * low, 2 * low + 3);
+  const found = localSeconds - before < changeAt ? [before] : [];
+  if (localSeconds - after >= changeAt) found.push(after);
   return found;
 }

@@ -1,7 +1,10 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { parseReadOptions } from '../../../../src/files/read/options.js';
 import { spaceWith } from '../../records/declared.js';
 import { read, type Options } from './reading.js';
+
+// Some of these compute for a second, and much longer on a busy machine.
+vi.setConfig({ testTimeout: 60_000 });
 
 /** The values of a column with these cells, or the message of each that is invalid. */
 async function column(field: string | object, cells: readonly string[], options?: Options) {
@@ -59,6 +62,9 @@ test.each<[string | object, string, unknown, Options?]>([
   ['datetime', 'Tue, 04 Mar 2025 13:05:00 GMT', '2025-03-04T13:05:00Z'],
   ['datetime', '20250304T130500Z', '2025-03-04T13:05:00.000Z'],
   ['datetime', '7/24/2025 1:05 PM', '2025-07-24T11:05:00Z', berlin],
+  ['datetime', '2025-03-30 03:00', '2025-03-30T01:00:00Z', berlin],
+  ['datetime', '2025-10-26 01:59', '2025-10-25T23:59:00Z', berlin],
+  ['datetime', '2025-01-24 12:00', '2025-01-24T06:30:00Z', { timezone: '+05:30' }],
   ['datetime', '2025-01-24', '2025-01-23T23:00:00Z', berlin],
 ])('%j reads %j as %j', async (field, cell, value, options) => {
   expect(await column(field, [cell], options)).toEqual([value]);

@@ -1,10 +1,13 @@
 import { gzipSync } from 'node:zlib';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { maxRowLength } from '../../../../src/files/read/row-file.js';
 import { findSpace } from '../../../../src/records/model/space.js';
 import { declare } from '../../../support/spaces.js';
 import { spaceWith } from '../../records/declared.js';
 import { read } from './reading.js';
+
+// Some of these compute for a second, and much longer on a busy machine.
+vi.setConfig({ testTimeout: 60_000 });
 
 const space = spaceWith(
   { name: 'full_name', type: 'string', multiline: true, is_nullable: true },

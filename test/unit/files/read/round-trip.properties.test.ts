@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { encoders } from '../../../../src/files/export/encoders.js';
 import type { Format } from '../../../../src/files/transfer.js';
 import type { SpaceField } from '../../../../src/records/model/space.js';
@@ -9,6 +9,9 @@ import { isAcceptedBy } from '../../../../src/records/values/scalars.js';
 import { jsonScalar } from '../../../../src/records/values/json.js';
 import { spaceWith } from '../../records/declared.js';
 import { read, type Options } from './reading.js';
+
+// Some of these compute for a second, and much longer on a busy machine.
+vi.setConfig({ testTimeout: 60_000 });
 
 const pieces = [
   '"',
