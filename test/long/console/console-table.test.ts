@@ -47,6 +47,8 @@ beforeAll(async () => {
 afterAll(() => gateway.stop());
 
 const note = `First line\n${'A long text that goes on. '.repeat(12)}The end`;
+/** A row on the clipboard. */
+const line = (row: number) => `${row}\tPart ${row}\tin-progress\t"${note}"\tAcme\t\t'=1+1`;
 const write = (chunk: string) =>
   cluster().evaluate('solo', `local parts = box.space.parts box.atomic(function() ${chunk} end)`);
 beforeEach(() =>
@@ -134,6 +136,9 @@ test('the chosen columns are in the address, and are remembered for their space'
   await poll(titles).toEqual(['Id↑', 'Title']);
   await chooseSpace(page, 'Parts');
   await poll(titles).toEqual(['Id↑', 'Price']);
+  await page.locator('.columns summary').click();
+  await button(page, 'All').click();
+  await poll(titles).toHaveLength(15);
 });
 
 test('pages have numbers and a size, and an address with a cursor still works', async () => {
@@ -215,6 +220,7 @@ describe('cells', () => {
     await cell(page, 1, 'price').getByText('Must be an integer.').waitFor();
     await cell(page, 2, 'price').getByText('to 9000').waitFor();
     await poll(() => stored('price', 3)).toEqual([1, 2, 33]);
+    await page.locator('[data-state=saving]').waitFor({ state: 'detached' });
     await savePicture(page, 'table-errors');
     await button(page, 'Next').click();
     await page.getByText('Price of part 1, “abc”: Must be an integer.').waitFor();
@@ -260,6 +266,24 @@ describe('selected rows', () => {
     expect(await stored('price', 4)).toEqual([50, 50, 50, 4]);
   });
 
+  test('are saved one by one on request, if the gateway refuses their common write', async () => {
+    const page = await open('&size=10&columns=price', { intercepts: true });
+    const errors = [{ message: 'Refused', extensions: { code: 'SEVERAL_SHARDS' } }];
+    await page.route('**/graphql', (route) =>
+      route.request().postData()?.includes('UpdateParts')
+        ? route.fulfill({ json: { errors } })
+        : route.continue(),
+    );
+    await page.getByLabel('Select all on this page').check();
+    await button(page, 'Set a field for 10').click();
+    await page.locator('dialog select').selectOption('state');
+    await page.locator('dialog [name=state]').selectOption('done');
+    await button(page, 'Save').click();
+    await page.getByText('Nothing was changed. These rows are on several shards').waitFor();
+    await button(page, 'Save one by one').click();
+    await poll(() => stored('state', 11)).toEqual([...range(1, 10).map(() => 'done'), 'in_progress']);
+  });
+
   test('are copied as whole values with tabs, as are marked rows and a single cell', async () => {
     const page = await open('&columns=title,state,note,makerId,due,site');
     await page.context().grantPermissions(['clipboard-read']);
@@ -267,7 +291,6 @@ describe('selected rows', () => {
       await press(page, 'Control+c');
       return page.evaluate('navigator.clipboard.readText()');
     };
-    const line = (row: number) => `${row}\tPart ${row}\tin-progress\t"${note}"\tAcme\t\t'=1+1`;
     await cell(page, 2, 'state').click();
     expect(await copied()).toBe('in-progress');
     await press(page, 'Space', 'ArrowDown', 'ArrowDown', 'Space');

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { type Address, formatAddress, parseAddress } from '../../../web/console/state/address.js';
 import { filterFieldsOf, problemOfCondition } from '../../../web/console/state/conditions.js';
-import { readOptionsOf, searchesOf, variablesOf } from '../../../web/console/state/list-request.js';
+import { readOptionsOf, variablesOf } from '../../../web/console/state/list-request.js';
+import { searchesOf } from '../../../web/console/state/search.js';
 import { describeWithout, personSpace } from './console-spaces.js';
 
 const [space, spaces] = [personSpace(), describeWithout()];

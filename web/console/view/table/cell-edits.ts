@@ -86,17 +86,17 @@ export function keepCell(place: CellPlace, text: string, shown: CellState): bool
 export function saveCell(place: CellPlace, text: string, shown: CellState): void {
   if (!keepCell(place, text, shown)) return;
   const key = keyOf(place);
-  const stopped = new AbortController();
+  const ended = new AbortController();
+  const { signal } = ended;
   // Nothing is sent in the name of the next user.
-  const stopWatching = onTokenChange(() => stopped.abort());
-  const warn = (event: Event) => event.preventDefault();
-  addEventListener('beforeunload', warn);
+  const stopWatching = onTokenChange(() => ended.abort());
+  addEventListener('beforeunload', (event) => event.preventDefault(), { signal });
   const written = queue
-    .then(() => write(place, stopped.signal))
-    .catch((error: unknown) => stopped.signal.aborted || reportError(error))
-    .then(() => {
+    .then(() => write(place, signal))
+    .catch((error: unknown) => (signal.aborted ? undefined : reportError(error)))
+    .finally(() => {
       if (pending.get(key) === written) pending.delete(key);
-      removeEventListener('beforeunload', warn);
+      ended.abort();
       stopWatching();
       for (const listener of listeners) listener();
     });

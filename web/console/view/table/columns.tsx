@@ -17,9 +17,9 @@ function recall(space: SpaceDescription): string {
 
 /** All fields are stored as no choice, so that a field that is declared later is shown too. */
 function choose(space: SpaceDescription, fields: readonly FieldDescription[]): void {
-  const columns = fields.length === space.fields.length ? '' : fields.map(({ name }) => name).join();
+  const columns = fields.map(({ name }) => name).join();
   try {
-    localStorage.setItem(storageKeyOf(space), columns);
+    localStorage.setItem(storageKeyOf(space), fields.length === space.fields.length ? '' : columns);
   } catch {
     // Storage can be blocked or full. The address has the choice.
   }

@@ -13,14 +13,15 @@ interface Props {
   readonly page: Page;
 }
 
+const step = (label: string, place: Place | null) => (
+  <Button kind="small" isDisabled={place === null} onPress={() => place && navigate(place)}>
+    {label}
+  </Button>
+);
+
 export function Pager({ space, address, page }: Props) {
   const { current, count, previous, next, numbered } = pagesOf(address, page);
   if (current === 1 && next === null) return null;
-  const step = (label: string, place: Place | null) => (
-    <Button kind="small" isDisabled={place === null} onPress={() => place && navigate(place)}>
-      {label}
-    </Button>
-  );
   return (
     <nav class="pager" aria-label={`Pages of ${wordsOf(space.many)}`}>
       {step('Previous', previous)}

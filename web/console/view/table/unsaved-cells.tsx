@@ -13,15 +13,16 @@ interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {
   readonly live: LiveState;
 }
 
+const focusFirst = () => document.querySelector<HTMLElement>('[data-state=failed], .unsaved a')?.focus();
+
 /** Counts the cells that are not stored, since the user may have typed on for a screen or more. */
 export function UnsavedCount({ space, live }: Pick<Props, 'space' | 'live'>) {
   const unsaved = unsavedIn(space);
   const { length } = unsaved.filter(({ problem }) => problem !== null);
-  const show = () => document.querySelector<HTMLElement>('[data-state=failed], .unsaved a')?.focus();
   return (
     <>
       {length > 0 && (
-        <Button kind="small danger" onPress={show}>
+        <Button kind="small danger" onPress={focusFirst}>
           {length === 1 ? '1 cell' : `${length} cells`} not saved
         </Button>
       )}
