@@ -118,12 +118,12 @@ test('a refused removal of several rows names each row in the way', async () => 
 });
 
 test('a large space is searched by beginnings, and a refused filter says what to declare', async () => {
-  await cluster().evaluate(
-    await cluster().waitForLeader(),
-    `for from = 0, 59000, 1000 do
-      box.atomic(function() for id = from + 1, from + 1000 do box.space.parts:insert({id, 'Part ' .. id}) end end)
-    end`,
-  );
+  const leader = await cluster().waitForLeader();
+  // One call for all rows would exceed its time limit on a busy machine.
+  for (let from = 0; from < 60_000; from += 2_000) {
+    const insert = `for id = ${from + 1}, ${from + 2_000} do box.space.parts:insert({id, 'Part ' .. id}) end`;
+    await cluster().evaluate(leader, `box.atomic(function() ${insert} end)`);
+  }
   const page = await open('parts&size=10&search=part 5999', { colorScheme: 'dark' });
   await page.getByText('whose title starts with').waitFor();
   await page.getByText('11 parts').waitFor();

@@ -31,9 +31,10 @@ function operandOf(word: string, { input, example }: FieldDescription): string |
 
 /** Matches the row that has this text as its id. Null if no id is such a text. */
 export function filterOfId({ fields }: SpaceDescription, text: string): Filter | null {
-  const id = fields.find(({ name }) => name === 'id');
-  const eq = id === undefined ? null : id.example === 'a' ? text : operandOf(text, id);
-  return eq === null ? null : { id: { eq } };
+  const [key, ...others] = fields.filter(({ isKey }) => isKey);
+  if (key === undefined || others.length > 0) return null;
+  const eq = key.input === 'text' || key.example === 'a' ? text : operandOf(text, key);
+  return eq === null ? null : { id: { eq: String(eq) } };
 }
 
 /** The tests for a word that is an id or a number. Beside an index of words, only those that an index serves too. */
