@@ -4,6 +4,7 @@ import { uniqueKeysOf, type Space, type SpaceField } from '../../../src/records/
 import { partialGroupMakerOf, type GroupsRequest } from '../../../src/records/protocol/groups.js';
 import type { Conditions, RowFilter } from '../../../src/records/query/filter.js';
 import { collatedSearch, compareCollated, exactSearch } from '../../../src/records/values/collation.js';
+import { searchableOf, searchFor } from '../../../src/records/values/words.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeChangeLog } from './fake-change-log.js';
 
@@ -119,6 +120,9 @@ class FakeSpace {
   }
 
   matches(row: Row, filter: Filter): boolean {
+    const { $search } = filter;
+    const texts = $search?.fields.map((name) => valueOf(row, this.fieldOf(name))) ?? [];
+    if ($search !== undefined && !searchFor($search.text)(searchableOf(texts.join(' ')))) return false;
     return Object.entries<Conditions>(filter).every(([name, tests]) => {
       if (name.startsWith('$')) return true;
       const field = this.fieldOf(name);
