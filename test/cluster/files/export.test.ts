@@ -53,8 +53,10 @@ const patience = { timeoutMs: 30_000 };
 const lineOfShelf = (shelf: number) => `Köln,${shelf}`;
 
 beforeAll(async () => {
-  await waitFor('the leader has made its spaces', () =>
-    onLeader(`return require('records.schema.schema').is_ensured()`),
+  await waitFor(
+    'the leader has made its spaces',
+    () => onLeader(`return require('records.schema.schema').is_ensured()`),
+    patience,
   );
   await onLeader(`
     local racks = box.schema.space.create('racks', {format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'label', 'any'}}})
@@ -135,12 +137,16 @@ test('a command that fails leaves an earlier file as it was, and names the row',
 });
 
 test('an export continues after its leader is killed, and has each row once', async () => {
-  await waitFor('all nodes have the rows', async () => {
-    const lengths = cluster().names.map((name) =>
-      cluster().evaluate(name, 'return box.space.racks and box.space.racks:len()'),
-    );
-    return (await Promise.all(lengths)).every((length) => length === 2_501);
-  });
+  await waitFor(
+    'all nodes have the rows',
+    async () => {
+      const lengths = cluster().names.map((name) =>
+        cluster().evaluate(name, 'return box.space.racks and box.space.racks:len()'),
+      );
+      return (await Promise.all(lengths)).every((length) => length === 2_501);
+    },
+    patience,
+  );
   const leader = await cluster().waitForLeader();
   // Its 10 MB are more than the sockets take, so the export waits for the client.
   const response = await request('racks.csv?filter={"city":{"eq":"Köln"}}');

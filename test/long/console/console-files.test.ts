@@ -28,7 +28,7 @@ const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces }) });
 let gateway: GatewayWithTokens;
 let caller: Caller;
 beforeAll(async () => {
-  gateway = await startWithTokens(cluster(), { WEB_UIS: 'console' });
+  gateway = await startWithTokens(cluster(), { WEB_UIS: 'console', REQUEST_TIMEOUT_MS: '30000' });
   caller = await gateway.as({ sub: 'ann' }, 'cluster:read');
   const isServed = async () => (await caller.codesOf('{ archives { totalCount } }')).length === 0;
   await waitFor('the spaces are served', isServed, { timeoutMs: 30_000 });

@@ -176,7 +176,7 @@ test('a client that does not read holds up its export, which counts as a connect
   const rows = employees(2_500, 'x'.repeat(20_000));
   await using gateway = await startGateway({
     rows,
-    settings: { maxConnectionsPerSubject: 1, requestTimeoutMs: 60_000 },
+    settings: { maxConnectionsPerSubject: 1, requestTimeoutMs: 60_000, unreadTimeoutMs: 60_000 },
   });
   const stalled = await request(gateway, 'employees.jsonl');
   const statusOfAnother = async () =>

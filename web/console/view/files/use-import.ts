@@ -74,7 +74,7 @@ export function useImport(many: string, source: Source | null, parameters: Sourc
       if (error instanceof ApiError) failure = error.message;
       else if (!signal.aborted) throw error;
     }
-    if (hasBegun) failure += '\nContinue writes the remaining rows, and none twice.';
+    if (hasBegun) failure += '. Continue writes the remaining rows, and none twice.';
     update({ isRunning: false, failure: next.summary === null ? failure : null });
     return next;
   }
