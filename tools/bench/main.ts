@@ -16,7 +16,6 @@ import { clients } from './clients.js';
 import { type ComparePlan, type Output, compare } from './compare.js';
 import { describeEnvironment } from './environment.js';
 import { measureFanOut } from './fan-out.js';
-import { fileSpaces, measureFiles } from './files.js';
 import { filterSpaces, measureFilters } from './filters.js';
 import {
   renderByWorkload,
@@ -33,6 +32,7 @@ import { summarize } from './results.js';
 import { measureShards } from './shards.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { workloads } from './workloads.js';
+import { fileSpaces, measureFiles } from './writes/files.js';
 import { measureWrites, writeSpaces } from './writes/write-kinds.js';
 
 /** The exit code of a command that Ctrl-C has ended. */

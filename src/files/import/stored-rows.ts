@@ -1,12 +1,10 @@
 import type { Id } from '../../records/model/ids.js';
-import type { Row } from '../../records/model/row.js';
+import { Row } from '../../records/model/row.js';
 import type { Fields, Space } from '../../records/model/space.js';
 import { keyMakerOf } from '../../records/model/values.js';
 import { everyRow, type RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { firstRows, rowById, type Readable } from '../../records/query/read.js';
-import { oneOf, slicesOf } from '../../records/store/joins/substitution.js';
-import { linkOf } from '../../records/store/row-tests.js';
 import { maxListLength } from '../../records/values/operators.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 
@@ -31,13 +29,17 @@ export class StoredRows {
 
   /** The row that has each of the values, or null. */
   async find(key: Fields, wanted: readonly KeyParts[]): Promise<readonly (Row | null)[]> {
-    if (key.length > 1 || key[0].isKey)
+    if (key.length > 1 || key === this.#space.key || key[0].type === 'boolean')
       return Promise.all(wanted.map(async (parts) => parts && this.#findOne(key, parts)));
     const [field] = key;
     const values = wanted.flatMap((parts) => parts ?? []);
-    const pages = slicesOf(values, maxListLength).map((list) => this.#read(oneOf(field, list), list.length));
+    const pages: Promise<readonly Row[]>[] = [];
+    for (let at = 0; at < values.length; at += maxListLength)
+      pages.push(this.#read({ [field.name]: { in: values.slice(at, at + maxListLength) } }, maxListLength));
     const keyOf = keyMakerOf([{ ...field, index: 0 }]);
-    const rows = new Map((await Promise.all(pages)).flat().map((row) => [keyOf([linkOf(row, field)]), row]));
+    const rows = new Map(
+      (await Promise.all(pages)).flat().map((row) => [keyOf([Row.idPart(row, field)]), row]),
+    );
     return wanted.map((parts) => (parts && rows.size > 0 ? (rows.get(keyOf(parts)) ?? null) : null));
   }
 

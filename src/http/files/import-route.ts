@@ -15,7 +15,7 @@ import { isIdempotencyKey } from '../../records/query/idempotency-keys.js';
 import { badRequest, headerOf, HttpRequestError } from '../operation-request.js';
 import { closeLingering } from '../raw-response.js';
 import { unsupported } from '../request-body.js';
-import { importPath, openTransfer, reportFailure, statusOf } from './guards.js';
+import { beginStream, importPath, openTransfer, reportFailure, statusOf } from './guards.js';
 import type { FileRequest, FileRouteOptions } from './guards.js';
 
 const jsonLines = 'application/x-ndjson';
@@ -147,12 +147,7 @@ async function spool({ raw }: FileRequest, handle: FileHandle): Promise<void> {
 }
 
 async function sendEvent(reply: FastifyReply, event: ImportEvent, { signal }: Transfer): Promise<void> {
-  if (!reply.sent) {
-    reply.hijack();
-    for (const [name, value] of Object.entries(reply.getHeaders()))
-      if (value !== undefined) reply.raw.setHeader(name, value);
-    reply.raw.writeHead(200, { 'content-type': jsonLines, 'x-accel-buffering': 'no' });
-  }
+  if (!reply.sent) beginStream(reply, { 'content-type': jsonLines });
   if (reply.raw.write(`${JSON.stringify(event)}\n`)) return;
   const timer = setTimeout(() => reply.raw.destroy(), drainTimeoutMs);
   await once(reply.raw, 'drain', { signal }).finally(() => clearTimeout(timer));

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { alignColumns } from '../../src/terminal.js';
-import { percentile } from '../testkit/percentile.js';
-import { LoadError, startGateway, type BenchTarget, type TargetOptions } from './bench-targets.js';
-import { isCorrect } from './check-response.js';
-import type { Output } from './compare.js';
-import { readUsage } from './process-usage.js';
-import { workloads } from './workloads.js';
+import { alignColumns } from '../../../src/terminal.js';
+import { percentile } from '../../testkit/percentile.js';
+import { LoadError, startGateway, type BenchTarget, type TargetOptions } from '../bench-targets.js';
+import { isCorrect } from '../check-response.js';
+import type { Output } from '../compare.js';
+import { readUsage } from '../process-usage.js';
+import { workloads } from '../workloads.js';
 
 export const fileSpaces = {
   customers: {
