@@ -70,7 +70,7 @@ test.each([
     {
       and: [
         { or: [{ id: { eq: '1' } }, { account: { isNull: true } }] },
-        { or: [{ name: { contains: 'Ada' } }] },
+        { or: [{ search: 'Ada' }, { name: { contains: 'Ada' } }] },
       ],
     },
   ],
