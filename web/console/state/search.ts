@@ -49,11 +49,12 @@ function testsOfNumber({ fields, search }: SpaceDescription, word: string): read
     .slice(0, maxNumberFields);
 }
 
+const combine = (key: string, parts: readonly Filter[]): Filter =>
+  parts.length === 1 && parts[0] !== undefined ? parts[0] : { [key]: parts };
+
 /** Matches rows that have each word in one of their texts, or as their id or one of their numbers. */
 export function filterOfText(space: SpaceDescription, { operator, fields }: Search, text: string): Filter {
   const { and, or } = space.filterKeys;
-  const combine = (key: string, parts: readonly Filter[]): Filter =>
-    parts.length === 1 && parts[0] !== undefined ? parts[0] : { [key]: parts };
   const inFields = operator === 'words' ? [] : fields.map(({ name }) => ({ [name]: { [operator]: text } }));
   const asId = [filterOfId(space, text) ?? []].flat();
   if (operator === 'startsWith') return combine(or, [...inFields, ...asId]);

@@ -25,6 +25,8 @@ export function RowValue({ row, field, address, length }: ValueProps) {
   return <>{length === 'whole' && text.endsWith('…') ? inputText(row, field) : text}</>;
 }
 
+const alignmentOf = (field: FieldDescription) => (isNumber(field) ? 'number' : undefined);
+
 interface Props extends ListRequest {
   readonly parent: Row;
   readonly list: ChildList;
@@ -45,7 +47,6 @@ export function ChildRows({
     : parent.id;
   const listed = { ...inSpace(address, space.many), filter: [{ path: reference, operator: 'eq', text }] };
   const columns = space.fields.filter((field) => field.name !== 'id' && field.isReadable);
-  const alignmentOf = (field: FieldDescription) => (isNumber(field) ? 'number' : undefined);
   return (
     <section aria-label={titleOf(name)}>
       <header>
