@@ -109,10 +109,7 @@ test('the address has space, filter, order, page and open row; Back undoes one a
   const { page: colleague } = await visit(page.url());
   expect(await input(colleague, 'name').inputValue()).toBe('Person 10');
   await untilLoaded(colleague);
-  expect((await employeeRows(colleague)).slice(0, 2)).toEqual([
-    '11 | Person 11 | 100 | –',
-    '10 | Person 10 | 100 | –',
-  ]);
+  expect(await employeeRows(colleague)).toEqual(['11 | Person 11 | 100 | –', '10 | Person 10 | 100 | –']);
 
   await page.reload();
   await press(page, 'Cancel');

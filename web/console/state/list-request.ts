@@ -5,8 +5,6 @@ import { type Filter, filterFieldsOf, filterOfCondition } from './conditions.js'
 import { windowOf } from './pages.js';
 import { filterOfText } from './search.js';
 
-export { searchesOf } from './search.js';
-
 export interface ListRequest {
   /** All that the user may read. */
   readonly spaces: readonly SpaceDescription[];
