@@ -43,8 +43,9 @@ test('the console shows a move, the chosen shard, and which shard has no leader'
   await page.getByRole('heading', { name: 'Leadership of shard-b' }).waitFor();
   expect(await leaderInDrawing(page)).toBe('b1');
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
+  await showView(page, 'Data');
+  await untilFeed(page, 'Live');
   await cluster().nodes.kill('b1');
   await page.getByTestId('cluster-status').getByText('No leader in shard-b').waitFor();
-  await showView(page, 'Data');
   await untilFeed(page, 'Not live: no leader in shard-b');
 });
