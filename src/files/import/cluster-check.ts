@@ -1,6 +1,6 @@
 import { keyOfId } from '../../records/model/ids.js';
 import { idOf, Row } from '../../records/model/row.js';
-import { findSpace, type Space, type SpaceField } from '../../records/model/space.js';
+import { findSpace, type Fields, type Space, type SpaceField } from '../../records/model/space.js';
 import { relationsIn, testedFieldsOf, type RowFilter } from '../../records/query/filter.js';
 import type { Store } from '../../records/store/store.js';
 import type { FileRow, Problem } from '../read/row-file.js';
@@ -22,21 +22,22 @@ export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
   const { plan, store, isEmpty } = scope;
   const { space, by } = plan;
   const own = new StoredRows(store, space);
-  const [holders, missing] = await Promise.all([
-    Promise.all(
-      plan.indexes.map(async ({ key }) => {
-        // A key with a hidden field cannot be searched, and one without a given value need not be.
-        const wanted = rows.map((row) =>
-          key === by || key.some(({ index }) => row.values[index] != null)
-            ? plan.knownPartsOf(row, key)
-            : null,
+  const findStored = async (key: Fields, isWanted: (row: FileRow, at: number) => boolean) =>
+    isEmpty
+      ? []
+      : own.find(
+          key,
+          rows.map((row, at) => (isWanted(row, at) ? plan.knownPartsOf(row, key) : null)),
         );
-        return { key, found: isEmpty ? [] : await own.find(key, wanted) };
-      }),
-    ),
+  const stored = by === null ? [] : await findStored(by, () => true);
+  const findHolders = async ({ key }: { readonly key: Fields }) => ({
+    key,
+    found: await findStored(key, (row, at) => key.some((field) => isNewValue(row, field, stored[at]))),
+  });
+  const [holders, missing] = await Promise.all([
+    Promise.all(plan.indexes.filter(({ key }) => key !== by).map(findHolders)),
     Promise.all(space.fields.map((field) => findMissing(rows, field, scope))),
   ]);
-  const stored = holders.find(({ key }) => key === by)?.found ?? [];
   const isSame = (a: Row, b: Row) => keyOfId(space, idOf(space, a)) === keyOfId(space, idOf(space, b));
   const conflicts = rows.flatMap((row, at) => {
     const target = stored[at] ?? null;
@@ -59,6 +60,10 @@ export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
   );
   return { stored, problems: [...problems, ...(await Promise.all(testing)).flat()] };
 }
+
+/** Only a value that the file gives, and that its stored row does not have yet, can be taken. */
+const isNewValue = ({ values }: FileRow, field: SpaceField, target: Row | null | undefined): boolean =>
+  values[field.index] != null && (!target || Row.raw(target, field) !== values[field.index]);
 
 async function findMissing(
   rows: readonly FileRow[],

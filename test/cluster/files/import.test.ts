@@ -119,6 +119,9 @@ test('an upsert keeps the columns that the file lacks, and adds only complete ro
   expect(placesOf(await upload(bob, 'products.csv?upsert', prices))).toEqual([
     expect.stringContaining('--by'),
   ]);
+  expect(placesOf(await upload(bob, 'products.csv?upsert', 'id,sku\n1,A-1\n6,E-1'))).toEqual([
+    '3 sku: "E-1" is already taken by another row',
+  ]);
   expect((await upload(bob, 'products.csv?by=price', prices)).status).toBe(400);
 });
 
