@@ -1,15 +1,15 @@
 import { open, rename, rm, stat } from 'node:fs/promises';
-import { BadInputError, messageOf, OperatorError } from '../errors.js';
+import { messageOf, OperatorError } from '../errors.js';
 import { Export } from '../files/export/export.js';
-import { formats, type Format, type Transfer } from '../files/transfer.js';
+import type { Transfer } from '../files/transfer.js';
 import { withProgressBar } from './progress-bar.js';
-import { withTransfer, type TransferArguments } from './transfer.js';
+import { formatOf, withTransfer, type TransferArguments } from './transfer.js';
 
 /** `employee-gateway export SPACE`. Resolves to the exit code. */
 export const exportSpace = (signal: AbortSignal, args: TransferArguments): Promise<number> =>
   withTransfer(signal, args, async (transfer) => {
     const path = transfer.parameters.get('output');
-    const file = new Export(transfer, formatOf(transfer));
+    const file = new Export(transfer, formatOf(path ?? '', transfer));
     try {
       // A bar would stand between the rows.
       if (path === undefined && process.stdout.isTTY) return await print(file);
@@ -20,14 +20,6 @@ export const exportSpace = (signal: AbortSignal, args: TransferArguments): Promi
         : error;
     }
   });
-
-function formatOf({ parameters }: Transfer): Format {
-  const isJson = /\.(jsonl|ndjson)$/i.test(parameters.get('output') ?? '');
-  const given = parameters.get('format') ?? (isJson ? 'jsonl' : 'csv');
-  const format = formats.find((each) => each === given);
-  if (format === undefined) throw new BadInputError('--format', `must be ${formats.join(' or ')}`);
-  return format;
-}
 
 async function withBar(transfer: Transfer, file: Export, work: Promise<number>): Promise<number> {
   let total: number | null = null;

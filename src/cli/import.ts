@@ -12,11 +12,11 @@ import type { Batch } from '../files/import/run.js';
 import { sourceOf } from '../files/import/source.js';
 import { StoredRows } from '../files/import/stored-rows.js';
 import type { Source } from '../files/read/row-file.js';
-import { formats, type Format, type Transfer } from '../files/transfer.js';
+import type { Transfer } from '../files/transfer.js';
 import { internalCauseOf } from '../graphql/errors/format-error.js';
 import { openTerminal } from '../terminal.js';
 import { renderProgress, withProgressBar, type Progress } from './progress-bar.js';
-import { withTransfer, type TransferArguments } from './transfer.js';
+import { formatOf, withTransfer, type TransferArguments } from './transfer.js';
 
 interface Command {
   readonly transfer: Transfer;
@@ -57,13 +57,6 @@ export const importFile = (signal: AbortSignal, args: TransferArguments): Promis
     terminal.say(renderSummary(summary));
     return summary.problemCount === 0 ? 0 : 1;
   });
-
-function formatOf(path: string, { parameters }: Transfer): Format {
-  const given = parameters.get('format') ?? (/\.(jsonl|ndjson)$/i.test(path) ? 'jsonl' : 'csv');
-  const format = formats.find((each) => each === given);
-  if (format === undefined) throw new BadInputError('--format', `must be ${formats.join(' or ')}`);
-  return format;
-}
 
 async function withSource<T>(path: string, use: (source: Source) => Promise<T>): Promise<T> {
   const fail = (cause: unknown): never => {

@@ -1,9 +1,9 @@
 import { allowAll } from '../auth/identity.js';
 import { systemClock as clock } from '../clock.js';
 import type { Configuration } from '../config/configuration.js';
-import { OperatorError } from '../errors.js';
+import { BadInputError, OperatorError } from '../errors.js';
 import { formatFailure } from '../files/failure.js';
-import { Transfer } from '../files/transfer.js';
+import { formats, Transfer, type Format } from '../files/transfer.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { createContextFactory } from '../graphql/context.js';
 import { internalCauseOf } from '../graphql/errors/format-error.js';
@@ -68,4 +68,12 @@ export async function withTransfer<T>(
   } finally {
     await shards.stop();
   }
+}
+
+/** That of `--format`, or of the ending of the path. @throws BadInputError */
+export function formatOf(path: string, { parameters }: Transfer): Format {
+  const given = parameters.get('format') ?? (/\.(jsonl|ndjson)$/i.test(path) ? 'jsonl' : 'csv');
+  const format = formats.find((each) => each === given);
+  if (format === undefined) throw new BadInputError('--format', `must be ${formats.join(' or ')}`);
+  return format;
 }

@@ -6,7 +6,7 @@ import { typedIn } from '../../state/address.js';
 import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
 import { listKeyOf, type ListRequest } from '../../state/list-request.js';
 import { expireMarks, type MarkedRow, markRows } from '../../state/marked-rows.js';
-import { typingPauseMs } from './value-input.js';
+import { typingPauseMs } from './reference-picker.js';
 
 export interface RecordsState {
   /** Kept while the next page of the same space loads. Null if the first read fails, and for an invalid filter. */

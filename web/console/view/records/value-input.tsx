@@ -6,9 +6,6 @@ import { type Options, Select } from '../select.js';
 import { ReferencePicker } from './reference-picker.js';
 import type { ValueInputProps } from './value-input-props.js';
 
-export { completeReference } from '../../api/find-rows.js';
-export { typingPauseMs } from './reference-picker.js';
-
 const yesOrNo: Options = [
   ['true', 'Yes'],
   ['false', 'No'],

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { wordsOf, type FieldDescription } from '../../../spaces.js';
+import { completeReference } from '../../api/find-rows.js';
 import { fieldValueOf, type Row, updateManyOperation } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
@@ -8,7 +9,6 @@ import { fieldTitle, formatValue, nameOf } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { PendingNotice } from '../pending-notice.js';
 import { Field } from '../records/field.js';
-import { completeReference } from '../records/value-input.js';
 import { Select } from '../select.js';
 import { useMutation } from '../use-mutation.js';
 import { saveCell, stateOf } from './cell-edits.js';

@@ -1,11 +1,11 @@
 import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
+import { completeReference } from '../../api/find-rows.js';
 import { mutate, newIdempotencyKey } from '../../api/mutate.js';
 import { query } from '../../api/query.js';
 import { fieldValueOf, type Row, rowOperation, writeOperation } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { type Edits, parseForm, problemsOf } from '../../state/record-form.js';
 import { formatValue, parseValue } from '../../state/values.js';
-import { completeReference } from '../records/value-input.js';
 
 export interface CellPlace {
   readonly space: SpaceDescription;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { leaderlessSince, ofShard } from '../../../web/console/state/live-state.js';
+import { leaderlessSince, ofShard } from '../../../../web/console/state/live-state.js';
 import { at, lost, topology } from './cluster-fixtures.js';
 
 const live = ofShard(

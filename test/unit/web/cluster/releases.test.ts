@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { deviatingNodes } from '../../../web/console/state/releases.js';
+import { deviatingNodes } from '../../../../web/console/state/releases.js';
 import { node } from './cluster-fixtures.js';
 
 test('the reachable nodes that differ from most others are marked', () => {

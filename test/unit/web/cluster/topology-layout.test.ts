@@ -5,7 +5,7 @@ import {
   layOutStreams,
   canvasFor,
   layOutNodes,
-} from '../../../web/console/state/topology-layout.js';
+} from '../../../../web/console/state/topology-layout.js';
 import { follow, node, topology } from './cluster-fixtures.js';
 
 const overlap = (a: Point, b: Point, { nodeWidth, nodeHeight }: Canvas): boolean =>

@@ -3,7 +3,7 @@ import type {
   NodeState,
   StreamState,
   TopologyState,
-} from '../../../web/console/graphql/operations.js';
+} from '../../../../web/console/graphql/operations.js';
 
 /** Data as the gateway sends it. Times are in seconds after 2030-01-01T12:00:00Z. */
 

@@ -4,7 +4,7 @@ import {
   leaderIntervalsOf,
   timelineSpanOf,
   timelineOf,
-} from '../../../web/console/state/leader-intervals.js';
+} from '../../../../web/console/state/leader-intervals.js';
 import { elected, instant, lost } from './cluster-fixtures.js';
 
 const changes = [
