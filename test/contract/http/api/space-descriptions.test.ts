@@ -51,7 +51,9 @@ test('relations are described in both directions, except those that the client m
   expect(departments.referrers).toEqual([
     { name: 'employees', many: 'employees', field: 'departmentId', canAddIn: { add: false, update: false } },
   ]);
-  expect(employees.referrers).toEqual([{ name: 'departments', many: 'departments', field: 'headId' }]);
+  expect(employees.referrers).toEqual([
+    { name: 'departments', many: 'departments', field: 'headId', canAddIn: { add: false, update: false } },
+  ]);
 });
 
 const rejectToken = () => Promise.reject(new UnauthenticatedError('No token'));
