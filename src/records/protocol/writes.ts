@@ -53,6 +53,7 @@ export type WriteRequest = ReturnType<typeof requestOf> & {
 /** `deadline` is wall-clock time, and a fallback: the node prefers the one on its own clock, which the replica set adds. */
 export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attempt, deadline: number) {
   const sender = { repeatable_by: repeatableBy, request_id: idempotencyKey, deadline };
+  if (write.isProbe === true) Object.assign(sender, { is_probe: true });
   const [{ access }, reads] = [write, write.reads?.map(repetitionOf)];
   // Older nodes refuse `reads`, even an empty list.
   return Object.assign(
@@ -60,8 +61,6 @@ export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attemp
     sender,
     access && { access: encodeAccess(access) },
     reads?.[0] && { reads },
-    write.digest !== undefined && { omits_rows: true },
-    write.isProbe && { is_probe: true },
   );
 }
 
@@ -147,9 +146,11 @@ function encodeGiven({ origin, steps }: Write): Operation {
 }
 
 /** `identity` identifies a retry instead of `arguments`, if these were computed. */
-function encodeWrite(write: Write): Operation & { readonly identity: string | null } {
+function encodeWrite(
+  write: Write,
+): Operation & { readonly identity: string | null; readonly omits_rows?: true } {
   const { origin, spaces, steps, digest } = write;
-  if (digest !== undefined) return { ...encodeGiven(write), identity: digest };
+  if (digest !== undefined) return { ...encodeGiven(write), identity: digest, omits_rows: true };
   if (!isComputed(origin))
     return Object.assign(encodeGiven(write), { identity: null }, withoutPresets(write));
   const names = spaces.map(({ name }) => name);

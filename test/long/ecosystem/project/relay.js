@@ -36,10 +36,10 @@ const [liveQuery, subscription] = await Promise.all(
 );
 // The store has an answer to the query.
 const asHooksDo = { fetchPolicy: 'store-or-network' };
-await new Promise((resolve) => {
+await new Promise((done) => {
   const earlier = relay
     .fetchQuery(environment, liveQuery, {})
-    .subscribe({ next: () => resolve(earlier.unsubscribe()) });
+    .subscribe({ next: () => done(earlier.unsubscribe()) });
 });
 const live = [
   await namesShownBy((next) => relay.fetchQuery(environment, liveQuery, {}, asHooksDo).subscribe({ next })),

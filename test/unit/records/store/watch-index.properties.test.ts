@@ -191,7 +191,14 @@ const textFilters: Readonly<Record<string, (text: string) => RowFilter>> = {
 
 test.for(Object.entries(textFilters))('a row finds each watch with %s that it matches', ([, filterOf]) => {
   const [random, index] = [new Random(seed), new WatchIndex<number>()];
-  const pieces = [...'aAb1 -’ßéйΣς漢한😀ﬁ²\n', 'e\u0301', 'ss', 'fi', "'", 'a long piece of a text'];
+  const pieces = [
+    ...Array.from('aAb1 -’ßéйΣς漢한😀ﬁ²\n'),
+    'e\u0301',
+    'ss',
+    'fi',
+    "'",
+    'a long piece of a text',
+  ];
   const drawText = (length: number) => Array.from({ length }, () => random.of(pieces)).join('');
   const values = Array.from({ length: 60 }, () => drawText(random.between(1, 4)));
   const matchers = [...values, ...values.map((each) => each.toUpperCase()), ...pieces].map((text, at) => {

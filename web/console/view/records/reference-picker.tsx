@@ -124,7 +124,7 @@ function useFound(lookup: Lookup | null): Found | 'failed' | 'pending' {
         (found) => setLast({ text, found }),
         () => replaced.signal.aborted || setLast({ text, found: 'failed' }),
       );
-    const timer = setTimeout(find, text === '' ? 0 : typingPauseMs);
+    const timer = setTimeout(() => void find(), text === '' ? 0 : typingPauseMs);
     return () => {
       clearTimeout(timer);
       replaced.abort();
