@@ -16,19 +16,13 @@ import { homeBucket } from '../shards/bucket-router.js';
 import { connect } from './checks/cluster-facts.js';
 import { readEnvironment } from './environment-file.js';
 import { readOrReport } from './run-command.js';
-
-export interface AdoptArguments {
-  readonly addresses?: readonly string[] | undefined;
-  readonly user?: string | undefined;
-  readonly passwordFile?: string | undefined;
-  readonly environmentFile: string | undefined;
-}
+import { environmentFileOf, valueOf, type Arguments } from './command.js';
 
 /** For one node: five requests for each of hundreds of spaces, over a slow network. */
 const timeoutMs = 60_000;
 
 /** `employee-gateway adopt`: prints a config.yaml, and a report on the standard error. Resolves to the exit code. */
-export async function adopt(args: AdoptArguments): Promise<number> {
+export async function adopt(args: Arguments): Promise<number> {
   const given = await readOrReport(async () => ({
     addresses: parseAddresses(args),
     login: await readLogin(args),
@@ -72,8 +66,8 @@ async function surveyReplicaSets({ replicaSets }: Layout, login: Login): Promise
   return mergeSurveys(await Promise.all(homeFirst.map((node) => ask(node, login, surveySpaces))));
 }
 
-function parseAddresses({ addresses = [] }: AdoptArguments): readonly [Address, ...Address[]] {
-  const [first, ...others] = addresses.map((text, at) => {
+function parseAddresses({ operands }: Arguments): readonly [Address, ...Address[]] {
+  const [first, ...others] = operands.map((text, at) => {
     const address = parseAddress(text);
     if (typeof address !== 'string' && !isWildcard(address)) return address;
     // The text can contain a password.
@@ -85,12 +79,13 @@ function parseAddresses({ addresses = [] }: AdoptArguments): readonly [Address, 
   return [first, ...others];
 }
 
-async function readLogin(args: AdoptArguments): Promise<Login> {
-  const settings = parseSettings(await readEnvironment(args.environmentFile), {
+async function readLogin(args: Arguments): Promise<Login> {
+  const settings = parseSettings(await readEnvironment(environmentFileOf(args)), {
     cwd: process.cwd(),
     packageRoot,
   });
-  const { user = settings.tarantoolUser, passwordFile = settings.tarantoolPasswordFile } = args;
+  const user = valueOf(args, '--user') ?? settings.tarantoolUser;
+  const passwordFile = valueOf(args, '--password-file') ?? settings.tarantoolPasswordFile;
   const password = passwordFile === null ? settings.tarantoolPassword : await readPasswordFile(passwordFile);
   if (password !== null || user === 'guest') return { user, password: password ?? '' };
   throw new ConfigError(`No password for user ${JSON.stringify(user)}`, [

@@ -1,33 +1,14 @@
 import { packageRoot } from '../package-root.js';
 import { alignColumns } from '../terminal.js';
-import type { AdoptArguments } from './adopt.js';
-import type { Shutdown } from './run-command.js';
-import type { TokenArguments } from './token.js';
-import type { TransferArguments } from './transfer.js';
-
-/** What follows the name of a command. */
-interface Arguments extends AdoptArguments, TokenArguments, Pick<TransferArguments, 'operands'> {
-  readonly options: readonly string[];
-}
-
-interface Command {
-  readonly summary: string;
-  /** The names of the words that it requires. */
-  readonly operands?: readonly string[];
-  readonly options: Readonly<Record<string, string>>;
-  /** Resolves to the exit code. Each command is loaded only when it runs. */
-  readonly run: (shutdown: Shutdown, args: Arguments) => Promise<number>;
-}
-
-const environmentOption = {
-  '--environment-file': 'Take the settings from the file that follows, as a systemd service does',
-};
-
-const operatorOptions = {
-  '--user': 'Log in as the user that follows, who has the role super, instead of admin',
-  '--password-file': 'Read its password from the file that follows, instead of config.yaml',
-  ...environmentOption,
-};
+import {
+  environmentFileOf,
+  environmentOption,
+  operatorOptions,
+  type Arguments,
+  type Command,
+  type Commands,
+} from './command.js';
+import { fileCommands } from './files/commands.js';
 
 /** The commands of `employee-gateway`, in the order of `--help`. */
 export const commands = {
@@ -37,10 +18,14 @@ export const commands = {
     run: async () => (await import('./init.js')).init(),
   },
   adopt: {
-    summary: 'Print a config.yaml for the running nodes at HOST:PORT..., and what works. Changes nothing',
+    summary: 'Print a config.yaml for these running nodes, and what works. Changes nothing',
+    operands: ['[HOST:PORT...]'],
     options: {
-      '--user': 'Log in as the user that follows, instead of TARANTOOL_USER',
-      '--password-file': 'Read the password from the file that follows, instead of TARANTOOL_PASSWORD',
+      '--user': ['Log in as the user that follows, instead of TARANTOOL_USER', 'a name'],
+      '--password-file': [
+        'Read the password from the file that follows, instead of TARANTOOL_PASSWORD',
+        'a path',
+      ],
       ...environmentOption,
     },
     run: async (_, args) => (await import('./adopt.js')).adopt(args),
@@ -53,10 +38,16 @@ export const commands = {
   token: {
     summary: 'Print a token that start accepts in this project, and serve never',
     options: {
-      '--sub': 'The subject that follows, such as ann',
-      '--role': 'A role of JWT_ROLE_PERMISSIONS. Repeatable',
-      '--permission': 'A permission. Repeatable. Without any: default, which reads and writes all spaces',
-      '--claim': 'A claim, such as tenant=acme; the value is JSON or text. A repeated name makes a list',
+      '--sub': ['The subject that follows, such as ann', 'a subject'],
+      '--role': ['A role of JWT_ROLE_PERMISSIONS. Repeatable', 'a role'],
+      '--permission': [
+        'A permission. Repeatable. Without any: default, which reads and writes all spaces',
+        'a permission',
+      ],
+      '--claim': [
+        'A claim, such as tenant=acme; the value is JSON or text. A repeated name makes a list',
+        'name=value',
+      ],
       '--unrestricted': 'All permissions and no rules by row, instead of a user',
     },
     run: async (_, args) => (await import('./token.js')).token(args),
@@ -73,7 +64,7 @@ export const commands = {
       '--json': 'Print JSON',
       ...environmentOption,
     },
-    run: async (_, args) => (await import('./check.js')).check(args.options, args.environmentFile),
+    run: async (_, args) => (await import('./check.js')).check(args.options, environmentFileOf(args)),
   },
   plan: {
     summary:
@@ -90,55 +81,18 @@ export const commands = {
     summary: 'Show the nodes, the leader and replication. Exit code 1: no writable leader',
     options: { '--json': 'Print JSON', ...environmentOption },
     run: async ({ signal }, args) =>
-      (await import('./topology.js')).topology(signal, args.options, args.environmentFile),
+      (await import('./topology.js')).topology(signal, args.options, environmentFileOf(args)),
   },
-  export: {
-    summary: 'Print the rows of a space as CSV or JSON Lines',
-    operands: ['SPACE'],
-    options: {
-      '--output': 'Write the file that follows instead. It has this name only when it is complete',
-      '--format': 'csv or jsonl. The default is jsonl for a file with this ending, else csv',
-      '--filter': 'The filter of the list as JSON, such as {"name":{"startsWith":"A"}}',
-      '--order-by': 'Its order as JSON, such as {"field":"NAME","direction":"DESC"}',
-      '--columns': 'Only these fields, such as id,name',
-      '--delimiter': 'comma, semicolon or tab',
-      '--decimal': 'point or comma',
-      ...environmentOption,
-    },
-    run: async ({ signal }, args) => (await import('./export.js')).exportSpace(signal, args),
-  },
-  import: {
-    summary: 'Add the rows of a CSV or JSON Lines file. Repeat it to go on. Exit code 1: problems found',
-    operands: ['SPACE', 'FILE'],
-    options: {
-      '--dry-run': 'List all problems, and write nothing',
-      '--upsert': 'Update the rows whose id is stored, and add the others',
-      '--by': 'The same by another unique key, such as email or tenant,email',
-      '--skip-invalid': 'Write the valid rows even if others have problems',
-      '--format': 'csv or jsonl. The default is jsonl for a file with this ending, else csv',
-      '--ignore': 'Skip these columns, such as notes,total',
-      '--encoding': 'Such as utf-8 or windows-1252, if the file does not tell',
-      '--delimiter': 'comma, semicolon, tab or pipe',
-      '--decimal': 'point or comma, for numbers such as 1.234',
-      '--dates': 'dmy, mdy or ymd, for dates such as 03/04/2025',
-      '--century': 'The first of the hundred years that two digits can mean: 1900, 1930, 1970 or 2000',
-      '--timezone': 'For times without an offset, such as UTC or Europe/Berlin',
-      '--state': 'Record the progress in the file that follows, instead of FILE.SPACE.import',
-      '--restart': 'Forget the recorded progress, and begin again',
-      '--resume-at': 'Go on at this line, if the nodes no longer know about the last batch',
-      ...environmentOption,
-    },
-    run: async ({ signal }, args) => (await import('./import.js')).importFile(signal, args),
-  },
+  ...fileCommands,
   schema: {
     summary: 'Print the GraphQL schema',
     options: environmentOption,
-    run: async (_, { environmentFile }) => {
+    run: async (_, args) => {
       const { buildGatewaySchema, printGatewaySchema, printSubgraph } =
         await import('../graphql/build-schema.js');
       const { printWarnings, readCommandConfiguration } = await import('./command-configuration.js');
       const { loadProject } = await import('../operations/load.js');
-      const configuration = await readCommandConfiguration(environmentFile);
+      const configuration = await readCommandConfiguration(environmentFileOf(args));
       printWarnings(configuration);
       const { cluster, settings } = configuration;
       const { operations } = await loadProject(cluster, {
@@ -151,7 +105,7 @@ export const commands = {
       return 0;
     },
   },
-} as const satisfies Record<string, Command>;
+} satisfies Commands;
 
 type CommandName = keyof typeof commands;
 
@@ -173,56 +127,30 @@ export function parseCommandLine([name, ...options]: readonly string[]): Command
   return parseArguments(name, options);
 }
 
-/** What follows an option. Not --env-file, which Node.js takes for its own option, even after the name of the script. */
-const optionValues = new Map([
-  ['--environment-file', 'a path'],
-  ['--password-file', 'a path'],
-  ['--user', 'a name'],
-  ['--output', 'a path'],
-  ['--format', 'csv or jsonl'],
-  ['--filter', 'JSON'],
-  ['--order-by', 'JSON'],
-  ['--columns', 'names of fields'],
-  ['--delimiter', 'comma, semicolon or tab'],
-  ['--decimal', 'point or comma'],
-  ['--sub', 'a subject'],
-  ['--role', 'a role'],
-  ['--permission', 'a permission'],
-  ['--claim', 'name=value'],
-  ['--by', 'the fields of a unique key'],
-  ['--ignore', 'names of columns'],
-  ['--encoding', 'an encoding'],
-  ['--dates', 'dmy, mdy or ymd'],
-  ['--century', 'a year'],
-  ['--timezone', 'a time zone'],
-  ['--state', 'a path'],
-  ['--resume-at', 'a line'],
-]);
-
 function parseArguments(command: CommandName, args: readonly string[]): CommandLine {
+  const { operands: names = [], options: known }: Command = commands[command];
   const words = args.flatMap((word) => word.split(/(?<=^--[a-z-]+)=/));
-  const valueOf = (option: string) => words.findLast((_, index) => words[index - 1] === option);
-  const others = words.filter((_, index) => !optionValues.has(words[index - 1] ?? ''));
-  const { operands: names }: Command = commands[command];
-  const positional = others.filter((word) => !word.startsWith('-'));
-  const addresses = command === 'adopt' ? positional : undefined;
-  const operands = names && positional;
-  const options = others.filter((word) => !(addresses ?? operands)?.includes(word));
-  const unknown = options.find((option) => !Object.hasOwn(commands[command].options, option));
-  if (unknown !== undefined)
-    return { kind: 'invalid', problem: `Unknown option ${JSON.stringify(unknown)} of ${command}` };
-  const given = words.flatMap((word, index) =>
-    optionValues.has(word) ? [[word, words[index + 1]] as const] : [],
-  );
-  const [missing] = given.find(([, value]) => value === undefined || optionValues.has(value)) ?? [];
-  if (missing !== undefined)
-    return { kind: 'invalid', problem: `${missing} needs ${optionValues.get(missing)}` };
-  if (names !== undefined && positional.length !== names.length)
+  const [operands, options, values]: [string[], string[], [string, string][]] = [[], [], []];
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    if (!Object.hasOwn(known, word)) {
+      if (names.length === 0 || /^-\D/.test(word))
+        return { kind: 'invalid', problem: `Unknown option ${JSON.stringify(word)} of ${command}` };
+      operands.push(word);
+      continue;
+    }
+    options.push(word);
+    const option = known[word];
+    if (typeof option !== 'object') continue;
+    const value = words.shift();
+    if (value === undefined || Object.hasOwn(known, value))
+      return { kind: 'invalid', problem: `${word} needs ${option[1]}` };
+    values.push([word, value]);
+  }
+  const fewest = names.filter((name) => !name.startsWith('[')).length;
+  const most = names.at(-1)?.includes('...') ? Infinity : names.length;
+  if (operands.length < fewest || operands.length > most)
     return { kind: 'invalid', problem: `${command} needs ${names.join(' ')}` };
-  const [environmentFile, passwordFile, user] = [...optionValues.keys()].map(valueOf);
-  const hasValues = command === 'token' || names !== undefined;
-  const values = hasValues ? given.map(([option, value = '']) => [option, value] as const) : undefined;
-  return { kind: 'run', command, options, addresses, operands, environmentFile, passwordFile, user, values };
+  return { kind: 'run', command, operands, options, values };
 }
 
 const isCommand = (name: string): name is CommandName => Object.hasOwn(commands, name);
@@ -230,7 +158,10 @@ const isCommand = (name: string): name is CommandName => Object.hasOwn(commands,
 export function renderHelp(version: string): string {
   const rows = Object.entries<Command>(commands).flatMap(([name, { summary, operands = [], options }]) => [
     [`  ${[name, ...operands].join(' ')}`, summary],
-    ...Object.entries(options).map(([option, meaning]) => [`    ${option}`, meaning]),
+    ...Object.entries(options).map(([option, meaning]) => [
+      `    ${option}`,
+      typeof meaning === 'string' ? meaning : meaning[0],
+    ]),
   ]);
   return [
     `employee-gateway ${version}: a GraphQL gateway for a Tarantool replica set`,

@@ -1,24 +1,77 @@
 import { once } from 'node:events';
-import { systemClock } from '../clock.js';
+import { systemClock, timeoutSignal } from '../clock.js';
 import type { ClusterDefinition, Login } from '../config/cluster-config.js';
+import type { Configuration } from '../config/configuration.js';
 import { readPasswordFile } from '../config/setting-files.js';
 import { ConfigError, messageOf, OperatorError } from '../errors.js';
-import type { Evaluate } from '../release/node-steps.js';
+import { warnOfOtherProject } from '../local/locks.js';
+import { silentLog } from '../observability/log.js';
+import { NodeSteps, type Evaluate } from '../operator/node-steps.js';
+import { waitForViews } from '../shards/observed-shards.js';
+import { OpenShards } from '../shards/open-shards.js';
+import { openTerminal, type Terminal } from '../terminal.js';
 import { connect } from './checks/cluster-facts.js';
+import { readCommandConfiguration } from './command-configuration.js';
+import { environmentFileOf, valueOf, type Arguments } from './command.js';
+import { readOrReport } from './run-command.js';
 
-export interface OperatorArguments {
-  readonly user?: string | undefined;
-  readonly passwordFile?: string | undefined;
+/** What a command has that acts on the nodes. */
+export interface Operator {
+  readonly configuration: Configuration;
+  /** Connected as the user of the gateway. */
+  readonly shards: OpenShards;
+  readonly nodes: NodeSteps;
+  readonly terminal: Terminal;
 }
 
+/** Healthy nodes respond in milliseconds; a frozen one is detected after a second. */
+const firstViewsMs = 3_000;
 /** A plan reads all rows of the spaces that change. */
 const timeoutMs = 600_000;
 
+/** Connects to the nodes for the time of `run`. Resolves to its exit code, or to 2 for invalid settings. */
+export async function asOperator(
+  signal: AbortSignal,
+  args: Arguments,
+  run: (operator: Operator) => Promise<number>,
+): Promise<number> {
+  const given = await readOrReport(() => readSettings(args));
+  if (given === null) return 2;
+  const { configuration, evaluate } = given;
+  const { settings, cluster, login } = configuration;
+  const shards = new OpenShards({ ...settings, ...login, cluster, clock: systemClock, log: silentLog });
+  const terminal = openTerminal(process.stdout, process.env);
+  try {
+    shards.start();
+    await waitForViews(
+      shards,
+      ({ nodes }) => nodes.every(({ reach }) => reach !== 'unknown'),
+      timeoutSignal(firstViewsMs, signal),
+    ).catch(() => {});
+    return await run({ configuration, shards, nodes: new NodeSteps(shards, evaluate, signal), terminal });
+  } catch (cause) {
+    if (!signal.aborted) throw cause;
+    throw new OperatorError('Interrupted', ['the command can be repeated'], { cause });
+  } finally {
+    await shards.stop();
+  }
+}
+
+async function readSettings(args: Arguments) {
+  const configuration = await readCommandConfiguration(environmentFileOf(args));
+  const { cluster } = configuration;
+  if (cluster.isPlain)
+    throw new OperatorError('The nodes lack the role roles.records', [
+      'this command needs it. Gateways take a changed config.yaml when they restart',
+    ]);
+  const [other] = await warnOfOtherProject(cluster);
+  if (other !== undefined) throw new OperatorError('These nodes belong to another project', [other]);
+  return { configuration, evaluate: evaluateAs(await readOperatorLogin(cluster, args), cluster) };
+}
+
 /** The login for commands that need more rights than a gateway has. Rejects with ConfigError. */
-export async function readOperatorLogin(
-  cluster: ClusterDefinition,
-  { user = 'admin', passwordFile }: OperatorArguments,
-): Promise<Login> {
+async function readOperatorLogin(cluster: ClusterDefinition, args: Arguments): Promise<Login> {
+  const [user = 'admin', passwordFile] = ['--user', '--password-file'].map((name) => valueOf(args, name));
   const password =
     passwordFile === undefined ? cluster.users.get(user) : await readPasswordFile(passwordFile);
   if (password != null) return { user, password };
@@ -28,7 +81,7 @@ export async function readOperatorLogin(
 }
 
 /** Opens a connection for each call. */
-export const evaluateAs =
+const evaluateAs =
   (login: Login, cluster: ClusterDefinition): Evaluate =>
   async (name, expression, signal) => {
     const address = cluster.nodes.find((node) => node.name === name);

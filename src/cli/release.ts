@@ -1,41 +1,26 @@
-import { systemClock, timeoutSignal } from '../clock.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import { OperatorError } from '../errors.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
-import { warnOfOtherProject } from '../local/locks.js';
-import { silentLog } from '../observability/log.js';
 import { loadProject } from '../operations/load.js';
 import { declaredOf } from '../records/model/space.js';
 import { findBreaks } from '../release/breaks.js';
-import { NodeSteps } from '../release/node-steps.js';
+import type { NodeSteps } from '../operator/node-steps.js';
 import { renderLayouts, renderPlan } from '../release/plan-text.js';
 import { makePlan, type Plan } from '../release/plan.js';
 import { Release } from '../release/release.js';
-import { nodesOf, waitForViews } from '../shards/observed-shards.js';
-import { OpenShards } from '../shards/open-shards.js';
-import { openTerminal, type Terminal } from '../terminal.js';
+import { nodesOf } from '../shards/observed-shards.js';
 import type { Finding } from './checks/findings.js';
 import { checkOptions } from './checks/option-checks.js';
-import { readCommandConfiguration, withoutRulesAndOptions } from './command-configuration.js';
-import { evaluateAs, readOperatorLogin, type OperatorArguments } from './operator.js';
+import { withoutRulesAndOptions } from './command-configuration.js';
+import type { Arguments } from './command.js';
+import { asOperator, type Operator } from './operator.js';
 import { readOrReport } from './run-command.js';
 
-interface Arguments extends OperatorArguments {
-  readonly options: readonly string[];
-  readonly environmentFile: string | undefined;
-}
-
-interface Planned {
+interface Planned extends Operator {
   readonly plan: Plan;
-  readonly nodes: NodeSteps;
-  readonly configuration: Configuration;
-  readonly terminal: Terminal;
 }
-
-/** Healthy nodes respond in milliseconds; a frozen one is detected after a second. */
-const firstViewsMs = 3_000;
 
 /** `employee-gateway plan`. Resolves to the exit code. */
 export const plan = (signal: AbortSignal, args: Arguments): Promise<number> =>
@@ -81,25 +66,13 @@ export const release = (signal: AbortSignal, args: Arguments): Promise<number> =
   });
 
 /** Also finds the mistakes in operations and plugins, with which no gateway would switch. */
-async function readProject(args: Arguments) {
-  const configuration = await readCommandConfiguration(args.environmentFile);
+async function readProject(configuration: Configuration) {
   const { cluster, settings } = configuration;
-  if (cluster.isPlain)
-    throw new OperatorError('The nodes lack the role roles.records', [
-      'restart the gateways with the new file',
-    ]);
-  const [other] = await warnOfOtherProject(cluster);
-  if (other !== undefined) throw new OperatorError('These nodes belong to another project', [other]);
   const warnings = [...configuration.warnings];
   const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
   checkPlugins(plugins, settings);
   buildGatewaySchema(cluster.spaces, undefined, operations);
-  return {
-    configuration,
-    warnings,
-    hasOperations: operations.length > 0,
-    operator: await readOperatorLogin(cluster, args),
-  };
+  return { warnings, hasOperations: operations.length > 0 };
 }
 
 /** Adds what the leaders cannot tell. `warnings` are those from reading the project. */
@@ -131,25 +104,16 @@ function withOwnFindings(
 }
 
 /** Prints the plan, and continues with it. */
-async function withPlan(
+const withPlan = (
   signal: AbortSignal,
   args: Arguments,
   next: (planned: Planned) => Promise<number>,
-): Promise<number> {
-  const project = await readOrReport(() => readProject(args));
-  if (project === null) return 2;
-  const { configuration, warnings, hasOperations, operator } = project;
-  const { settings, cluster, login } = configuration;
-  const shards = new OpenShards({ ...settings, ...login, cluster, clock: systemClock, log: silentLog });
-  const terminal = openTerminal(process.stdout, process.env);
-  try {
-    shards.start();
-    await waitForViews(
-      shards,
-      ({ nodes }) => nodes.every(({ reach }) => reach !== 'unknown'),
-      timeoutSignal(firstViewsMs, signal),
-    ).catch(() => {});
-    const nodes = new NodeSteps(shards, evaluateAs(operator, cluster), signal);
+): Promise<number> =>
+  asOperator(signal, args, async (operator) => {
+    const { configuration, nodes, terminal } = operator;
+    const project = await readOrReport(() => readProject(configuration));
+    if (project === null) return 2;
+    const [{ warnings, hasOperations }, { cluster }] = [project, configuration];
     const ofNodes = await makePlan(nodes, cluster);
     if (args.options.includes('--positions')) {
       terminal.say(renderLayouts(ofNodes));
@@ -160,11 +124,5 @@ async function withPlan(
     const made = withOwnFindings(ofNodes, { nodes, cluster, warnings });
     const breaks = findBreaks(made.currentSpaces, cluster.spaces);
     terminal.say(renderPlan(made, { breaks, paint: terminal.paint }));
-    return await next({ plan: made, nodes, configuration, terminal });
-  } catch (cause) {
-    if (!signal.aborted) throw cause;
-    throw new OperatorError('Interrupted', ['the command can be repeated'], { cause });
-  } finally {
-    await shards.stop();
-  }
-}
+    return next({ ...operator, plan: made });
+  });

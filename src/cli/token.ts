@@ -7,15 +7,10 @@ import { loadDotEnv } from '../config/dot-env.js';
 import { OperatorError } from '../errors.js';
 import { printWarnings } from './command-configuration.js';
 import { readOrReport } from './run-command.js';
-
-export interface TokenArguments {
-  readonly options: readonly string[];
-  /** Each use of an option that has a value. */
-  readonly values?: readonly (readonly [option: string, value: string])[] | undefined;
-}
+import type { Arguments } from './command.js';
 
 /** `employee-gateway token`: prints a development token. It has the settings of `start`. Resolves to the exit code. */
-export async function token(args: TokenArguments): Promise<number> {
+export async function token(args: Arguments): Promise<number> {
   const signed = await readOrReport(async () => {
     const viewer = parseViewer(args);
     await loadDotEnv(process.env);
@@ -34,7 +29,7 @@ export async function token(args: TokenArguments): Promise<number> {
   return 0;
 }
 
-function parseViewer({ options, values = [] }: TokenArguments): Viewer {
+function parseViewer({ options, values }: Arguments): Viewer {
   const valuesOf = (wanted: string) => values.flatMap(([option, value]) => (option === wanted ? value : []));
   const listOf = (option: string) => valuesOf(option).flatMap((text) => text.trim().split(/\s*,\s*/));
   if (options.includes('--unrestricted')) {

@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { messageOf } from '../errors.js';
 import { timeoutSignal } from '../clock.js';
-import type { Evaluate } from '../release/node-steps.js';
+import type { Evaluate } from '../operator/node-steps.js';
 import { consoleSocket, nodeDirectory } from './node-command.js';
 
 /** A plan reads all rows of the spaces that change. */

@@ -3,7 +3,7 @@ import { type ClusterDefinition, readConfigText } from '../config/cluster-config
 import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../errors.js';
-import { NodeSteps } from '../release/node-steps.js';
+import { NodeSteps } from '../operator/node-steps.js';
 import { makePlan, stages } from '../release/plan.js';
 import { Release } from '../release/release.js';
 import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
@@ -69,7 +69,7 @@ export class NodeReloader {
     for (const name of this.#outdated) {
       if (!this.#nodes.isReachable(name)) continue;
       this.#outdated.delete(name);
-      await this.#nodes.onNode(name, 'reload');
+      await this.#nodes.onNode(name, 'release.reload');
     }
   }
 

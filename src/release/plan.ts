@@ -5,7 +5,7 @@ import { parseDeclaration } from '../records/declaration/declaration.js';
 import { declaredOf, type Space } from '../records/model/space.js';
 import { nodesOf } from '../shards/observed-shards.js';
 import { parseAs } from '../tarantool/node-status.js';
-import type { NodeSteps } from './node-steps.js';
+import type { NodeSteps } from '../operator/node-steps.js';
 
 /** When a step may run: schema/agreement.lua. */
 export const stages = { atOnce: 1, nodesAgree: 2, allAgree: 3 } as const;
@@ -29,7 +29,7 @@ const layout = z.object({
   ),
 });
 
-/** The reply of records/plan.lua. */
+/** The reply of operator/plan.lua. */
 const shardPlan = z.object({
   steps: z.array(plannedStep),
   obstacles: z.array(z.string()),
@@ -62,7 +62,7 @@ export async function makePlan(nodes: NodeSteps, { declaration, spaces }: Cluste
     ]);
   }
   const replies = await Promise.all(
-    nodes.shards.all.map((shard) => nodes.onLeader(shard, 'plan', declaration.given)),
+    nodes.shards.all.map((shard) => nodes.onLeader(shard, 'release.plan', declaration.given)),
   );
   const plans = replies.map(({ result }) => parseAs(shardPlan, result, 'a plan'));
   const currentSpaces = parseDeclaration(plans[0]?.current).spaces;

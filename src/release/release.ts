@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { OperatorError } from '../errors.js';
 import { nodesOf } from '../shards/observed-shards.js';
 import { parseAs } from '../tarantool/node-status.js';
-import type { NodeSteps } from './node-steps.js';
+import type { NodeSteps } from '../operator/node-steps.js';
 import { stages, type Plan } from './plan.js';
 
 const progressFields = z.object({
@@ -67,7 +67,7 @@ export class Release {
   async switchGateways(): Promise<void> {
     const { nodes, hash, plan } = this.#options;
     const release = { id: randomUUID(), hash };
-    for (const shard of nodes.shards.all) await nodes.onLeader(shard, 'announce', release);
+    for (const shard of nodes.shards.all) await nodes.onLeader(shard, 'release.announce', release);
     if (plan.newlyRuled.length === 0) return;
     await this.#waitForGateways();
     await this.#prepareNodes();
@@ -108,12 +108,12 @@ export class Release {
     // A gateway can read from any follower.
     for (const [at, { replicaSet }] of nodes.shards.all.entries())
       for (const { name } of replicaSet.view.nodes)
-        await nodes.onNode(name, 'wait_for_position', all[at]?.position);
+        await nodes.onNode(name, 'release.wait_for_position', all[at]?.position);
   }
 
   async #reload(name: string): Promise<void> {
     const { nodes, hash } = this.#options;
-    const loaded = await nodes.onNode(name, 'reload');
+    const loaded = await nodes.onNode(name, 'release.reload');
     if (loaded === hash) this.#reloaded.add(name);
     else if (typeof loaded === 'string')
       throw new OperatorError(`${name} has read the declaration ${loaded}, not ${hash}`, [
@@ -128,7 +128,7 @@ export class Release {
     const waitFor = async (shard: Shard): Promise<Progress> => {
       let [leader, hopeEndsAt] = ['', 0];
       while (performance.now() < startedAt + stageTimeoutMs) {
-        const { node, result } = await nodes.onLeader(shard, 'progress');
+        const { node, result } = await nodes.onLeader(shard, 'release.progress');
         const progress = parseAs(progressFields, result, 'the progress of a release');
         if (progress.hash !== hash) await this.#reload(node);
         if (node !== leader || !progress.is_ensured || progress.stage >= stage)

@@ -3,7 +3,7 @@ import { messageOf, OperatorError } from '../errors.js';
 import type { LocalNodes } from '../local/local-nodes.js';
 import { consoleSocket, nodeDirectory } from '../local/node-command.js';
 import { evaluate, evaluateIn } from '../local/node-console.js';
-import { expressionOf, resultOf, type Step } from '../release/node-steps.js';
+import { expressionOf, resultOf, type Step } from '../operator/node-steps.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import { explainNotWritable, isSetUp, type ReplicaSetView } from '../replicaset/view.js';
 import { type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';
@@ -99,7 +99,7 @@ export class TestCluster {
       const signal = timeoutSignal(timeoutMs);
       const run = async (node: string, step: Step, argument?: unknown) =>
         resultOf(node, await evaluateIn(this.dataDir)(node, expressionOf(step, argument), signal));
-      const waitForSchema = () => run(leader, 'wait_for_schema');
+      const waitForSchema = () => run(leader, 'release.wait_for_schema');
       await waitForSchema().catch(async (error: unknown) => {
         // A migration that fails is only in the log.
         throw new OperatorError(
@@ -114,7 +114,7 @@ export class TestCluster {
           output.replace(/^[^]*?---\n- |\n\.\.\.\n$/g, ''),
         ]);
       const position = await waitForSchema();
-      for (const { name } of replicaSet.view.nodes) await run(name, 'wait_for_position', position);
+      for (const { name } of replicaSet.view.nodes) await run(name, 'release.wait_for_position', position);
     }
   }
 

@@ -19,6 +19,7 @@ const order = [
   'src/local',
   'src/gateway.ts',
   'src/release',
+  'src/operator',
   'src/config',
   'src/http',
   'src/files',

@@ -8,6 +8,7 @@ const order = [
   'tarantool2',
   'internal/config',
   'roles',
+  'records/operator',
   'records',
   'records/schema',
   'records/sharding',

@@ -92,7 +92,10 @@ test('nothing that exists is changed, nor planned for a release; what is missing
   expect(await add('notes', [null])).toMatchObject({ rows: [[1]] });
   const saved = JSON.stringify({ users: { fields: fieldsOf('id:unsigned title:string') } });
   expect(
-    await run(`return require('records.release')('plan', (...):hex()):sub(7):fromhex()`, saved),
+    await run(
+      `return require('records.operator.steps').run('release.plan', (...):hex()):sub(7):fromhex()`,
+      saved,
+    ),
   ).toContain('"steps":[]');
   await expectUnchanged();
   expect(await run('return {box.space.users:len(), box.space.requests:len(), employees:get(1)}')).toEqual([

@@ -3,11 +3,19 @@ import { parseCommandLine, renderHelp } from '../../../src/cli/command-line.js';
 
 describe('the command line', () => {
   test('runs a command with its options', () => {
-    expect(parseCommandLine(['serve'])).toEqual({ kind: 'run', command: 'serve', options: [] });
+    expect(parseCommandLine(['serve'])).toEqual({
+      kind: 'run',
+      command: 'serve',
+      options: [],
+      operands: [],
+      values: [],
+    });
     expect(parseCommandLine(['topology', '--json'])).toEqual({
       kind: 'run',
       command: 'topology',
       options: ['--json'],
+      operands: [],
+      values: [],
     });
   });
 
@@ -26,6 +34,8 @@ describe('the command line', () => {
       kind: 'run',
       command: 'check',
       options: ['--json'],
+      operands: [],
+      values: [],
     });
   });
 
@@ -44,6 +54,7 @@ describe('the command line', () => {
     [['server'], 'Unknown command "server"'],
     [['check', '--environment-file'], '--environment-file needs a path'],
     [['token', '--sub', '--role', 'hr'], '--sub needs a subject'],
+    [['import', 'employees'], 'import needs SPACE FILE'],
     [['toString'], 'Unknown command "toString"'],
     [['serve', '--port', '4000'], 'Unknown option "--port" of serve'],
   ])('rejects %j with the reason', (args, problem) =>

@@ -1,26 +1,19 @@
-import { allowAll } from '../auth/identity.js';
-import { systemClock as clock } from '../clock.js';
-import type { Configuration } from '../config/configuration.js';
-import { BadInputError, OperatorError } from '../errors.js';
-import { formatFailure } from '../files/failure.js';
-import { formats, Transfer, type Format } from '../files/transfer.js';
-import { buildGatewaySchema } from '../graphql/build-schema.js';
-import { createContextFactory } from '../graphql/context.js';
-import { internalCauseOf } from '../graphql/errors/format-error.js';
-import { silentLog } from '../observability/log.js';
-import { nodeOpenerOf } from '../plain/plain-node.js';
-import { declaredOf } from '../records/model/space.js';
-import { pollArgumentsOf } from '../records/protocol/declaration.js';
-import { OpenShards } from '../shards/open-shards.js';
-import { printWarnings, readCommandConfiguration } from './command-configuration.js';
-
-export interface TransferArguments {
-  /** The name of the space comes first. */
-  readonly operands?: readonly string[] | undefined;
-  readonly options: readonly string[];
-  readonly values?: readonly (readonly [option: string, value: string])[] | undefined;
-  readonly environmentFile?: string | undefined;
-}
+import { allowAll } from '../../auth/identity.js';
+import { systemClock as clock } from '../../clock.js';
+import type { Configuration } from '../../config/configuration.js';
+import { BadInputError, OperatorError } from '../../errors.js';
+import { formatFailure } from '../../files/failure.js';
+import { formats, Transfer, type Format } from '../../files/transfer.js';
+import { buildGatewaySchema } from '../../graphql/build-schema.js';
+import { createContextFactory } from '../../graphql/context.js';
+import { internalCauseOf } from '../../graphql/errors/format-error.js';
+import { silentLog } from '../../observability/log.js';
+import { nodeOpenerOf } from '../../plain/plain-node.js';
+import { declaredOf } from '../../records/model/space.js';
+import { pollArgumentsOf } from '../../records/protocol/declaration.js';
+import { OpenShards } from '../../shards/open-shards.js';
+import { printWarnings, readCommandConfiguration } from '../command-configuration.js';
+import { environmentFileOf, type Arguments } from '../command.js';
 
 /**
  * Connects to the nodes as a gateway does, with all permissions and without rules, for the time of `run`. Rejects with
@@ -28,10 +21,15 @@ export interface TransferArguments {
  */
 export async function withTransfer<T>(
   signal: AbortSignal,
-  { operands: [name] = [], options, values = [], environmentFile }: TransferArguments,
+  args: Arguments,
   run: (transfer: Transfer, configuration: Configuration) => Promise<T>,
 ): Promise<T> {
-  const configuration = await readCommandConfiguration(environmentFile);
+  const {
+    operands: [name],
+    options,
+    values,
+  } = args;
+  const configuration = await readCommandConfiguration(environmentFileOf(args));
   printWarnings(configuration);
   const { settings, cluster, login } = configuration;
   const [{ spaces }, { requestTimeoutMs }] = [cluster, settings];

@@ -3,8 +3,8 @@ import { OperatorError } from '../errors.js';
 import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 
-/** A step of records/release.lua. */
-export type Step = 'plan' | 'reload' | 'progress' | 'announce' | 'wait_for_schema' | 'wait_for_position';
+/** A module of records/operator, and one of its functions. */
+export type Step = `${string}.${string}`;
 
 /** Evaluates a Lua expression on a node, as an operator: the gateway's user may not. Resolves to a text that has its value. */
 export type Evaluate = (node: string, expression: string, signal: AbortSignal) => Promise<string>;
@@ -13,7 +13,7 @@ export type Evaluate = (node: string, expression: string, signal: AbortSignal) =
 export class StepRefusedError extends OperatorError {}
 
 export const expressionOf = (step: Step, argument: unknown): string =>
-  `require('records.release')('${step}', '${Buffer.from(JSON.stringify(argument ?? null)).toString('hex')}')`;
+  `require('records.operator.steps').run('${step}', '${Buffer.from(JSON.stringify(argument ?? null)).toString('hex')}')`;
 
 /** @throws OperatorError */
 export function resultOf(node: string, output: string): unknown {
@@ -23,7 +23,7 @@ export function resultOf(node: string, output: string): unknown {
     Buffer.from(reply, 'hex').toString(),
   );
   if (refusal === undefined) return result;
-  throw new StepRefusedError(`${node} refuses the configuration`, refusal.split(/(?<!:)\n\s*/));
+  throw new StepRefusedError(`${node} refuses`, refusal.split(/(?<!:)\n\s*/));
 }
 
 /** Longer than two elections. */

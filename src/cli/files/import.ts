@@ -1,22 +1,23 @@
 import { accessSync, constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import type { ClusterDefinition } from '../config/cluster-config.js';
-import { BadInputError, messageOf, OperatorError } from '../errors.js';
-import { formatFailure } from '../files/failure.js';
-import { Import, type Listener } from '../files/import/import.js';
-import { Journal } from '../files/import/journal.js';
-import { maxFileBytes, tooLargeMessage } from '../files/import/options.js';
-import type { ImportProblem, ImportSummary } from '../files/import/report.js';
-import type { Batch } from '../files/import/run.js';
-import { sourceOf } from '../files/import/source.js';
-import { StoredRows } from '../files/import/stored-rows.js';
-import type { Source } from '../files/read/row-file.js';
-import type { Transfer } from '../files/transfer.js';
-import { internalCauseOf } from '../graphql/errors/format-error.js';
-import { openTerminal } from '../terminal.js';
-import { renderProgress, withProgressBar, type Progress } from './progress-bar.js';
-import { formatOf, withTransfer, type TransferArguments } from './transfer.js';
+import type { ClusterDefinition } from '../../config/cluster-config.js';
+import { BadInputError, messageOf, OperatorError } from '../../errors.js';
+import { formatFailure } from '../../files/failure.js';
+import { Import, type Listener } from '../../files/import/import.js';
+import { Journal } from '../../files/import/journal.js';
+import { maxFileBytes, tooLargeMessage } from '../../files/import/options.js';
+import type { ImportProblem, ImportSummary } from '../../files/import/report.js';
+import type { Batch } from '../../files/import/run.js';
+import { sourceOf } from '../../files/import/source.js';
+import { StoredRows } from '../../files/import/stored-rows.js';
+import type { Source } from '../../files/read/row-file.js';
+import type { Transfer } from '../../files/transfer.js';
+import { internalCauseOf } from '../../graphql/errors/format-error.js';
+import { openTerminal } from '../../terminal.js';
+import { renderProgress, withProgressBar, type Progress } from '../progress-bar.js';
+import type { Arguments } from '../command.js';
+import { formatOf, withTransfer } from './transfer.js';
 
 interface Command {
   readonly transfer: Transfer;
@@ -29,11 +30,11 @@ interface Command {
 const labels = { read: 'Reading', check: 'Checking', write: 'Importing' } as const;
 
 /** `employee-gateway import SPACE FILE`. Resolves to the exit code. */
-export const importFile = (signal: AbortSignal, args: TransferArguments): Promise<number> =>
+export const importFile = (signal: AbortSignal, args: Arguments): Promise<number> =>
   withTransfer(signal, args, async (transfer, { cluster }) => {
     if (cluster.isPlain)
       throw new OperatorError('The nodes lack the role roles.records', ['they can only be read']);
-    const path = args.operands?.[1] ?? '';
+    const path = args.operands[1] ?? '';
     const terminal = openTerminal(process.stdout, process.env);
     let progress: Progress = { label: labels.read, done: 0, total: null };
     const listener: Listener = (event) => {

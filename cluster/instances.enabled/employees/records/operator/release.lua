@@ -1,9 +1,8 @@
--- The steps of `employee-gateway plan` and `release` (src/release), and of a save under `start`. Only an operator can call them.
+-- The steps of `employee-gateway plan` and `release` (src/release), and of a save under `start`.
 local agreement = require('records.schema.agreement')
 local fiber = require('fiber')
-local json = require('json')
 local layout = require('records.catalog.layout')
-local leadership = require('replicaset.leadership')
+local on_leader = require('records.operator.steps').on_leader
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
@@ -15,16 +14,7 @@ local word_backlog = require('records.storage.word_backlog')
 -- Seconds.
 local TIMEOUT = 20
 
-local encoder = json.new()
-encoder.cfg({encode_number_precision = 17})
-
-local function on_leader(step)
-    return function(argument)
-        return leadership.may_write() and step(argument) or error(leadership.NOT_LEADER, 0)
-    end
-end
-
-local steps = {plan = on_leader(require('records.plan'))}
+local steps = {plan = on_leader(require('records.operator.plan'))}
 
 -- Returns the hash of the declaration that the file has.
 function steps.reload()
@@ -101,8 +91,4 @@ function steps.wait_for_position(position)
     wait_until('replication', function() return (box.info.vclock[position.id] or 0) >= position.lsn end)
 end
 
--- Takes an argument, and returns {result} or {refusal}. Both are JSON in hexadecimal, which a console leaves unchanged.
-return function(step, argument)
-    local done, result = pcall(steps[step], json.decode(argument:fromhex()))
-    return 'reply_' .. encoder.encode(done and {result = result or box.NULL} or {refusal = tostring(result)}):hex()
-end
+return steps

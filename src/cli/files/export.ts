@@ -1,12 +1,13 @@
 import { open, rename, rm, stat } from 'node:fs/promises';
-import { messageOf, OperatorError } from '../errors.js';
-import { Export } from '../files/export/export.js';
-import type { Transfer } from '../files/transfer.js';
-import { withProgressBar } from './progress-bar.js';
-import { formatOf, withTransfer, type TransferArguments } from './transfer.js';
+import { messageOf, OperatorError } from '../../errors.js';
+import { Export } from '../../files/export/export.js';
+import type { Transfer } from '../../files/transfer.js';
+import { withProgressBar } from '../progress-bar.js';
+import type { Arguments } from '../command.js';
+import { formatOf, withTransfer } from './transfer.js';
 
 /** `employee-gateway export SPACE`. Resolves to the exit code. */
-export const exportSpace = (signal: AbortSignal, args: TransferArguments): Promise<number> =>
+export const exportSpace = (signal: AbortSignal, args: Arguments): Promise<number> =>
   withTransfer(signal, args, async (transfer) => {
     const path = transfer.parameters.get('output');
     const file = new Export(transfer, formatOf(path ?? '', transfer));
