@@ -25,7 +25,7 @@ import { timingChecks } from './checks/timing-checks.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { readOrReport } from './run-command.js';
 
-/** `employee-gateway check`: docs/operations.md and docs/security.md list the checks. Resolves to the exit code. */
+/** `employee-gateway check`: docs/monitoring.md and docs/security.md list the checks. Resolves to the exit code. */
 export async function check(options: readonly string[], environmentFile?: string): Promise<number> {
   const facts = await readOrReport(async () => {
     const configuration = await readCommandConfiguration(environmentFile);

@@ -1,5 +1,6 @@
 import { packageRoot } from '../package-root.js';
 import { alignColumns } from '../terminal.js';
+import { backupCommands } from './backup/commands.js';
 import {
   environmentFileOf,
   environmentOption,
@@ -9,6 +10,8 @@ import {
   type Commands,
 } from './command.js';
 import { fileCommands } from './files/commands.js';
+import { historyCommands } from './history/commands.js';
+import { nodeCommands } from './nodes/commands.js';
 
 /** The commands of `employee-gateway`, in the order of `--help`. */
 export const commands = {
@@ -83,7 +86,10 @@ export const commands = {
     run: async ({ signal }, args) =>
       (await import('./topology.js')).topology(signal, args.options, environmentFileOf(args)),
   },
+  ...nodeCommands,
   ...fileCommands,
+  ...historyCommands,
+  ...backupCommands,
   schema: {
     summary: 'Print the GraphQL schema',
     options: environmentOption,

@@ -58,7 +58,7 @@ export async function makePlan(nodes: NodeSteps, { declaration, spaces }: Cluste
   if (older.length > 0) {
     const names = older.map(({ name }) => name).join(', ');
     throw new OperatorError(`${names} cannot take a release`, [
-      'first restart them with this version of the package: docs/operations.md',
+      'first restart them with this version of the package: docs/maintenance.md',
     ]);
   }
   const replies = await Promise.all(

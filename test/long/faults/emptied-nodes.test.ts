@@ -47,7 +47,7 @@ test('two nodes without data do not found a new cluster while the third is down,
   expect(await Promise.all(lost.map(hasData))).toEqual([false, false]);
   expect(cluster().deaths).toEqual([]);
 
-  // docs/operations.md: the operator continues with the data of the third.
+  // docs/backup.md: the operator continues with the data of the third.
   cluster().setEnvironment(third, { TT_REPLICATION_SYNCHRO_QUORUM: '1' });
   await Promise.all([second, third].map((name) => cluster().kill(name, 'SIGTERM')));
   await cluster().restart(third);

@@ -9,7 +9,7 @@ import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { Writers } from '../../support/load/writers.js';
 import { employeesOn, waitForReplication } from '../../support/replication.js';
 
-/* The procedure of docs/operations.md: a backup of one node, made while clients write, becomes a new cluster. */
+/* The procedure of docs/backup.md: a backup of one node, made while clients write, becomes a new cluster. */
 
 const cluster = useCluster();
 let restored: TestCluster | null = null;

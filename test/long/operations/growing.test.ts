@@ -7,7 +7,7 @@ import { Writers } from '../../support/load/writers.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { waitForLinks, waitForReplication } from '../../support/replication.js';
 
-/* The procedure of docs/operations.md: from three nodes to five and back, while clients write. */
+/* The procedure of docs/maintenance.md: from three nodes to five and back, while clients write. */
 
 const cluster = useCluster();
 let gateway: GatewayProcess;
@@ -37,7 +37,7 @@ async function grow(name: string): Promise<void> {
   await cluster().addNodes([name]);
   await cluster().restart(name);
   const hasJoined = async () => {
-    // On Tarantool 3 a join fails if rows wait for their quorum at its end. docs/operations.md: remove the data and restart.
+    // On Tarantool 3 a join fails if rows wait for their quorum at its end. docs/maintenance.md: remove the data and restart.
     if (cluster().process(name).hasExited()) {
       await cluster().wipe(name);
       await cluster().restart(name);

@@ -5,7 +5,7 @@ import { Writers } from '../../support/load/writers.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { waitForLinks, waitForReplication } from '../../support/replication.js';
 
-/* The zero-downtime changes of docs/operations.md, on real processes, while clients write. */
+/* The zero-downtime changes of docs/maintenance.md, on real processes, while clients write. */
 
 const cluster = useCluster();
 let first: GatewayProcess;

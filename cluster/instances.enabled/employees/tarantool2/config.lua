@@ -188,7 +188,7 @@ function config.load(path, name)
         sharding = is_storage(scope) and sharding_of(document, scope) or nil,
         -- {uuid -> name}
         names = names_of(members),
-        -- The variable is set to 1 to restore a backup: docs/operations.md.
+        -- The variable is set to 1 to restore a backup: docs/backup.md.
         quorum = tonumber(os.getenv('TT_REPLICATION_SYNCHRO_QUORUM')) or math.floor(#members / 2) + 1,
         users = users,
         login = login,

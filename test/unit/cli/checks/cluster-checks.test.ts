@@ -531,8 +531,8 @@ describe('the checks of the cluster', () => {
   });
 });
 
-test('docs/operations.md lists the checks of the cluster', async () => {
-  const text = await readFile(join(packageRoot, 'docs/operations.md'), 'utf8');
+test('docs/monitoring.md lists the checks of the cluster', async () => {
+  const text = await readFile(join(packageRoot, 'docs/monitoring.md'), 'utf8');
   const section = /^## Diagnosis$[^]*?(?=^## )/m.exec(text)?.[0] ?? '';
   const rows = section.matchAll(/^\| `(?<item>[a-z-]+)` *\| (?<rule>[^|]*?) *\|$/gm);
   expect([...rows].map(({ groups }) => [groups?.['item'], groups?.['rule']])).toEqual(

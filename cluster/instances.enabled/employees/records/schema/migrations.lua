@@ -1,6 +1,6 @@
 -- Loads the schema migrations. Each is a file in migrations/, named after its version, such as 0002_department.lua. It
 -- returns a function that the leader runs. The function must be idempotent: it runs again if the leader fails midway.
--- It may only add, because nodes and gateways of the previous version keep running. docs/operations.md has an example.
+-- It may only add, because nodes and gateways of the previous version keep running. docs/maintenance.md has an example.
 local fio = require('fio')
 local files = require('replicaset.files')
 
