@@ -1,5 +1,5 @@
 import { topologiesQueryOf } from '../records/model/names.js';
-import { permissionsOfSpaces } from '../records/model/permissions.js';
+import { historyPermission, permissionsOfSpaces } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 
 /** By coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. An input field with an explicit null is `Input.field: null`. */
@@ -25,4 +25,5 @@ export const permissionsWith = (spaces: readonly Space[]): readonly string[] => 
   'cluster:read',
   'cluster:manage',
   subgraphPermission,
+  historyPermission,
 ];

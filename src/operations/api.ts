@@ -141,7 +141,11 @@ export type Database<Written extends SpaceName = never> = { readonly [Name in Sp
 };
 
 type Permission =
-  Extract<Part<SpaceName, 'permission'>, string> | 'cluster:read' | 'cluster:manage' | 'subgraph:compose';
+  | Extract<Part<SpaceName, 'permission'>, string>
+  | 'cluster:read'
+  | 'cluster:manage'
+  | 'subgraph:compose'
+  | 'history:view';
 
 /** The client of an operation. */
 export interface Caller {

@@ -4,6 +4,7 @@ import { children } from './api/mutations/children.js';
 import { forEachSpace, type SchemaFeature } from './api/feature.js';
 import { filters } from './api/filters.js';
 import { groups } from './api/groups.js';
+import { history } from './api/history.js';
 import { lists } from './api/lists.js';
 import { live } from './api/live.js';
 import { nodes } from './api/nodes.js';
@@ -30,6 +31,7 @@ export const laterFeatures: readonly SchemaFeature[] = [
   transactions,
   forEachSpace(groups),
   live,
+  forEachSpace(history),
 ];
 
 /** The spaces of the schema that is being built, or was built last. */

@@ -1,24 +1,24 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, useCluster, withSettings } from '../support/cluster.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { write, writeRequest } from '../support/writes.js';
 
 /** Replaces the default of ten minutes. */
 const keepForSeconds = 2;
+const countOutcomes = `return box.space.requests:pairs():filter(function(row) return row.fingerprint ~= '' end):length()`;
 const addition = (index: number, deadline: number) =>
   writeRequest('add', { rows: [[null, `Worker ${index}`, 'Worker', 1]] }, { deadline });
 
 describe('idempotency records', () => {
   const cluster = useCluster({ adjust: withSettings({ idempotency_ttl: keepForSeconds }) });
-  const kept = async (node: string) =>
-    Number(await cluster().evaluate(node, 'return box.space.requests:len()'));
+  const kept = async (node: string) => Number(await cluster().evaluate(node, countOutcomes));
 
   test('are kept until they expire, and are then removed from every node', async () => {
     const leader = await cluster().waitForLeader();
     const deadline = Date.now() + 1_000 * keepForSeconds;
     const short = Array.from({ length: 110 }, (_, index) => addition(index, deadline));
     const long = addition(110, Date.now() + 60_000);
-    // The newest record is never removed, so `long` must not be the last. Sent together, all have the same age.
+    // Records expire in order, so `long` keeps the last one. Sent together, all have the same age.
     const requests = [...short, long, addition(111, deadline)];
     const replies = await Promise.all(requests.map((one) => write(cluster(), leader, one)));
     expect(await kept(leader)).toBe(requests.length);
@@ -38,6 +38,29 @@ describe('idempotency records', () => {
       'keep_outcomes: is unknown; use changes, idempotency_max_records, idempotency_ttl, isolation, spaces',
     );
   });
+});
+
+test('a record keeps its age through a restart, and expires although no other follows', async () => {
+  const name = 'instance001';
+  const cluster = await TestCluster.start({ names: [name] });
+  onTestFinished(() => cluster.stop());
+  /** Resolves to the number of records. The second pass sees what the first has stored. */
+  const after = (seconds: number) =>
+    cluster.evaluate(
+      name,
+      `local clock, outcomes, seconds = require('clock'), require('records.storage.outcomes'), ...
+       local monotonic = clock.monotonic
+       clock.monotonic = function() return monotonic() + seconds end
+       outcomes.sweep() outcomes.sweep()
+       ${countOutcomes}`,
+      seconds,
+    );
+  await write(cluster, name, addition(1, Date.now() + 10_000));
+  expect([await after(10), await after(400)]).toEqual([1, 1]);
+  await cluster.kill(name);
+  await cluster.restart(name);
+  await cluster.waitForLeader();
+  expect([await after(0), await after(100), await after(110)]).toEqual([1, 1, 0]);
 });
 
 test('the role rejects invalid settings', async () => {

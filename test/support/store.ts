@@ -6,5 +6,5 @@ import { createStores, type Store } from '../../src/records/store/store.js';
 /** Makes the function that opens a store with all permissions on a replica set without sharding. */
 export function storesOn(home: Cluster['home'], clock: Clock): (operation: Operation) => Store {
   const open = createStores({ spaces: [], home, router: null, clock }, { permissions: [] });
-  return (operation) => open({ subject: null, claims: null, permissions: { has: () => true } }, operation);
+  return (operation) => open({ subject: 'test', claims: null, permissions: { has: () => true } }, operation);
 }

@@ -51,7 +51,7 @@ export async function withTransfer<T>(
   const identity = await allowAll.identify({ authorization: null, address: '127.0.0.1' });
   const source = { transport: 'http', byGet: false, requestId: '', idempotencyKey: null } as const;
   const createContext = createContextFactory({ spaces, shards, clock, requestTimeoutMs }, async () => false);
-  const context = createContext({ ...source, identity, signal });
+  const context = createContext({ ...source, identity: { ...identity, subject: 'command' }, signal });
   const given = new Map([...options.map((option) => [option, ''] as const), ...values]);
   const parameters = new Map([...given].map(([option, value]) => [option.slice('--'.length), value]));
   try {

@@ -90,7 +90,7 @@ export class BatchWriter {
     const write = sequenceOf(listsOf(items).map((list) => ({ steps: list.map(({ step }) => step) })));
     const store = await this.#transfer.nextBatch(batchTimeoutMs);
     run.onSending?.(batch);
-    return store.write({ ...write, digest }, key);
+    return store.write({ ...write, digest }, key, 'import');
   }
 
   /** What to send in place of refused items. Throws an error that is not about them. */

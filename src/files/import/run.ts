@@ -49,7 +49,7 @@ export interface Run {
 export async function findRun(transfer: Transfer, id: string, digest: string): Promise<Run> {
   const origin = { kind: 'operation', name: 'import', args: { digest }, hasFailed: false } as const;
   const mark: Write = { origin, spaces: [], steps: [] };
-  const send = async (write: Write) => (await transfer.nextBatch()).write(write, `${id}:import`);
+  const send = async (write: Write) => (await transfer.nextBatch()).write(write, `${id}:import`, 'import');
   const run = { id, digest, begin: () => send(mark) };
   try {
     await send({ ...mark, isProbe: true });

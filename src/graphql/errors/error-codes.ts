@@ -6,6 +6,7 @@
 export const errorCodes = {
   BAD_USER_INPUT: { retryable: false },
   IDEMPOTENCY_KEY_REUSED: { retryable: false },
+  RESULT_ERASED: { retryable: false },
   IDS_EXHAUSTED: { retryable: false },
   SEVERAL_SHARDS: { retryable: false },
   TRANSACTION_ABORTED: { retryable: false },

@@ -53,6 +53,8 @@ export function createLiveInspector(
       if (metaFields.has(node.name.value)) return refusal(node, 'send it as a query of its own');
       if (`Query.${node.name.value}` in ofCluster)
         return refusal(node, 'subscribe to topologySnapshots or leadershipChanged');
+      const advice = schema.getQueryType()?.getFields()[node.name.value]?.extensions.notLive;
+      if (advice !== undefined) return refusal(node, advice);
     }
     return {
       spaces: [...new Set(selected.flatMap(({ field }) => byType.get(getNamedType(field.type).name) ?? []))],
@@ -72,7 +74,7 @@ export function createLiveInspector(
 }
 
 const refusal = (node: FieldNode, advice: string): GraphQLError =>
-  new GraphQLError(`${node.name.value} cannot be live, because no change log has it: ${advice}`, {
+  new GraphQLError(`${node.name.value} cannot be live: ${advice}`, {
     nodes: node,
     extensions: { code: 'NOT_AVAILABLE', http: { status: 400 } },
   });

@@ -5,7 +5,7 @@ import { filterCostOf } from '../query/filter-cost.js';
 import { parseFilter } from '../query/parse-filter.js';
 import { decodeChangesCursor } from '../query/position.js';
 import type { RowChange } from '../store/changes/row-change.js';
-import type { Feature, Member } from './feature.js';
+import type { Api, Feature, Member } from './feature.js';
 
 interface ChangesArgs {
   readonly after?: string | null;
@@ -23,9 +23,9 @@ export const changes: Feature = (space, { spaces, names }) => {
   // A resolver class of the project has this name, and serves it.
   if (names.has(coordinate)) return { typeDefs: '', members: { [coordinate]: limits } };
   const name = names.allocate(`${type}Change`);
-  const kind = names.allocate('ChangeKind', { meaning: 'the kind of a change' });
+  const { kind, shared } = changeKindOf(names);
   return {
-    shared: { [kind]: defineKind(kind) },
+    shared,
     typeDefs: defineChange(space, { name, kind }),
     members: {
       [coordinate]: {
@@ -42,6 +42,12 @@ export const changes: Feature = (space, { spaces, names }) => {
     },
   };
 };
+
+/** The name and the definition of the enum. */
+export function changeKindOf(names: Api['names']) {
+  const kind = names.allocate('ChangeKind', { meaning: 'the kind of a change' });
+  return { kind, shared: { [kind]: defineKind(kind) } };
+}
 
 const defineKind = (name: string): string => `
 enum ${name} {

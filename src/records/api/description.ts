@@ -20,6 +20,7 @@ import type { FieldType } from '../values/field-type.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { findMember } from './feature.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
+import { historyNameOf } from './history.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
@@ -32,6 +33,8 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, Label {
   /** The `many` of a renamed space before the rename, which old links have. */
   readonly formerMany?: string | undefined;
   readonly groups: GroupsDescription;
+  /** `employeeHistory`, if the client may use it. */
+  readonly history?: string | undefined;
   /** These keys of a filter give way to fields of the same name. */
   readonly filterKeys: { readonly and: string; readonly or: string };
   /** The key of a filter that searches by words, and its fields. Absent if there is none, or the client may not use it. */
@@ -188,6 +191,10 @@ function describeSpace(space: Space, view: View): SpaceDescription {
       .filter((key) => key.every((name) => view.allows(`${names.type}.${name}`))),
     formerMany: view.spaces.find(({ renamedTo }) => renamedTo === space.name)?.names.many,
     groups: describeGroups(space, view.allows),
+    history: Object.values(view.schema.getQueryType()?.getFields() ?? {}).find(
+      ({ name, extensions }) =>
+        extensions.wantedName === historyNameOf(space) && view.allows(`Query.${name}`),
+    )?.name,
     filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
     ...(space.search.length > 0 && view.allows(`${names.type}Filter.${search.key}`) && { search }),
     can,

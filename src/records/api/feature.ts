@@ -65,6 +65,8 @@ declare module 'graphql' {
     isPersonal?: boolean;
     /** True for the field of `Subscription` that has a live query. */
     isLive?: boolean;
+    /** Of a field that no live query can have: what to do instead. */
+    notLive?: string;
     /** Of a generated mutation. */
     plan?: (args: Input) => PlannedMutation;
     /** The name before it gave way to another. */

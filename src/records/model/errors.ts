@@ -54,6 +54,13 @@ export class IdempotencyKeyReusedError extends StoreError {
   }
 }
 
+/** An earlier attempt was applied. */
+export class ResultErasedError extends StoreError {
+  constructor() {
+    super('RESULT_ERASED', 'The stored result of this idempotency key was erased', { applied: true });
+  }
+}
+
 /** A node has rejected a transaction for one of its mutations, whose error is the `cause`. */
 export class RejectedMutationError extends Error {
   readonly responseKey: string;

@@ -5,6 +5,8 @@ export type { Permissions };
 
 export const readOf = (space: string): string => `${space}:read`;
 export const writeOf = (space: string): string => `${space}:write`;
+/** Not `history:read`, which a space can have. */
+export const historyPermission = 'history:view';
 
 /* Before an execution, a rule is checked like a permission. These stand for it; no real permission has a space. */
 export const inAllRows = (rule: string | null): readonly string[] =>

@@ -13,6 +13,7 @@ import type { Reply } from '../../tarantool/reply.js';
 import { parseRows, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import type { Conditions } from '../query/filter.js';
+import type { Author, HistoryFilter, Reach } from '../query/history.js';
 import { parsePosition, type Position } from '../query/position.js';
 import { argumentsOf } from './declaration.js';
 import { targetOf, type Target } from './reads.js';
@@ -30,10 +31,18 @@ export interface Entry extends Position {
   readonly bytes: number;
 }
 
+/** An entry that a search has found. */
+export interface LoggedChange extends Entry {
+  readonly transaction: string;
+  readonly author: Author | null;
+}
+
 /** A part of a change log: all entries from after `start` up to the last one. */
 export interface Segment {
   readonly start: Position;
   readonly entries: readonly Entry[];
+  /** Of a reply. It differs after rows were erased from the log. */
+  readonly erasures?: number | undefined;
 }
 
 /** Without `from`, the end of the log. `wait` is in seconds. */
@@ -45,7 +54,7 @@ export interface SegmentRequest {
 export type TextTest = readonly [field: string, conditions: Conditions, text: string];
 
 export interface ChangesRequest extends Target {
-  readonly changes: SegmentRequest | { readonly tests: readonly TextTest[] };
+  readonly changes: SegmentRequest | { readonly tests: readonly TextTest[] } | { readonly history: object };
   /** As for rows by id. */
   readonly access?: true;
 }
@@ -72,7 +81,9 @@ const segmentFields = z.object({
   columns,
   bytes: z.number(),
   buckets: z.string().optional(),
+  erasures: z.number().optional(),
 });
+const searchFields = z.object({ entries: z.array(list), before: z.number().default(0) });
 const linkFields = z.tuple([z.string(), z.number()]);
 const matchFields = z.object({ matches: z.array(z.boolean()).optional() });
 
@@ -87,13 +98,61 @@ export async function getEnd(
   options: WriteOptions,
 ): Promise<{ readonly position: Position; readonly buckets: string | undefined }> {
   const request: ChangesRequest = { ...targetOf(space), changes: {}, ...(buckets && { buckets }) };
-  const reply = await replicaSet.read('records.get', argumentsOf(space, request), {
-    ...options,
-    target: { kind: 'leader' },
-  });
+  const reply = await askLeader(replicaSet, argumentsOf(space, request), options);
   const segment = parseSegment(space, reply);
   return { buckets: segment.buckets, position: segment.start };
 }
+
+interface Search {
+  readonly space: Space;
+  readonly isShard: boolean;
+  readonly filter: HistoryFilter;
+  readonly limit: number;
+  /** The default is the end of the log. */
+  readonly before: number | undefined;
+}
+
+export interface SearchResult {
+  /** The newest first. */
+  readonly changes: LoggedChange[];
+  /** For the next call; 0 at the beginning of the log. */
+  readonly before: number;
+  readonly reach: Reach;
+}
+
+/** One call of changes/history.lua. Rejects like `getEnd`. */
+export async function searchLog(
+  replicaSet: Pick<ReplicaSet, 'read'>,
+  { space, filter: { since, until, ...conditions }, isShard, ...range }: Search,
+  options: WriteOptions,
+): Promise<SearchResult> {
+  const history = { ...conditions, ...range, from: since?.getTime(), to: until?.getTime() };
+  const request: ChangesRequest = {
+    ...targetOf(space),
+    changes: { history },
+    ...(isShard && { buckets: true }),
+  };
+  const reply = await askLeader(replicaSet, argumentsOf(space, request), options);
+  const { start, entries } = parseSegment(space, reply);
+  const { before, entries: given } = parseFields(searchFields, reply, 'records.get');
+  const changes = entries.map((entry, place) => {
+    // Version 0.4 has recorded none of these.
+    const [number = 0, subject, operation] = given[place]?.slice(6) ?? [];
+    const author = typeof subject === 'string' ? { subject, operation: String(operation) } : null;
+    return Object.assign(entry, {
+      transaction: `${entry.at.toString(36)}-${Number(number).toString(36)}`,
+      author,
+    });
+  });
+  return { changes, before, reach: { at: new Date(start.at / 1000), isWhole: start.number === 1 } };
+}
+
+/** The time that the id of a transaction begins with; null for any other text. */
+export const timeOfTransaction = (id: string): Date | null =>
+  /^[\da-z]{10,11}-[\da-z]+$/.test(id) ? new Date(Number.parseInt(id, 36) / 1000) : null;
+
+const askLeader = (replicaSet: Pick<ReplicaSet, 'read'>, args: readonly unknown[], options: WriteOptions) =>
+  replicaSet.read('records.get', args, { ...options, target: { kind: 'leader' } });
 
 /** Whether each text matches; undefined if the node is too old to tell. */
 export type Matches = readonly boolean[] | undefined;
@@ -140,6 +199,7 @@ function parseSegment(space: Space, reply: Reply): Segment & { readonly buckets:
     start,
     entries,
     buckets,
+    erasures,
     bytes: allBytes,
     columns: order,
   } = parseFields(segmentFields, reply, 'records.get');
@@ -152,7 +212,7 @@ function parseSegment(space: Space, reply: Reply): Segment & { readonly buckets:
     const [shard, after] = linkFields.parse(entry[4]);
     return { number, at, previous: null, row: null, bytes, link: { shard, number: after } };
   };
-  return { start: positionOf(start), entries: entries.map(entryOf), buckets };
+  return { start: positionOf(start), entries: entries.map(entryOf), buckets, erasures };
 }
 
 function positionOf(value: unknown): Position {

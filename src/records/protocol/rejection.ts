@@ -12,6 +12,7 @@ import {
   recordErrorCodesOf,
   recordErrorMessages,
   RejectedMutationError,
+  ResultErasedError,
   RuleTooExpensiveError,
   TooManyDependentsError,
 } from '../model/errors.js';
@@ -115,6 +116,7 @@ function errorOfRejection(rejection: ReturnType<typeof parseRejection>, write: R
   const { code, max, place, others } = rejection;
   const path = inputOf(write)(place ?? 0, null);
   if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(write.idempotencyKey);
+  if (code === 'RESULT_ERASED') return new ResultErasedError();
   if (code === 'KEY_UNUSED') return new KeyUnusedError();
   const limit = limitErrors[code];
   if (limit !== undefined) return limit(max);

@@ -4,6 +4,7 @@ import type { Permissions } from '../model/permissions.js';
 import { parseRows, type Columns, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { encodeBookmark } from '../query/bookmark.js';
+import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
 import { isComputed, newRowOf, type Step, type StepKind, type Write, type Written } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
@@ -42,6 +43,7 @@ export interface Attempt {
   readonly repeatableBy: string | null;
   /** An error names only what these allow to read. */
   readonly permissions: Permissions;
+  readonly author: Author;
 }
 
 /** With sharding, it also has the `bucket` that stores its outcome. */
@@ -64,8 +66,18 @@ export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attemp
   );
 }
 
-export const writeArgumentsOf = ({ spaces, reads }: Write, request: WriteRequest): readonly unknown[] =>
-  argumentsOf(spaces[0] ?? reads?.[0]?.read.space, request);
+/** The limit of OpenID Connect. Each change of a row stores it. */
+const maxSubjectLength = 255;
+
+/** Older nodes ignore the author. */
+export function writeArgumentsOf(
+  { spaces, reads }: Write,
+  request: WriteRequest,
+  { subject, operation }: Author,
+): readonly unknown[] {
+  const [, options = null, hash = null] = argumentsOf(spaces[0] ?? reads?.[0]?.read.space, request);
+  return [request, options, hash, [subject.slice(0, maxSubjectLength), operation]];
+}
 
 /** Equal rules of steps are sent once. `rows` has the number of each step's rule, from 1; for an upsert, a list of two. */
 export function encodeAccess({ read, write }: NonNullable<Write['access']>) {

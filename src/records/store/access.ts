@@ -37,7 +37,7 @@ import {
 import type { StoredValue } from '../values/stored-value.js';
 
 export interface Caller {
-  readonly subject: string | null;
+  readonly subject: string;
   readonly permissions: Permissions;
   /** Null if no rules apply. */
   readonly claims: Claims | null;

@@ -6,6 +6,7 @@ import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { digestOf } from '../protocol/reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
+import type { HistoryRead } from '../query/history.js';
 import { onlyPosition, type Position, type Positions } from '../query/position.js';
 import { leaderMode, repeatableMode, type ReadMode } from '../query/read-mode.js';
 import {
@@ -21,6 +22,7 @@ import type { StoredValue } from '../values/stored-value.js';
 import { Access, type Caller } from './access.js';
 import { followDependent } from './changes/dependent-feed.js';
 import { ChangeFeed, waitLimitMs, type LogSource } from './changes/feed.js';
+import { readHistory, type HistoryPage } from './changes/history.js';
 import { changeOf, type RowChange } from './changes/row-change.js';
 import { rowMatcherOf, type PrepareRow } from './changes/row-matcher.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
@@ -36,6 +38,7 @@ import { createWriter, type Writer } from './writer.js';
 /** What the stores of one declaration have in common. */
 interface Shared extends Pick<Cluster, 'spaces' | 'clock'> {
   readonly reader: Pick<Reader, 'read'>;
+  readonly cluster: Cluster;
   readonly writer: Writer;
   readonly shardedWrites: ShardedWrites | null;
   readonly feed: ChangeFeed;
@@ -75,6 +78,7 @@ export function createStores(
     spaces,
     clock,
     reader,
+    cluster,
     writer: createWriter(cluster, shardedWrites),
     shardedWrites,
     feed,
@@ -219,8 +223,11 @@ export class Store {
     return testRow(space, rule, row, scope);
   }
 
-  /** A retry with the same key changes nothing, and gets the first outcome. Throws like `Access`, and rejects like `Writer`. */
-  write(given: Write, idempotencyKey: string): Promise<Written> {
+  /**
+   * A retry with the same key changes nothing, and gets the first outcome. `operation` names the write in the history. Throws like
+   * `Access`, and rejects like `Writer`.
+   */
+  write(given: Write, idempotencyKey: string, operation: string): Promise<Written> {
     const { subject, permissions } = this.#caller;
     const { writer, privatePermissions } = this.#shared;
     const write = this.#access?.restrictWrite(given) ?? given;
@@ -228,7 +235,11 @@ export class Store {
     const isPersonal = this.#access?.isPersonal(write) === true;
     const repeatableBy =
       !isPersonal && privatePermissions.every((each) => permissions.has(each)) ? null : subject;
-    return writer(write, { idempotencyKey, repeatableBy, permissions }, this.#operation);
+    return writer(
+      write,
+      { idempotencyKey, repeatableBy, permissions, author: { subject, operation } },
+      this.#operation,
+    );
   }
 
   /** For the random ids of one write, whose `steps` can still grow. */
@@ -253,6 +264,21 @@ export class Store {
     return shardedFeed !== null && space.shardingKey !== null
       ? shardedFeed.subscribe(space, after, eventOf, prepare)
       : feed.subscribe(space, after && onlyPosition(after), eventOf, prepare);
+  }
+
+  /** Past changes. The rules are tested on each version of a row. Rejects like `readHistory`. */
+  history(space: Space, read: HistoryRead): Promise<HistoryPage> {
+    const operation = this.#operation;
+    const { applyRules, rules, ...visible } = this.#viewOf(
+      space,
+      everyRow,
+      this.#scope(() => operation, leaderMode),
+    );
+    return readHistory(this.#shared.cluster, read, {
+      visible,
+      operation,
+      prepare: (row) => applyRules?.(row, rules),
+    });
   }
 
   /** Makes a query that calls `execute` with a new store whenever what it has read can differ. */

@@ -21,8 +21,8 @@ export function createWriter(
     const options = { deadlineAt, signal };
     let reply: Reply;
     try {
-      reply = await (sharded?.send(request, write, options) ??
-        home.write('records.write', writeArgumentsOf(write, request), options));
+      reply = await (sharded?.send(request, write, { ...options, author: attempt.author }) ??
+        home.write('records.write', writeArgumentsOf(write, request, attempt.author), options));
     } catch (error) {
       if (!(error instanceof OutcomeUnknownError)) throw error;
       throw new MutationOutcomeUnknownError(attempt.idempotencyKey, { cause: error });

@@ -30,7 +30,7 @@ class ExactDate extends Date {
 }
 
 /** Null if the text is no time with an offset, or has more than nanoseconds. Years beyond 9999 are as in `toISOString`. */
-function parseDateTime(text: string): Date | null {
+export function parseDateTime(text: string): Date | null {
   const match = inputPattern.exec(text.trim());
   if (match === null) return null;
   const [, year, month, day, hour, minute, second = '00', digits = '', hours = '+00', minutes = '00'] = match;

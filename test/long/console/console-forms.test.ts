@@ -175,11 +175,25 @@ test('the page of a row adds children to it, and follows their count', async () 
   await page.getByTestId('count').getByText('2 lines').waitFor();
 });
 
+test('the page of a row follows its history, also beyond its removal', async () => {
+  await gateway.ask('mutation { addTrack(input: { id: 30, name: "n", title: "Take 0" }) { bookmark } }');
+  for (let take = 1; take <= 20; take += 1)
+    await gateway.ask(`mutation { updateTrack(input: { id: 30, title: "Take ${take}" }) { bookmark } }`);
+  const page = await open('tracks&row=30');
+  const history = page.getByRole('region', { name: 'History' });
+  await history.getByText('Title Take 19 → Take 20').waitFor();
+  await gateway.ask('mutation { removeTrack(input: { id: 30 }) { bookmark } }');
+  await history.getByText('Removed by 127.0.0.1 removeTrack').waitFor();
+  await press(page, 'Show older changes');
+  await history.getByText('Added by').waitFor();
+  expect(await history.locator('ol > li').count()).toBe(22);
+});
+
 test.each(looks)('a row with 15 fields shows whole texts within the page ($width px)', async (look) => {
   const page = await open('customers&row=1', look);
   await page.getByRole('heading', { name: 'Maria Example' }).waitFor();
-  await page.getByText('The end').waitFor();
-  await page.getByText('in-progress', { exact: true }).waitFor();
+  await page.locator('dl').getByText('The end').waitFor();
+  await page.locator('dl').getByText('in-progress', { exact: true }).waitFor();
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(look.width);
   await savePicture(page, `forms-page-${look.width}`);
   await press(page, 'Edit');

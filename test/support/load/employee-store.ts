@@ -58,7 +58,7 @@ export class EmployeeStore {
 
   async #write(step: Step, { idempotencyKey, deadlineAt }: WriteCall): Promise<WrittenEmployee> {
     const write = { origin: { kind: 'row' }, spaces: [this.#space], steps: [step] } as const;
-    const { rows, bookmark } = await this.#open({ deadlineAt }).write(write, idempotencyKey);
+    const { rows, bookmark } = await this.#open({ deadlineAt }).write(write, idempotencyKey, step.kind);
     const row = rows?.[0];
     if (row === undefined) throw new Error('The write returned no row');
     return { id: Number(row.id), salary: salaryIn(row), bookmark };

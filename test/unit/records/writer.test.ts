@@ -48,6 +48,7 @@ const callWith = (idempotencyKey: string, repeatableBy: string | null = null) =>
   idempotencyKey,
   repeatableBy,
   permissions: { has: () => true },
+  author: { subject: 'ann', operation: 'test' },
 });
 const writeOf = (origin: Origin, space: Space, steps: readonly Step[]) => ({
   origin,

@@ -54,3 +54,25 @@ export function familyOperation(
     text: `query ${name}($id: ID!, $read: ReadOptions) { row: ${row} { ${selectionOf(space)} } ${lists.length === 0 ? '' : `children: ${row} { ${children.join(' ')} }`} }`,
   };
 }
+
+export interface PastChange {
+  readonly kind: 'ADDED' | 'UPDATED' | 'REMOVED';
+  readonly at: string;
+  readonly subject: string | null;
+  readonly operation: string | null;
+  readonly before: Row | null;
+  readonly after: Row | null;
+}
+
+export interface History {
+  readonly nodes: readonly PastChange[];
+  readonly nextCursor: string | null;
+  readonly reachesBackTo: string;
+}
+
+export const historyOperation = (
+  space: SpaceDescription,
+): Operation<{ readonly page: History }, { readonly id: string; readonly after: string | null }> => ({
+  name: 'History',
+  text: `query History($id: ID, $after: String) { page: ${space.history}(id: $id, after: $after) { nodes { kind at subject operation before { ${selectionOf(space)} } after { ${selectionOf(space)} } } nextCursor reachesBackTo } }`,
+});

@@ -78,7 +78,7 @@ export function beginMutation(
   return {
     idempotencyKey: key,
     async apply(write) {
-      const written = await store.write(write, key);
+      const written = await store.write(write, key, fieldName);
       if (written.rows !== null) idempotencyKeys.applied.add(path.key);
       return written;
     },

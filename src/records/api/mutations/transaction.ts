@@ -49,7 +49,11 @@ export class Transaction {
       parsed.flatMap(({ key, lists }) => lists.map((steps) => ({ steps, owner: key }))),
     );
     try {
-      const written = await context.store.write(write, context.idempotencyKeys.next(ownKey, ''));
+      const written = await context.store.write(
+        write,
+        context.idempotencyKeys.next(ownKey, ''),
+        `@${transactionDirective}`,
+      );
       let first = 0;
       return new Map(
         parsed.map(({ key, planned, lists: [roots = []] }) => {

@@ -30,10 +30,13 @@ export class ChangeLog {
     maxSize: maxOlderBytes,
     sizeCalculation: (segment) => Math.max(1000, bytesOf(segment)),
   });
+  /** A segment with another number can have rows that were erased since. */
+  #erasures: number | undefined;
   readonly #reading = new Map<number, Promise<Segment>>();
 
   constructor(newest: Segment, read: (request: SegmentRequest) => Promise<Segment>) {
     this.#recent = newest;
+    this.#erasures = newest.erasures;
     this.#read = read;
   }
 
@@ -45,8 +48,9 @@ export class ChangeLog {
   async follow(onChange: () => void): Promise<never> {
     for (;;) {
       const next = await this.#read({ from: this.end.number, wait: waitSeconds });
-      if (!isSamePosition(next.start, this.end)) {
-        // The log was truncated beyond this copy, or restored from a backup. Each subscriber finds out whether it can go on.
+      if (!isSamePosition(next.start, this.end) || next.erasures !== this.#erasures) {
+        // The log was truncated beyond this copy, restored from a backup, or erased from. Each subscriber finds out whether it can go on.
+        this.#erasures = next.erasures;
         this.#older.clear();
         this.#recent = await this.#read({});
         onChange();
@@ -91,7 +95,7 @@ export class ChangeLog {
     const reading = this.#reading.get(from) ?? this.#read({ from }).finally(() => this.#reading.delete(from));
     this.#reading.set(from, reading);
     const segment = await reading;
-    this.#older.set(from, segment);
+    if (segment.erasures === this.#erasures) this.#older.set(from, segment);
     return segment;
   }
 }

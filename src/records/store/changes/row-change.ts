@@ -4,7 +4,7 @@ import type { Space, SpaceField } from '../../model/space.js';
 import type { Entry } from '../../protocol/changes.js';
 import { encodeChangesCursor, type Positions } from '../../query/position.js';
 
-type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
+export type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 /** `GONE` is REMOVED with only the id: a row that a rule hides now looks like one that was removed. */
 type Variant = ChangeKind | 'GONE';
 
@@ -58,7 +58,10 @@ export function changeOf(entry: Entry, visible: Visible, positions?: Positions):
   return known?.cursor === cursor ? known : (byKind[kind] = new RowChange(cursor, entry, kind));
 }
 
-function kindOf({ previous, row }: Entry, { fields, matches, hiddenIn, hidesRows }: Visible): Variant | null {
+export function kindOf(
+  { previous, row }: Entry,
+  { fields, matches, hiddenIn, hidesRows }: Visible,
+): Variant | null {
   const exists = (each: Row | null): each is Row => each !== null && hiddenIn?.(each) !== null;
   const [before, after] = [previous, row].map((each) => (exists(each) && matches(each) ? each : null));
   if (before == null) return after == null ? null : 'ADDED';

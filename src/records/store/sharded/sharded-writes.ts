@@ -8,7 +8,7 @@ import type { Id } from '../../model/ids.js';
 import type { Space } from '../../model/space.js';
 import { repetitionOf } from '../../protocol/reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
-import { encodeAccess, writeArgumentsOf, type WriteRequest } from '../../protocol/writes.js';
+import { encodeAccess, writeArgumentsOf, type Attempt, type WriteRequest } from '../../protocol/writes.js';
 import { leaderMode } from '../../query/read-mode.js';
 import type { Readable, SeenRead } from '../../query/read.js';
 import { isComputed, type Write } from '../../query/write.js';
@@ -22,6 +22,8 @@ import { needsOtherShards, solveRules } from './write-rules.js';
 
 /** Repeats `draw` until the id is on the shard of the steps and reads so far, or of the earlier ids. */
 export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
+
+type SendOptions = WriteOptions & Pick<Attempt, 'author'>;
 
 interface Source {
   readonly spaces: readonly Space[];
@@ -41,7 +43,7 @@ export class ShardedWrites {
   }
 
   /** Rejects like `ReplicaSet.write`, like a read, and with SeveralShardsError. */
-  async send(request: WriteRequest, write: Write, options: WriteOptions): Promise<Reply> {
+  async send(request: WriteRequest, write: Write, options: SendOptions): Promise<Reply> {
     const [{ bucketCount }, { spaces, openUnrestricted }] = [this.#buckets, this.#source];
     const findings = write.steps.some((step) => needsFindings(step, spaces))
       ? await readFindings(write.steps, {
@@ -117,14 +119,14 @@ export class ShardedWrites {
   async #call(
     request: WriteRequest & { readonly bucket: number },
     write: Write,
-    options: WriteOptions,
+    options: SendOptions,
   ): Promise<Reply> {
     const attempts: FailedAttempts[] = [];
     const onRetried = (failed: readonly FailedAttempts[]) => void attempts.push(...failed);
     try {
       return await this.#buckets.withBucket(request.bucket, options, (shard) => {
         for (const space of write.spaces) assertSameSharding(space, shard, this.#buckets.bucketCount);
-        return shard.replicaSet.write('records.write', writeArgumentsOf(write, request), {
+        return shard.replicaSet.write('records.write', writeArgumentsOf(write, request, options.author), {
           ...options,
           onRetried,
         });

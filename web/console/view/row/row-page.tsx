@@ -14,6 +14,7 @@ import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
 import { ChildRows, RowValue } from './child-rows.js';
+import { RowHistory } from './row-history.js';
 import '../../style/row.css';
 
 interface Props extends ListRequest {
@@ -86,6 +87,9 @@ function PageOfRow({ live, ...request }: Props) {
             />
           ))}
         </>
+      )}
+      {loaded !== null && space.history !== undefined && (
+        <RowHistory {...request} version={JSON.stringify(row)} />
       )}
     </article>
   );

@@ -4,12 +4,15 @@
 -- An entry is {space, number, at, kind, ...}. The numbers of a space ascend in commit order; a rollback leaves a gap. `at`
 -- is the wall clock in microseconds. {number, at} is a position, which no other cluster and no other history has.
 --
---   'change', previous, row   either row can be null
+--   'change', previous, row   either row can be null. Since version 0.5 there follow a number that, with `at`, identifies the
+--                             transaction; and for the write of a gateway, its subject and operation
+--   'erased'                  a change whose rows were erased. Subscribers take it for a reset
 --   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows
 --   'link', target, bucket    a bucket has moved: read the log of target = {shard, number} too, and up to that number first
 --   'reset'                   earlier entries do not lead to the rows that the space has now
 --
 -- While a space is recorded, _schema has the number of its last reset. Removing that row needs no memory.
+local ffi = require('ffi')
 local fiber = require('fiber')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
@@ -31,6 +34,7 @@ local grown_bytes = 0
 local numbers, numbers_term = {}, nil
 
 local RESET_PREFIX = 'records_changes_of_'
+local ERASURES = 'records_erasures'
 
 -- The number of the last reset of a space; nil while its entries are incomplete.
 function log.reset_number(name)
@@ -75,13 +79,14 @@ function log.names()
 end
 
 -- Adds an entry in the open transaction, which must commit without a yield. Returns its number.
-local function append(name, kind, first, second)
+local function append(name, kind, first, second, transaction, author)
     local term = leadership.term()
     if term ~= numbers_term then
         numbers, numbers_term = {}, term
     end
     numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
-    grown_bytes = grown_bytes + box.space[log.NAME]:insert({name, numbers[name], math.floor(1e6 * fiber.time()), kind, first, second}):bsize()
+    local entry = {name, numbers[name], math.floor(1e6 * fiber.time()), kind, first, second, transaction, author and author[1], author and author[2]}
+    grown_bytes = grown_bytes + box.space[log.NAME]:insert(entry):bsize()
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0
         log.has_grown:signal()
@@ -97,17 +102,17 @@ function log.append_link(name, target, bucket)
     return append(name, 'link', target, bucket)
 end
 
--- `previous` and `row` are tuples or nil.
-function log.append_change(name, previous, row)
+-- `previous` and `row` are tuples or nil. `author` is {subject, operation} or nil.
+function log.append_change(name, previous, row, transaction, author)
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     if (previous and box.tuple.bsize(previous) or 0) + (row and box.tuple.bsize(row) or 0) <= size then
-        return append(name, 'change', previous or box.NULL, row or box.NULL)
+        return append(name, 'change', previous or box.NULL, row or box.NULL, transaction, author)
     end
     local rows = msgpack.encode({previous or box.NULL, row or box.NULL})
     for first = 1, #rows, size do
         append(name, 'part', rows:sub(first, first + size - 1))
     end
-    return append(name, 'change')
+    return append(name, 'change', box.NULL, box.NULL, transaction, author)
 end
 
 function log.has_any(name, first, last)
@@ -128,25 +133,86 @@ function log.find(name, from)
     return log.last(name)
 end
 
+-- The parts before an entry, and their text; that is nil if the log begins among them.
+local function parts_of(entry)
+    local parts, texts = {}, {}
+    for _, part in log.index():pairs({entry[1], entry[2]}, {iterator = 'LT'}) do
+        if part[1] ~= entry[1] or part[4] ~= 'part' then
+            return parts, part[1] == entry[1] and table.concat(texts) or nil
+        end
+        table.insert(parts, part)
+        table.insert(texts, 1, part[5])
+    end
+    return parts, nil
+end
+
+local function is_in_parts(change)
+    return change[6] == nil and change[5] == nil
+end
+
+-- Returns a change with its rows, and its bytes; nil if it has lost parts.
+function log.joined(change)
+    if not is_in_parts(change) then
+        return change, change:bsize()
+    end
+    local text, joined = select(2, parts_of(change)), change:totable()
+    if text == nil then
+        return nil
+    end
+    joined[5], joined[6] = unpack((msgpack.decode(text)))
+    return joined, #text
+end
+
 -- Returns the entries after a number, with their parts joined, and their bytes. The last one can exceed `limits.bytes`.
 function log.read(name, after, limits)
-    local entries, parts, bytes = {}, {}, 0
+    local entries, has_parts, bytes = {}, false, 0
     for _, entry in log.index():pairs({name, after}, {iterator = 'GT'}) do
-        if entry[1] ~= name or #entries >= limits.entries or (bytes >= limits.bytes and #parts == 0) then
+        if entry[1] ~= name or #entries >= limits.entries or (bytes >= limits.bytes and not has_parts) then
             break
         end
-        bytes = bytes + entry:bsize()
-        if entry[4] == 'part' then
-            table.insert(parts, entry[5])
-        elseif #parts > 0 then
-            local rows = msgpack.decode(table.concat(parts))
-            table.insert(entries, {name, entry.number, entry.at, entry.kind, rows[1], rows[2]})
-            parts = {}
-        else
-            table.insert(entries, entry)
-        end
+        local is_part = entry[4] == 'part'
+        entries[#entries + 1] = not is_part and (has_parts and log.joined(entry) or entry) or nil
+        has_parts, bytes = is_part, bytes + entry:bsize()
     end
     return entries, bytes
+end
+
+ffi.cdef('void *box_tuple_format_default(void); box_tuple_t *box_tuple_new(void *, const char *, const char *);')
+
+-- {previous, row} of a change as tuples, or nil if the log lacks it. Lua values would lose types, such as that of the double 1.0.
+function log.exact_rows(name, number)
+    local change = log.index():get({name, number})
+    if change == nil or change[4] ~= 'change' or number < (log.reset_number(name) or math.huge) or log.joined(change) == nil then
+        return nil
+    end
+    -- A short list, whose header is one byte.
+    local text = is_in_parts(change) and select(2, parts_of(change)) or msgpack.encode(change:transform(1, 4))
+    local rows, from = {}, 2
+    for _, side in ipairs({'previous', 'row'}) do
+        local value, to = msgpack.decode(text, from)
+        if value ~= nil then
+            local bytes = ffi.cast('const char *', text) - 1
+            local tuple = ffi.C.box_tuple_new(ffi.C.box_tuple_format_default(), bytes + from, bytes + to)
+            rows[side] = tuple ~= nil and box.internal.tuple.bless(tuple) or box.error()
+        end
+        from = to
+    end
+    return rows
+end
+
+-- Changes with each erasure, so that gateways drop their copies of entries. Nil before the first.
+function log.erasures()
+    local row = box.space._schema:get(ERASURES)
+    return row and row[2]
+end
+
+-- Leaves only the position of a change, in the open transaction.
+function log.erase(change)
+    for _, part in ipairs((parts_of(change))) do
+        log.index():delete({part[1], part[2]})
+    end
+    box.space[log.NAME]:replace({change[1], change[2], change[3], 'erased'})
+    box.space._schema:replace({ERASURES, (log.erasures() or 0) + 1})
 end
 
 return log

@@ -24,14 +24,14 @@ function recorder.is_recorded(name)
         and (space.is_sync or not leadership.has_synchronous_spaces() or not ownership.is_existing(wanted[name].declared))))
 end
 
--- The last transaction of recorder.begin(): {id, count, and the condition of each space that it has changed}.
+-- The last transaction of recorder.begin(): {id, count, author, and the condition of each space that it has changed}.
 local own = {}
 
 -- Begins a transaction that will not yield before recorder.commit(), which gets the result. Recording it is cheaper than
--- recording one of another client.
-function recorder.begin()
+-- recording one of another client. `author` is {subject, operation} or nil.
+function recorder.begin(author)
     box.begin()
-    own = {id = triggers.transaction_id(), count = triggers.count()}
+    own = {id = triggers.transaction_id(), count = triggers.count(), author = author}
     return own
 end
 
@@ -61,7 +61,8 @@ local function record(name, append, previous, row)
     if not recorder.is_recorded(name) or log.index() == nil then
         return
     end
-    local number, transaction = append(name, previous, row), triggers.transaction_id()
+    local transaction = triggers.transaction_id()
+    local number = append(name, previous, row, transaction, transaction == own.id and own.author or nil)
     if transaction == own.id then
         own[#own + 1] = wanted[name].changed
     else

@@ -1,6 +1,7 @@
 -- Runs a step of a command for src/operator/node-steps.ts. Only an operator can call it: it is no stored function.
 local json = require('json')
 local leadership = require('replicaset.leadership')
+local transient_errors = require('replicaset.transient_errors')
 
 local steps = {}
 
@@ -12,6 +13,17 @@ function steps.on_leader(step)
     return function(argument)
         return leadership.may_write() and step(argument) or error(leadership.NOT_LEADER, 0)
     end
+end
+
+-- The same for an idempotent step with transactions. The command also repeats it after a conflict or an unconfirmed commit.
+function steps.writing(step)
+    return steps.on_leader(function(argument)
+        local done, result = pcall(step, argument)
+        box.rollback()
+        local is_transient = not leadership.may_write() or type(result) == 'cdata' and transient_errors[result.code]
+        -- A table is the reply that a gateway would get.
+        return done and result or error(is_transient and leadership.NOT_LEADER or type(result) == 'table' and result.message or result, 0)
+    end)
 end
 
 -- `name` is `module.function`, of this folder. Takes an argument, and returns {result} or {refusal}. Both are JSON in

@@ -3,6 +3,7 @@
 -- If `from` is the newest number, the call first waits for a commit, for up to `wait` seconds.
 -- A gateway that follows links adds `buckets = true`; without `from`, it gets the readable buckets.
 -- With `changes = {tests}`, a list of {field, conditions, text}, the reply has only `matches`: true for each text that does.
+-- With `changes = {history}`, a query of changes/history.lua, `start` is the oldest position, and `before` continues the search.
 local buckets = require('records.catalog.buckets')
 local conditions = require('records.read.conditions')
 local consistency = require('records.read.consistency')
@@ -10,6 +11,7 @@ local coverage = require('records.read.coverage')
 local fiber = require('fiber')
 local filter = require('records.read.filter')
 local garbage = require('records.storage.garbage')
+local history = require('records.changes.history')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local needs = require('records.catalog.needs')
@@ -26,17 +28,18 @@ local LIMITS = {entries = 500, bytes = 2 ^ 20}
 local MAX_WAIT = 5
 
 local REQUEST = validation.set({'space', 'changes', 'buckets', 'access'})
-local CHANGES = validation.set({'from', 'wait', 'tests'})
+local CHANGES = validation.set({'from', 'wait', 'tests', 'history'})
 
 local function parse(request, hash)
     validation.check_keys(request, REQUEST, 'a read')
     validation.check_keys(request.changes, CHANGES, 'a read of changes')
+    validation.check_keys(request.changes.history, history.QUERY, 'a read of history')
     local catalog = spaces.catalog(hash)
     local declared = catalog.declared[catalog.stored_names[request.space]]
     filter.require_access(declared or {}, request.access)
     if declared ~= nil and box.space[declared.name] == nil then
         -- Dropped: its subscribers must get the reset.
-        return {name = declared.name, is_sent_as_stored = true}
+        return {name = declared.name, key = declared.key, is_sent_as_stored = true}
     end
     local space = catalog:find(request.space) or validation.refuse('the space %s', request.space)
     coverage.parse(space, request.buckets)
@@ -65,14 +68,20 @@ local function read_entries(request, hash)
     elseif recorder.position(space.name) == nil or older_leaders.have_written() then
         return {status = 'not_applied', code = 'TRY_AGAIN', message = 'This leader has not prepared the change log yet'}
     end
-    local from = request.changes.from
+    local query = request.changes.history
+    local from = query ~= nil and 0 or request.changes.from
     local start = from ~= nil and log.find(space.name, from) or log.last(space.name)
-    local entries, bytes = log.read(space.name, start.number, LIMITS)
+    local entries, bytes, before
+    if query ~= nil then
+        entries, bytes, before = history.search(space, query, start.number)
+    else
+        entries, bytes = log.read(space.name, start.number, LIMITS)
+    end
     garbage.collect_after(#entries)
     local readable = request.buckets and from == nil and buckets.readable().text or nil
     return {
         status = 'ok', start = {start.number, start.at}, entries = to_wire(space, entries), columns = space.columns, bytes = bytes,
-        buckets = readable,
+        buckets = readable, before = before, erasures = log.erasures(),
     }
 end
 

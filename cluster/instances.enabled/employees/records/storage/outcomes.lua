@@ -2,8 +2,8 @@
 -- with a bucket is in a second space, whose rows move with their buckets (storage/internal_spaces.lua).
 --
 -- Expiry does not depend on the wall clock. `applied_at` resembles a timestamp, but only orders writes: it increases with
--- each write, across leaders. Every node samples the newest `applied_at` with its monotonic clock, and the leader derives
--- the age of an outcome from its own samples. A restarted node has no samples, so it keeps outcomes longer, never shorter.
+-- each write, across leaders. The leader stores the ages (storage/outcome_ages.lua) among the outcomes, so a restart keeps them.
+local ages = require('records.storage.outcome_ages')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local leadership = require('replicaset.leadership')
@@ -157,9 +157,10 @@ local function part_id(request_id, number)
     return request_id .. PART_SEPARATOR .. number
 end
 
--- Inserts the row of a write, {id, fingerprint, bucket}, without a reply. `time_left` is in seconds.
+-- Inserts the row of a write, {id, fingerprint, bucket, space}, without a reply. `time_left` is in seconds.
 function outcomes.reserve(write, applied_at, time_left)
-    space_for(write.bucket):insert({write.id, write.fingerprint, {}, applied_at, applied_at + math.floor(1000 * time_left), write.bucket})
+    local deadline = applied_at + math.floor(1000 * time_left)
+    space_for(write.bucket):insert({write.id, write.fingerprint, {}, applied_at, deadline, write.bucket or box.NULL, write.space})
 end
 
 -- Stores a reply in the row that the open transaction has reserved. A large reply is split into parts, because tuples
@@ -204,37 +205,62 @@ function outcomes.reply_of(row)
     return reply
 end
 
--- {seen_at, applied_at}, oldest first: the newest `applied_at` at the monotonic time `seen_at`.
-local samples = {}
+function outcomes.spaces()
+    return {ownership.requests(), of_buckets()}
+end
 
-local function take_sample()
-    local now = clock.monotonic()
-    local last = samples[#samples] or {seen_at = -math.huge, applied_at = -1}
-    local applied_at = newest_applied_at()
-    -- The interval keeps the list at a few hundred samples with any TTL.
-    if applied_at > last.applied_at and now - last.seen_at >= math.max(1, settings.ttl / 100) then
-        table.insert(samples, {seen_at = now, applied_at = applied_at})
+-- The reply of a row, if it can be about this space. Only a write to one space in memtx has stored its name.
+function outcomes.reply_about(row, space)
+    return row.fingerprint ~= '' and (row[7] == nil or row[7] == space) and outcomes.reply_of(row) or nil
+end
+
+-- In the open transaction. The reply has no rows.
+function outcomes.replace_reply(row, reply)
+    local requests = space_for(row.bucket_id)
+    for i = 1, row.reply.parts or 0 do
+        requests:delete(key_of(part_id(row.id, i), row.bucket_id))
     end
-    -- Of the samples that are older than the longest retention, only the newest is needed.
-    local longest = math.max(settings.ttl, LONGEST_DEADLINE + GRACE)
-    while samples[2] ~= nil and now - samples[2].seen_at > longest do
-        table.remove(samples, 1)
+    return requests:update(key_of(row.id, row.bucket_id), {{'=', 'reply', reply}})
+end
+
+-- Of the row with the ages, when this node last saw it change: its `applied_at`, and the monotonic time.
+local shared = {seen_at = clock.monotonic()}
+
+local function store_ages(id)
+    local applied_at = outcomes.next_applied_at()
+    box.begin()
+    ownership.requests():replace({id, '', ages.export(), applied_at, applied_at})
+    leadership.commit()
+end
+
+-- Takes over the stored ages; the leader renews them ten times per TTL, while there are outcomes. Their row is then the
+-- newest, so the last outcome expires too.
+local function share_ages()
+    -- Another shard can copy the row (sharding/earlier_outcomes.lua), and must ignore it.
+    local id = PART_SEPARATOR .. (box.info.replicaset or box.info.cluster).uuid
+    local row, now = ownership.requests():get(id), clock.monotonic()
+    if row ~= nil and row.applied_at ~= shared.applied_at then
+        ages.merge(row.reply)
+        shared.applied_at, shared.seen_at = row.applied_at, now
+    elseif ownership.requests():len() + (of_buckets() and of_buckets():len() or 0) <= (row and 1 or 0) then
+        shared.seen_at = now
+    elseif now - shared.seen_at >= settings.ttl / 10 and leadership.may_write() and not pcall(store_ages, id) then
+        -- Without memory or a quorum. The writes of clients report that.
+        box.rollback()
+        shared.seen_at = now
     end
 end
 
--- Returns the keys of a batch of expired outcomes, oldest first. The newest outcome stays: next_applied_at() needs it.
+-- Returns the keys of a batch of expired outcomes, oldest first. The newest row stays: next_applied_at() needs it.
 local function expired(requests)
-    local now, newest = clock.monotonic(), newest_in(requests)
+    local age_of, newest = ages.reader(), math.max(newest_in(ownership.requests()), newest_in(requests))
     local is_over_limit = requests:len() > settings.max_records or exceeds(SOFT_LIMIT)
-    local keys, i = {}, 1
+    local keys = {}
     for _, row in requests.index.applied_at:pairs() do
-        while samples[i] ~= nil and samples[i].applied_at < row.applied_at do
-            i = i + 1
-        end
-        if samples[i] == nil or row.applied_at >= newest or #keys >= sweeper.BATCH then
+        local age = age_of(row.applied_at)
+        if age == nil or row.applied_at >= newest or #keys >= sweeper.BATCH then
             break
         end
-        local age = now - samples[i].seen_at
         -- Seconds from the write to its deadline. Clamped, because older versions took the two times from different clocks.
         local time_left = (tonumber(row.deadline) - tonumber(row.applied_at)) / 1000
         time_left = math.max(0, math.min(time_left, LONGEST_DEADLINE))
@@ -252,7 +278,8 @@ local function sweep(requests)
     if requests == nil then
         return false
     end
-    take_sample()
+    -- The interval keeps the list at a few hundred samples with any TTL.
+    ages.sample(newest_applied_at(), math.max(1, settings.ttl / 100), math.max(settings.ttl, LONGEST_DEADLINE + GRACE))
     local keys = leadership.may_write() and expired(requests) or {}
     sweeper.remove(requests, keys)
     return #keys == sweeper.BATCH
@@ -261,6 +288,9 @@ end
 function outcomes.sweep()
     -- On every node: a new leader can receive the rest of a bucket.
     watch_moves()
+    if ownership.requests() ~= nil then
+        share_ages()
+    end
     local has_more = sweep(ownership.requests())
     return sweep(of_buckets()) or has_more
 end

@@ -133,7 +133,7 @@ local function attempt(write)
     local applied_at = outcomes.next_applied_at()
     local time_left = math.max(0, write.expires_at - clock.monotonic())
     local stage = 'request'
-    local transaction = recorder.begin()
+    local transaction = recorder.begin(write.author)
     local done, reply = pcall(function()
         -- Inserted first, so that a concurrent attempt at the same request fails here.
         outcomes.reserve(write, applied_at, time_left)
@@ -167,7 +167,7 @@ local function attempt_in_vinyl(write)
     return reply, reply.code == 'TRY_AGAIN'
 end
 
--- `write` is {id, fingerprint, apply, expires_at, is_vinyl}, and with sharding {targets, bucket}.
+-- `write` is {id, fingerprint, apply, expires_at, is_vinyl, space, author}, and with sharding {targets, bucket}.
 local function run(write)
     local attempt_once = write.is_vinyl and attempt_in_vinyl or attempt
     local reply, is_pending
@@ -183,7 +183,8 @@ end
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
-local function serve(request, options, hash)
+-- `author` is {subject, operation}: an argument, because older nodes ignore those, and refuse unknown keys.
+local function serve(request, options, hash, author)
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
     local step, refusal = validation.parse(parse, request, options, hash)
@@ -208,6 +209,7 @@ local function serve(request, options, hash)
         or step.first_space == nil and reads ~= nil and repeated_reads.are_in_vinyl(reads)
     local write = {
         id = key, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
+        space = step.space and step.space.name, author = author,
         apply = function()
             if request.is_probe then
                 -- Raised, so that it is not stored.

@@ -1,0 +1,85 @@
+import { OperatorError } from '../../errors.js';
+import { planUndo, type Reversal, type UndoPlan } from '../../operator/history/undo-plan.js';
+import { applyUndo } from '../../operator/history/undo.js';
+import type { Arguments } from '../command.js';
+import { withTransfer } from '../files/transfer.js';
+import { asOperator } from '../operator.js';
+import { authorText, counted, differenceText, word } from './change-text.js';
+import { parseLimit, parseSelection } from './options.js';
+
+/** `employee-gateway undo`. Resolves to the exit code. */
+export const undo = (signal: AbortSignal, args: Arguments): Promise<number> =>
+  asOperator(signal, args, ({ nodes, terminal }) =>
+    withTransfer(signal, args, async (source) => {
+      const [selection, limit] = [parseSelection(source.space, args), parseLimit(args)];
+      if (selection.filter.since === undefined)
+        throw new OperatorError('undo needs --since or --transaction', [
+          'employee-gateway history shows times and transactions',
+        ]);
+      const plan = await planUndo(source, selection);
+      const { selected, reversals, overtaken } = plan;
+      terminal.say(renderPlan(plan, limit).join('\n'));
+      let stayed = overtaken.length;
+      if (reversals.length === 0) {
+        terminal.say('Nothing to put back');
+      } else if (args.options.includes('--apply')) {
+        const refused = await terminal.during(
+          'Putting the rows back',
+          applyUndo(reversals, { nodes, source }),
+        );
+        const reasons = list(
+          [...refused],
+          limit,
+          ([{ space, last }, reason]) => `${space.name} ${word(last.id)} stays: ${reason}`,
+        );
+        terminal.say([...reasons, `Put back ${counted(reversals.length - refused.size, 'row')}`].join('\n'));
+        stayed += refused.size;
+      } else {
+        const [since, until] = [selected.at(-1), selected[0]].map((change) => change?.at.toISOString());
+        terminal.say(
+          `Nothing was changed. To do exactly this, add: --since ${since} --until ${until} --apply`,
+        );
+      }
+      return stayed === 0 ? 0 : 1;
+    }),
+  );
+
+function renderPlan({ selected, reversals, overtaken, unknown }: UndoPlan, limit: number): readonly string[] {
+  const transactions = new Set(selected.map(({ transaction }) => transaction));
+  const groups = [...new Set(reversals.map(actionOf))].flatMap((action) => {
+    const rows = reversals.filter((each) => actionOf(each) === action);
+    return [`${action} ${counted(rows.length, 'row')}`].concat(
+      list(
+        rows,
+        limit,
+        ({ space, first, last }) => `${word(last.id)}  ${differenceText(space, last.row, first.previous)}`,
+      ),
+    );
+  });
+  return [
+    `Selected: ${counted(selected.length, 'change')} in ${counted(transactions.size, 'transaction')}`,
+    ...groups,
+    ...(overtaken.length > 0
+      ? [
+          `Changed since, and left alone: ${counted(overtaken.length, 'row')}. The rest of their transactions is put back`,
+        ]
+      : []),
+    ...list(
+      overtaken,
+      limit,
+      ({ space, later: { id, kind, at, author } }) =>
+        `${space.name} ${word(id)}  ${kind.toLowerCase()} at ${at.toISOString()} by ${authorText(author)}`,
+    ),
+    ...unknown.map(
+      ({ name }) => `The log of ${name} begins later: whatever these transactions have changed there stays`,
+    ),
+  ];
+}
+
+const actionOf = ({ space, first, last }: Reversal): string =>
+  `${space.name}: ${first.previous === null ? 'remove' : last.row === null ? 'bring back' : 'change back'}`;
+
+const list = <T>(items: readonly T[], limit: number, render: (item: T) => string): readonly string[] => [
+  ...items.slice(0, limit).map((item) => `  ${render(item)}`),
+  ...(items.length > limit ? [`  and ${items.length - limit} more; --limit lists them`] : []),
+];

@@ -1,0 +1,128 @@
+import { OperatorError } from '../../errors.js';
+import { formatFailure } from '../../files/failure.js';
+import type { Transfer } from '../../files/transfer.js';
+import type { Row } from '../../records/model/row.js';
+import { declaredOf, type Space } from '../../records/model/space.js';
+import type { PastChange } from '../../records/store/changes/history.js';
+import { changedFields, readChanges, type Selection } from './selection.js';
+
+/** Takes one row from what `last` has left back to what `first` has found. */
+export interface Reversal {
+  readonly space: Space;
+  readonly first: PastChange;
+  readonly last: PastChange;
+}
+
+/** A row whose selected change stays, because of a `later` one. */
+export interface Overtaken {
+  readonly space: Space;
+  readonly later: PastChange;
+}
+
+export interface UndoPlan {
+  /** The newest first. */
+  readonly selected: readonly PastChange[];
+  readonly reversals: readonly Reversal[];
+  readonly overtaken: readonly Overtaken[];
+  /** Spaces whose logs begin after a selected transaction. */
+  readonly unknown: readonly Space[];
+}
+
+export const backupAdvice = 'take the rows from a backup: docs/backup.md#rows-from-a-backup';
+/** Of one space, in memory: five times a log of the default size. */
+const maxChanges = 1_000_000;
+
+const isUndo = ({ author }: PastChange): boolean => author?.operation === 'undo';
+
+/** Changes nothing. Rejects with OperatorError if the log lacks a part, and like `readChanges`. */
+export async function planUndo(source: Transfer, selection: Selection): Promise<UndoPlan> {
+  const { changes, reach } = await readAll(source, selection);
+  if (!reach.isWhole && (selection.filter.since ?? reach.at) <= reach.at)
+    throw expired(selection.space, reach.at);
+  // Otherwise a repetition would undo the first run.
+  const takesUndo = selection.transaction !== undefined || selection.filter.operation !== undefined;
+  const selected = changes.filter((change) => takesUndo || !isUndo(change));
+  const [since, transactions] = [
+    selected.at(-1)?.at,
+    new Set(selected.map(({ transaction }) => transaction)),
+  ];
+  const [reversals, overtaken, unknown]: [Reversal[], Overtaken[], Space[]] = [[], [], []];
+  if (since === undefined) return { selected, reversals, overtaken, unknown };
+  for (const space of declaredOf(source.context.spaces)) {
+    const log = await readAll(source, { space, filter: { since } }).catch(unlessUnrecorded);
+    if (log === null) continue;
+    if (!log.reach.isWhole && log.reach.at >= since) {
+      if (selected.some(({ at }) => at.getTime() === log.reach.at.getTime()))
+        throw expired(space, log.reach.at);
+      unknown.push(space);
+    }
+    for (const ofRow of byRow(log.changes)) {
+      const { reversal, later } = decideRow(space, ofRow, transactions);
+      if (reversal !== undefined) reversals.push(reversal);
+      if (later !== undefined) overtaken.push({ space, later });
+    }
+  }
+  return { selected, reversals: reversals.toSorted(newestFirst), overtaken, unknown };
+}
+
+/** `changes` are those of one row, the newest first. Undoes those of `transactions`, back to the first `later` change of another. */
+export function decideRow(
+  space: Space,
+  changes: readonly PastChange[],
+  transactions: ReadonlySet<string>,
+): { readonly reversal?: Reversal | undefined; readonly later?: PastChange | undefined } {
+  const isSame = (a: Row | null, b: Row | null) =>
+    changedFields(space, a, b).every(({ isUpdateTime }) => isUpdateTime);
+  const [newest, own] = [changes[0], changes.filter(({ transaction }) => transactions.has(transaction))];
+  if (newest === undefined || own.length === 0 || isSame(newest.row, own.at(-1)?.previous ?? null)) return {};
+  let [reversal, state, later]: [Reversal | undefined, Row | null, PastChange | undefined] = [
+    undefined,
+    newest.row,
+    undefined,
+  ];
+  // An undo hides the changes below it, down to the one that has left the same row.
+  let isUndone = false;
+  for (const change of changes.slice(0, changes.findLastIndex((each) => each === own.at(-1)) + 1)) {
+    const isOwn = transactions.has(change.transaction);
+    later = isOwn ? later : change;
+    if (isUndone && !isSame(change.row, state)) continue;
+    if (!isOwn && !isUndo(change)) return { reversal, later };
+    isUndone = !isOwn;
+    if (isUndone) continue;
+    state = change.previous;
+    reversal = isSame(state, newest.row) ? undefined : { space, first: change, last: newest };
+  }
+  return { reversal };
+}
+
+function byRow(changes: readonly PastChange[]): Iterable<readonly PastChange[]> {
+  const rows = new Map<string, PastChange[]>();
+  for (const change of changes) {
+    if (!rows.has(change.id)) rows.set(change.id, []);
+    rows.get(change.id)?.push(change);
+  }
+  return rows.values();
+}
+
+/** Keeps the rows of a transaction together: its id begins with its time. */
+const newestFirst = ({ first: a }: Reversal, { first: b }: Reversal): number =>
+  Number(a.transaction < b.transaction) - Number(a.transaction > b.transaction);
+
+async function readAll(source: Transfer, selection: Selection) {
+  const log = await readChanges(source, selection, maxChanges + 1);
+  if (log.changes.length <= maxChanges) return log;
+  throw new OperatorError(`${selection.space.name} has more than ${maxChanges} changes since then`, [
+    backupAdvice,
+  ]);
+}
+
+function unlessUnrecorded(error: unknown): null {
+  if (['CHANGES_NOT_RECORDED', 'NOT_AVAILABLE'].includes(String(formatFailure(error).extensions?.['code'])))
+    return null;
+  throw error;
+}
+
+const expired = ({ name }: Space, at: Date): OperatorError =>
+  new OperatorError(`Nothing was undone: the log of ${name} has only the changes after ${at.toISOString()}`, [
+    `give a later --since, or ${backupAdvice}`,
+  ]);

@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { valueIn } from '../../../src/operator/history/selection.js';
+import { decideRow } from '../../../src/operator/history/undo-plan.js';
+import { parseRows } from '../../../src/records/model/row.js';
+import { findSpace } from '../../../src/records/model/space.js';
+import type { PastChange } from '../../../src/records/store/changes/history.js';
+import { spaces } from '../../support/spaces.js';
+
+const employees = findSpace('employees', spaces);
+const rowOf = (name = '-') => (name === '-' ? null : (parseRows(employees, [[1, name]])[0] ?? null));
+
+/** A story has the names of one row, with the author of each change in between. `-` is no row. */
+function changesOf(story: string): readonly PastChange[] {
+  const words = story.split(' ');
+  const common = { kind: 'UPDATED', id: '1', at: new Date(0), shard: '', bytes: 0 } as const;
+  const changeAt = (who: string, number: number): PastChange => ({
+    ...common,
+    number,
+    transaction: who,
+    author: { subject: who, operation: who },
+    previous: rowOf(words[number - 1]),
+    row: rowOf(words[number + 1]),
+  });
+  return words.flatMap((who, number) => (number % 2 === 1 ? changeAt(who, number) : [])).toReversed();
+}
+
+test.for([
+  ['A ann B', 'A', null],
+  ['A ann -', 'A', null],
+  ['- ann A ann B', '-', null],
+  ['A bob B ann C ann D', 'B', null],
+  ['- ann A ann -', null, null],
+  ['A ann B bob C', null, 'bob'],
+  ['A ann B bob C bob B', null, 'bob'],
+  ['A ann B bob A', null, null],
+  ['A ann B bob C ann D', 'C', 'bob'],
+  ['A ann B ann C undo A', null, null],
+  ['A ann B bob C ann D undo C', null, 'bob'],
+  ['A ann B bob C undo B', 'A', null],
+  ['A ann - undo A bob -', null, 'bob'],
+] as const)('an undo of ann in "%s" leads to %s, and stops at %s', ([story, name, other]) => {
+  const { reversal, later } = decideRow(employees, changesOf(story), new Set(['ann']));
+  const values = reversal && employees.fields.map((field) => valueIn(reversal.first.previous, field) ?? '-');
+  expect([values?.[1] ?? null, later?.transaction ?? null]).toEqual([name, other]);
+});
