@@ -44,13 +44,14 @@ test('a record keeps its age through a restart, and expires although no other fo
   const name = 'instance001';
   const cluster = await TestCluster.start({ names: [name] });
   onTestFinished(() => cluster.stop());
-  /** Resolves to the number of records. The second pass sees what the first has stored. */
+  /** Resolves to the number of records. The jump ends the lease on 2.6; the second pass sees what the first has stored. */
   const after = (seconds: number) =>
     cluster.evaluate(
       name,
       `local clock, outcomes, seconds = require('clock'), require('records.storage.outcomes'), ...
        local monotonic = clock.monotonic
        clock.monotonic = function() return monotonic() + seconds end
+       while not require('replicaset.leadership').may_write() do require('fiber').sleep(0.01) end
        outcomes.sweep() outcomes.sweep()
        ${countOutcomes}`,
       seconds,

@@ -23,6 +23,7 @@ const spaces = {
     read: { owner: { claim: 'sub' } },
     fields: fieldsOf('id:unsigned owner:string text:string', { owner: { index: true } }),
   },
+  spares: { fields: fieldsOf('id:unsigned text:string') },
   racks: existing(fieldsOf('city:string shelf:unsigned load:double'), {
     key: ['city', 'shelf'],
     is_sync: true,
@@ -167,7 +168,7 @@ describe('undo', () => {
   });
 
   test('gives rows of an existing space their exact bytes, also when the leader dies before its reply', async () => {
-    const bytes = `return require('msgpack').encode(box.space.racks:select()):hex()`;
+    const bytes = `return require('msgpack').encode(box.space.racks:pairs():totable()):hex()`;
     await lua(`local one = require('ffi').cast('double', 1)
       for shelf = 1, 2 do box.space.racks:insert({'Köln', shelf, one, {undeclared = one}}) end`);
     const [before, leader] = [await lua(bytes), await cluster().waitForLeader()];
@@ -205,7 +206,7 @@ describe('undo', () => {
 });
 
 test('erase leaves no copy in a space of any node: a retry adds nothing, and only cursors before it expire', async () => {
-  const caller = await as('ann');
+  const caller = await as('ann', 'salaries:read');
   const cursor = async () =>
     (await send('ann', '{ customers(first: 1) { changesCursor } }')).customers.changesCursor;
   const follow = (after: string) =>
@@ -229,7 +230,7 @@ test('erase leaves no copy in a space of any node: a retry adds nothing, and onl
   expect((await command('erase customers 30')).output).toContain('Erased 3 changes and 2 stored results');
   expect((await command('erase files Forget')).output).toContain('Erased 0 changes and 3 stored results');
   const isClean = `return box.space._space:pairs(512, 'GE'):all(function(space)
-    return not require('msgpack').encode(box.space[space.id]:select()):find('Forget') end)`;
+    return not require('msgpack').encode(box.space[space.id]:pairs():totable()):find('Forget') end)`;
   for (const name of cluster().names)
     await waitFor(`${name} has no copy`, () => cluster().evaluate(name, isClean), patience);
   expect((await caller.post(add)).errors).toMatchObject([
@@ -244,4 +245,16 @@ test('erase leaves no copy in a space of any node: a retry adds nothing, and onl
   const late = follow(early);
   expect(await waitFor('the old cursor is answered', () => late.events[0], patience)).toBe('CURSOR_EXPIRED');
   await Promise.all([current.stop(), late.stop()]);
+});
+
+test('two fibers that resume the recording of a space make one reset', async () => {
+  const resets = await lua(`
+    local log, recorder = require('records.changes.log'), require('records.changes.recorder')
+    local before = log.last('spares').number
+    log.invalidate('spares')
+    require('fiber').create(recorder.mark_spaces)
+    recorder.mark_spaces()
+    box.space.spares:insert({1, 'x'})
+    return log.last('spares').number - before - 1`);
+  expect(resets).toBe(1);
 });

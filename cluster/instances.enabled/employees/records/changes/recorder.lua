@@ -172,12 +172,13 @@ end
 
 -- On the leader: marks in the log which spaces it records from now on. Idempotent. The caller rolls back after an error.
 function recorder.mark_spaces()
-    local names = outdated_names()
-    if next(names) == nil and older_leaders.is_current() then
+    if next(outdated_names()) == nil and older_leaders.is_current() then
         return
     end
     -- Tarantool 3.3.5 crashes at its next promotion if its log ends in an asynchronous transaction that has waited for another.
-    box.begin({is_sync = leadership.has_synchronous_spaces() or nil})
+    box.begin({is_sync = leadership.has_synchronous_spaces() or nil, txn_isolation = 'read-committed'})
+    -- Now with the marks of another fiber that wait for their quorum: a second reset would be a gap.
+    local names = outdated_names()
     older_leaders.forget_writes()
     for name in pairs(names) do
         log.invalidate(name)
