@@ -247,11 +247,11 @@ test('erase leaves no copy in a space of any node: a retry adds nothing, and onl
   await Promise.all([current.stop(), late.stop()]);
 });
 
-test('two fibers that resume the recording of a space make one reset', async () => {
+test('two fibers that begin the recording of a space make one reset', async () => {
   const resets = await lua(`
     local log, recorder = require('records.changes.log'), require('records.changes.recorder')
     local before = log.last('spares').number
-    log.invalidate('spares')
+    log.index():delete({'spares', before})
     require('fiber').create(recorder.mark_spaces)
     recorder.mark_spaces()
     box.space.spares:insert({1, 'x'})
