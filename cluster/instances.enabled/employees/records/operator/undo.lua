@@ -104,7 +104,8 @@ local function check_references(item)
     if item.written ~= nil then
         return constraints.check_references(item.space, item.written, item.stored, item.known)
     end
-    local user = item.wanted == nil and item.stored ~= nil and (item.is_referenced or constraints.is_referenced(item.space, item.key, false))
+    local is_removed = item.wanted == nil and item.stored ~= nil
+    local user = is_removed and (item.is_referenced or constraints.is_referenced(item.space, item.key, false))
     return user and rejections.of_row(item.space, '_IN_USE', {}) or nil
 end
 
