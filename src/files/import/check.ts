@@ -1,3 +1,4 @@
+import { toNormal } from '../../records/model/values.js';
 import { UnreadableFileError, type FileRow, type Problem } from '../read/row-file.js';
 import type { Transfer } from '../transfer.js';
 import { batchesOf, batchTimeoutMs } from './batches.js';
@@ -39,7 +40,7 @@ export class Check {
       columns: columns.map(([field, header]) => ({ header, field: field.graphqlName })),
       rows: this.#firstRows.map(({ line, values }) => ({
         line,
-        values: columns.map(([{ index }]) => values[index]?.toString() ?? null),
+        values: columns.map(([field]) => toNormal(values[field.index] ?? null, field)?.toString() ?? null),
       })),
     };
   }

@@ -2,8 +2,10 @@ import { keyOfId } from '../../records/model/ids.js';
 import { idOf, Row } from '../../records/model/row.js';
 import { findSpace, type Fields, type Space, type SpaceField } from '../../records/model/space.js';
 import { relationsIn, testedFieldsOf, type RowFilter } from '../../records/query/filter.js';
+import { upsertKeysOf } from '../../records/query/upserts.js';
 import type { Store } from '../../records/store/store.js';
-import type { FileRow, Problem } from '../read/row-file.js';
+import { idAdvice, type FileRow, type Problem } from '../read/row-file.js';
+import { namesOf } from './options.js';
 import type { Plan } from './plan.js';
 import { StoredRows } from './stored-rows.js';
 
@@ -47,8 +49,7 @@ export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
       const holder = found[at] ?? null;
       // A stored row keeps its id.
       if (holder === null || (target !== null && (key === space.key || isSame(holder, target)))) return [];
-      const advice = by === null ? ': to update its row, use --upsert' : ' by another row';
-      return plan.problemOf(row, key, `is already taken${advice}`);
+      return problemOfTaken(plan, row, key);
     });
   });
   const problems = [...conflicts, ...missing.flat()];
@@ -59,6 +60,14 @@ export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
       : plan.problemOf(row, [], 'is not allowed: the rules do not let your token write it'),
   );
   return { stored, problems: [...problems, ...(await Promise.all(testing)).flat()] };
+}
+
+function problemOfTaken(plan: Plan, row: FileRow, key: Fields): Problem {
+  const upsertBy = namesOf(key);
+  if (plan.by !== null || !upsertKeysOf(plan.space).map(namesOf).includes(upsertBy))
+    return plan.problemOf(row, key, 'is already taken by another row');
+  const flag = key === plan.space.key ? '--upsert' : `--by ${upsertBy}`;
+  return { ...plan.problemOf(row, key, `is already taken: to update its row, use ${flag}`), upsertBy };
 }
 
 /** Only a value that the file gives, and that its stored row does not have yet, can be taken. */
@@ -80,10 +89,15 @@ async function findMissing(
     values.map((value) => [value]),
   );
   const missing = new Set(values.filter((_, at) => found[at] === null));
+  const advice = field.type === 'string' ? `: ${idAdvice}` : '';
   return rows
     .filter((row) => missing.has(row.values[field.index] ?? null))
     .map((row) =>
-      plan.problemOf(row, [field], `does not exist in ${target.name}${isLink ? ' or in this file' : ''}`),
+      plan.problemOf(
+        row,
+        [field],
+        `does not exist in ${target.name}${isLink ? ' or in this file' : ''}${advice}`,
+      ),
     );
 }
 

@@ -1,4 +1,5 @@
 import { hasDefault } from '../../records/model/space.js';
+import { upsertKeysOf } from '../../records/query/upserts.js';
 import { UnreadableFileError, type FileRow, type Problem } from '../read/row-file.js';
 import { namesOf } from './options.js';
 import type { FindForbidden } from './permissions.js';
@@ -16,11 +17,13 @@ export function assertColumns({ space, file, by, required }: Plan): void {
   const reason = by
     ? `an upsert finds rows by ${namesOf(by)}. Add it, or name another unique key with --by`
     : `every new row of ${space.name} needs it. Add it, or change stored rows with --upsert`;
+  const key = upsertKeysOf(space).find((each) => each.every((field) => columns.has(field)));
   throw new UnreadableFileError(
     missing.map(({ graphqlName }) => ({
       line,
       column: graphqlName,
       message: `The column is missing: ${reason}`,
+      ...(key && { upsertBy: namesOf(key) }),
     })),
   );
 }

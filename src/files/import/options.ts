@@ -21,6 +21,14 @@ export const importParameters = [
   ...readOptionNames,
 ] as const satisfies readonly (keyof ImportParameters)[];
 
+/** Messages name options as flags. Over HTTP, `--dates dmy` is `the parameter dates=dmy`. Quoted texts are the file's, and stay. */
+export const withParameters = (message: string): string =>
+  message.replaceAll(/"(?:[^"\\]|\\.)*"|--([a-z]+)( ?)/g, (text, name: unknown, space: unknown) =>
+    importParameters.some((each) => each === name)
+      ? `the parameter ${String(name)}${space ? '=' : ''}`
+      : text,
+  );
+
 export interface ImportOptions {
   readonly isDryRun: boolean;
   readonly skipsInvalid: boolean;

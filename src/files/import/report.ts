@@ -9,6 +9,8 @@ export interface ImportProblem {
   readonly message: string;
   /** The option that settles it, and its values. */
   readonly question?: { readonly option: string; readonly choices: readonly string[] };
+  /** The value of `by` with which the import would update stored rows instead. */
+  readonly upsertBy?: string;
 }
 
 export interface ImportProgress {

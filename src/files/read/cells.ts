@@ -1,6 +1,6 @@
 import { BadInputError, messageOf } from '../../errors.js';
 import { parseJson } from '../../json.js';
-import type { SpaceField } from '../../records/model/space.js';
+import { hasDefault, type SpaceField } from '../../records/model/space.js';
 import { parseValue } from '../../records/model/values.js';
 import { dateTime } from '../../records/values/date-time.js';
 import { nameOfValue } from '../../records/values/enum-type.js';
@@ -13,7 +13,7 @@ import type { StoredValue } from '../../records/values/stored-value.js';
 import { Convention, type Doubts } from './convention.js';
 import { inCentury, isTime, offsetsAt, readDay, splitMoment } from './dates.js';
 import { readNumber } from './numbers.js';
-import { Mistake, readChoices, type ReadOptions } from './row-file.js';
+import { idAdvice, Mistake, readChoices, type ReadOptions } from './row-file.js';
 
 /* From the text of a cell to the value of a field. */
 
@@ -37,7 +37,7 @@ function numberReader(
 ): Reader {
   const convention = new Convention('decimal', decimal ? [decimal] : readChoices.decimal, doubts);
   const invalid = new Mistake(
-    `must be ${noun}${decimal ? ` that fits --decimal ${decimal}` : ''}, without words or units`,
+    `must be ${noun}${decimal ? ` with a decimal ${decimal}` : ''}, without words or units`,
   );
   return (text) => {
     if (/^-?\d+$/.test(text)) return convert(text);
@@ -96,7 +96,7 @@ function dayReader({ dates, century, doubts }: Settings): (text: string) => stri
       return new Mistake('is a number: format the column as a date in the spreadsheet, and save it again');
     if (day === null)
       return new Mistake(
-        `must be an existing date such as 2026-01-31${dates ? `, or in the order of --dates ${dates}` : ''}`,
+        `must be an existing date such as 2026-01-31${dates ? `, or in the order ${dates}` : ''}`,
       );
     if (day instanceof Mistake || !day.startsWith('??')) return day;
     if (century !== undefined) return inCentury(day, Number(century));
@@ -234,6 +234,19 @@ export function toValue(input: unknown, field: SpaceField): StoredValue | Mistak
 /** What databases and statistics programs write for no value. In a text field, these are texts. */
 const nothing = /^(null|none|n\/?a|\\N|)$/i;
 
+/** The full-width digits and signs of East Asian keyboards. */
+const toAscii = (text: string): string => text.replace(/[\uFF01-\uFF5E]+/g, (wide) => wide.normalize('NFKC'));
+
+/** For a text that is no value of its field: null if it stands for none, or the most helpful reason. */
+function explain(text: string, mistake: Mistake, field: SpaceField): Mistake | null {
+  if (nothing.test(text)) {
+    const isOptional = field.isNullable || field.isKey || hasDefault(field) || field.preset !== null;
+    return isOptional ? null : new Mistake('stands for no value, but the field requires one');
+  }
+  if (field.references === null || mistake.question !== undefined) return mistake;
+  return new Mistake(`is no id of ${field.references}: ${idAdvice}`);
+}
+
 /** A reader for one column. Some programs quote all cells, so an empty text is null where the field cannot have one. */
 export function cellReader(
   field: SpaceField,
@@ -257,8 +270,8 @@ export function cellReader(
   return (cell) => {
     if (cell === '') return empty;
     const text = cell.trim();
-    const input = text === '' ? null : read(text);
+    const input = text === '' ? null : read(readers[type] === json ? text : toAscii(text));
     const value = isFinal && typeof input === 'string' ? input : toValue(input, field);
-    return value instanceof Mistake && nothing.test(text) ? null : value;
+    return value instanceof Mistake ? explain(text, value, field) : value;
   };
 }

@@ -39,7 +39,11 @@ export interface Problem {
   /** Names the value and the fix, but neither line nor column. */
   readonly message: string;
   readonly question?: Question;
+  /** The key by which an upsert would avoid it. No question: the row can also be skipped. */
+  readonly upsertBy?: string;
 }
+
+export const idAdvice = 'a reference takes the id of a row, not its label';
 
 /** The file cannot be read, or not any further. */
 export class UnreadableFileError extends Error {

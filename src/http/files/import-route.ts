@@ -5,7 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { Import, type Listener } from '../../files/import/import.js';
-import { importParameters, maxFileBytes, tooLargeMessage } from '../../files/import/options.js';
+import {
+  importParameters,
+  maxFileBytes,
+  tooLargeMessage,
+  withParameters,
+} from '../../files/import/options.js';
 import type { ImportEvent, ImportProblem, ImportSummary } from '../../files/import/report.js';
 import { findRun } from '../../files/import/run.js';
 import { sourceOf } from '../../files/import/source.js';
@@ -71,11 +76,10 @@ async function serveImport(
     problems.push(problem);
   };
   const isStream = request.headers.accept?.includes(jsonLines) === true;
+  const report: Listener = isStream ? (event) => sendEvent(reply, event, transfer) : collect;
   try {
-    const job = new Import(
-      transfer,
-      format,
-      isStream ? (event) => sendEvent(reply, event, transfer) : collect,
+    const job = new Import(transfer, format, (event) =>
+      report(event.type === 'problem' ? { ...event, message: withParameters(event.message) } : event),
     );
     if (options.running.size >= maxImports)
       throw new HttpRequestError(

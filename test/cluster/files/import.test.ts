@@ -73,15 +73,15 @@ test('what an export wrote comes back equal', async () => {
   }
 });
 
-const mixed = ['id,SKU,Price,Brand Id', '1,B-1,5,', '3,a-1,5,', '4,C-1,x,7', '5,c-1,,', '6,D-1,5,1'].join(
+const mixed = ['id,SKU,Price,Brand Id', '1, B-1 ,5,', '3,a-1,5,', '4,C-1,x,7', '5,c-1,,', '6,D-1,5,1'].join(
   '\n',
 );
 
 test('a dry run lists all problems by line and column, and an import with problems writes nothing', async () => {
   const dry = await upload(bob, 'products.csv?dry-run', mixed);
   expect(placesOf(dry)).toEqual([
-    '2 id: 1 is already taken: to update its row, use --upsert',
-    '3 SKU: "a-1" is already taken: to update its row, use --upsert',
+    '2 id: 1 is already taken: to update its row, use the parameter upsert',
+    '3 SKU: "a-1" is already taken: to update its row, use the parameter by=sku',
     expect.stringMatching(/^4 Price: /),
     '4 Brand Id: 7 does not exist in brands',
     '5 Price: A value is required',
@@ -117,7 +117,7 @@ test('an upsert keeps the columns that the file lacks, and adds only complete ro
     '2 id: 99 matches no stored row, and a new row needs sku',
   ]);
   expect(placesOf(await upload(bob, 'products.csv?upsert', prices))).toEqual([
-    expect.stringContaining('--by'),
+    expect.stringContaining('the parameter by'),
   ]);
   expect(placesOf(await upload(bob, 'products.csv?upsert', 'id,sku\n1,A-1\n6,E-1'))).toEqual([
     '3 sku: "E-1" is already taken by another row',

@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
+import { withParameters } from '../../../../src/files/import/options.js';
 import { parseReadOptions } from '../../../../src/files/read/options.js';
 import { spaceWith } from '../../records/declared.js';
 import { read, type Options } from './reading.js';
@@ -30,7 +31,10 @@ test.each<[string | object, string, unknown, Options?]>([
   ['decimal', '1.234', '1234', { decimal: 'comma' }],
   ['decimal', '1.234', '1.234', { decimal: 'point' }],
   ['double', '−1.234E-7', -1.234e-7],
-  ['double', 'N/A', null],
+  [{ type: 'double', is_nullable: true }, 'N/A', null],
+  ['decimal', '－１２．５', '-12.5'],
+  ['date', '２０２５／３／４', '2025-03-04'],
+  ['any', '１', '"１"'],
   ['integer', '1.234.567', 1_234_567],
   ['integer', '+12.0', 12],
   [wide, '18446744073709551615', '18446744073709551615'],
@@ -75,7 +79,8 @@ test.each<[string | object, string, string, Options?]>([
   ['integer', '1,000', 'is ambiguous: use --decimal point for 1000, or --decimal comma for 1.000'],
   ['decimal', '12%', 'must be a number, without words or units'],
   ['decimal', '1,23,4', 'must be a number'],
-  ['decimal', '1.5', 'must be a number that fits --decimal comma', { decimal: 'comma' }],
+  ['decimal', '1.5', 'must be a number with a decimal comma', { decimal: 'comma' }],
+  ['double', 'NA', 'stands for no value, but the field requires one'],
   ['double', '1e999', 'must be a number up to'],
   ['integer', '1,5', 'must be a whole number'],
   [wide, '1.23457E+15', 'can have lost digits in a spreadsheet'],
@@ -136,4 +141,17 @@ test.each([
   ['timezone', 'Berlin', 'timezone must be UTC, a name such as Europe/Berlin'],
 ])('the option %s refuses %s', (option, value, message) => {
   expect(() => parseReadOptions((name) => (name === option ? value : null))).toThrow(message);
+});
+
+test('a label in a reference is told to be an id', async () => {
+  const space = spaceWith({ name: 'parent_id', type: 'unsigned', references: 'things' });
+  expect((await read(space, 'Parent\nRock')).messages).toEqual([
+    '2 Parent: "Rock" is no id of things: a reference takes the id of a row, not its label',
+  ]);
+});
+
+test('over HTTP, a message names parameters, and keeps the texts of the file', () => {
+  expect(withParameters('"a --by b": use --dates dmy, or --upsert')).toBe(
+    '"a --by b": use the parameter dates=dmy, or the parameter upsert',
+  );
 });

@@ -26,12 +26,13 @@ interface Lines {
   readonly addedLines: number;
 }
 
-/** The advice of a problem can name a flag of the command. The dialog has a control instead. */
+/** The advice of a problem can name a parameter of the request. The dialog has a control instead. */
 function textOf({ message, question }: ImportProblem): string {
-  if (question === undefined) return message.replace(/use --upsert$/, 'choose an update under "Rows"');
+  if (question === undefined)
+    return message.replace(/the parameter (upsert|by)(=\S+)?$/, 'the choice "Rows" above');
   return question.option === 'ignore'
-    ? message.replace(/ with --ignore .*$/s, ' above')
-    : message.replace(/^(.*): .*--[a-z]+ .*$/s, '$1: choose above');
+    ? message.replace(/ with the parameter ignore=.*$/s, ' above')
+    : message.replace(/^(.*): .*the parameter .*$/s, '$1: choose above');
 }
 
 export function Problems({ problems, addedLines }: Lines & { readonly problems: readonly ImportProblem[] }) {
