@@ -80,6 +80,10 @@ export interface FieldDescription extends Pick<SpaceField, AsDeclared> {
   readonly valueTexts: readonly string[] | null;
   /** False if the client lacks the permission of the field. */
   readonly isReadable: boolean;
+  /** True if a rule can hide the value of a row, which then is null. */
+  readonly hasReadRule: boolean;
+  /** As declared, such as `now`. Null if there is none, or the client may not read the field. */
+  readonly default: SpaceField['default'];
   /** The value of `orderBy.field`; null if the client cannot order every list by it. */
   readonly order: string | null;
   /** Null if the field is no reference, or the client may not read its target. */
@@ -207,6 +211,7 @@ function describeField(
   const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
   const { scalar, input, example = null } = fieldTypeOf(field);
   const order = field === space.key[0] ? 'ID' : orderNameOf(field);
+  const isReadable = view.allows(`${space.names.type}.${graphqlName}`);
   const canOrder =
     conditionOf(ordersBy(space, field)) === null && view.allows(`${space.names.type}OrderField.${order}`);
   return {
@@ -223,7 +228,9 @@ function describeField(
     collation: field.collation,
     values: field.values?.map(nameOfValue) ?? null,
     valueTexts: field.values,
-    isReadable: view.allows(`${space.names.type}.${graphqlName}`),
+    isReadable,
+    hasReadRule: field.readRule !== null,
+    default: !isReadable ? null : field.defaultsToNow ? 'now' : field.default,
     order: canOrder ? order : null,
     min,
     max,

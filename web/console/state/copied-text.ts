@@ -1,6 +1,6 @@
 import type { FieldDescription } from '../../spaces.js';
-import { fieldValueOf, type Row } from '../graphql/records.js';
-import { formatValue, isNumber, relatedLabel } from './values.js';
+import { fieldValueOf, isInvalid, type Row } from '../graphql/records.js';
+import { declaredText, formatValue, isNumber, relatedLabel } from './values.js';
 
 /* Cells as a spreadsheet takes them from the clipboard. All functions are pure. */
 
@@ -12,12 +12,20 @@ export function wholeText(row: Row, field: FieldDescription): string {
   return shown.endsWith('…') ? (relatedLabel(row, field) ?? String(value)) : shown;
 }
 
-/** A text that a spreadsheet would run gets a `'` in front, as in an export. */
+/** What a spreadsheet would run, or an import would take for a marker: as in src/files/markers.ts. */
+const special = /^'*(?:[\t\r\n]|\s*[-=+@－＝＋＠]|#HIDDEN$|#INCOMPLETE)/;
+
+/** The cell that an import reads as this text. The quotes tell the empty text from null. */
+export function cellOfText(whole: string): string {
+  const text = special.test(whole) ? `'${whole}` : whole;
+  return /^$|^"|[\t\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+/** As in an export, so that it pastes back equal: a reference is its id, and an unknown value is left alone. */
 export function copiedCell(row: Row, field: FieldDescription): string {
-  const whole = wholeText(row, field);
-  const isFormula = /^\s*[=+\-@]/.test(whole) && (!isNumber(field) || field.relation !== null);
-  const text = isFormula ? `'${whole}` : whole;
-  return /^"|[\t\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  const value = fieldValueOf(row, field);
+  if (value === null) return !field.isReadable || field.hasReadRule || isInvalid(row, field) ? '#HIDDEN' : '';
+  return isNumber(field) ? String(value) : cellOfText(declaredText(String(value), field));
 }
 
 export const copiedText = (cells: readonly (readonly string[])[]): string =>
