@@ -20,6 +20,7 @@ const notes = { fields: fieldsOf('id:unsigned text:string rank:integer') };
 const spaces = {
   parts: { fields, rows },
   tools: { fields, rows },
+  wares: { fields, rows },
   notes,
   archives: { fields, mutations: false },
 };
@@ -84,9 +85,7 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   await dialog(page).getByLabel('Order in dates').waitFor();
   await savePicture(page, 'question');
   await dialog(page).getByLabel('Order in dates').selectOption('dmy');
-  await dialog(page)
-    .getByRole('combobox', { name: /^Rows/ })
-    .selectOption({ label: 'Update by title, add the others' });
+  await press(page, 'Update by title');
   await untilText(page, '3 rows: 1 to add, 1 to update. 1 problem.');
   const problem = await dialog(page)
     .getByLabel('Problems', { exact: true })
@@ -102,6 +101,34 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   expect(await stored('tools.csv?columns=title,price,due')).toMatch(
     /\nLamp,13.5,2025-04-03\r\n.*\r\n.*\r\nStühle,40,\r\n$/,
   );
+});
+
+test('a block that is pasted on a cell updates the rows from there on; one with ids asks first', async () => {
+  const page = await visit('#space=wares&direction=DESC');
+  await page.context().grantPermissions(['clipboard-write']);
+  async function paste(text: string): Promise<void> {
+    await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
+    await page.locator('[data-id="2"] [data-field=price]').press('ControlOrMeta+V');
+  }
+  const rowsChoice = dialog(page).getByRole('combobox', { name: /^Rows/ });
+  await paste('1\n2\n3');
+  await untilText(page, 'more lines than the page has rows');
+  await rowsChoice.selectOption('Add all rows');
+  await untilText(page, 'change stored rows with the choice "Rows" above');
+  await rowsChoice.selectOption('Update the rows from the cell on');
+  await dialog(page).getByLabel('Rows from a spreadsheet').fill('2.49\n2.59\n');
+  await untilText(page, '0 to add, 2 to update');
+  await savePicture(page, 'in-place');
+  await press(page, 'Import 2 rows');
+  await untilText(page, 'Imported 2 rows');
+  await paste('3\tDesk\t4.49\t');
+  await untilText(page, 'Update the stored rows that have the same id?');
+  expect(await dialog(page).innerText()).not.toMatch(/problem/i);
+  await savePicture(page, 'update-question');
+  await press(page, 'Update by id');
+  await press(page, 'Import 1 row');
+  await untilText(page, 'Imported 1 row');
+  expect(await stored('wares.csv?columns=price')).toBe('price\r\n2.59\r\n2.49\r\n4.49\r\n');
 });
 
 /** The first import is applied, but its response is lost. */

@@ -2,6 +2,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import type { ListRequest } from '../../state/list-request.js';
 import { Button } from '../button.js';
 import { lazy } from '../lazy.js';
+import { type Corner, focusedCorner } from '../table/grid-focus.js';
 
 const ExportDialog = lazy(async () => (await import('./export-dialog.js')).ExportDialog);
 const ImportDialog = lazy(async () => (await import('./import-dialog.js')).ImportDialog);
@@ -16,7 +17,7 @@ export const FileActions = (props: Props) =>
   props.address.row === '' ? <Actions key={props.space.many} {...props} /> : null;
 
 function Actions({ onFinish, ...list }: Props) {
-  const [open, setOpen] = useState<'export' | 'import' | { readonly pasted: string } | null>(null);
+  const [open, setOpen] = useState<'export' | { pasted: string | null; corner?: Corner | null } | null>(null);
   const canImport = list.space.can.add;
   useLayoutEffect(() => {
     if (!canImport) return undefined;
@@ -27,7 +28,7 @@ function Actions({ onFinish, ...list }: Props) {
       );
       if (isTaken !== null || pasted.trim() === '') return;
       event.preventDefault();
-      setOpen({ pasted });
+      setOpen({ pasted, corner: focusedCorner() });
     }
     document.addEventListener('paste', paste);
     return () => document.removeEventListener('paste', paste);
@@ -39,12 +40,10 @@ function Actions({ onFinish, ...list }: Props) {
   return (
     <>
       <Button onPress={() => setOpen('export')}>Export</Button>
-      {canImport && <Button onPress={() => setOpen('import')}>Import</Button>}
+      {canImport && <Button onPress={() => setOpen({ pasted: null })}>Import</Button>}
       {canImport && <Button onPress={() => setOpen({ pasted: '' })}>Paste</Button>}
       {open === 'export' && <ExportDialog {...list} onClose={onClose} />}
-      {open !== null && open !== 'export' && (
-        <ImportDialog {...list} pasted={open === 'import' ? null : open.pasted} onClose={onClose} />
-      )}
+      {open !== null && open !== 'export' && <ImportDialog {...list} {...open} onClose={onClose} />}
     </>
   );
 }

@@ -7,14 +7,19 @@ import '../../style/files.css';
 import { Button } from '../button.js';
 import { Dialog } from '../dialog.js';
 import { Select, type Options } from '../select.js';
+import { columnsOf } from '../table/columns.js';
+import type { Corner } from '../table/grid-focus.js';
 import { Preview, Problems, Progress } from './import-report.js';
+import { beginsWithHeader, coveredFields } from './pasted-rows.js';
 import { PastedText } from './pasted-text.js';
-import { Questions, type Answers } from './questions.js';
+import { Questions, UpdateQuestion, type Answers } from './questions.js';
 import { useImport, type Source } from './use-import.js';
 
 interface Props extends ListRequest {
   /** Null to choose a file. */
   readonly pasted: string | null;
+  /** The cell that the text was pasted on. */
+  readonly corner?: Corner | null;
   readonly onClose: (message?: string) => void;
 }
 
@@ -38,6 +43,15 @@ const modesOf = ({ can, upsertKeys }: SpaceDescription): Options => [
     (key) => [key.join(), `Update by ${key.map(wordsOf).join(' and ')}, add the others`] as const,
   ),
 ];
+
+/** The mode that updates the rows of the table, by their ids. */
+const inPlace = '#cell';
+
+/** Null unless the text can replace cells. */
+function coveredBy({ pasted, corner, space, address }: Props): readonly string[] | null {
+  if (!pasted || !corner || !space.can.update || beginsWithHeader(pasted, space.fields)) return null;
+  return coveredFields(pasted, columnsOf(space, address), corner.name);
+}
 
 function FileInput({ onSource }: { readonly onSource: (source: Source | null) => void }) {
   return (
@@ -64,14 +78,21 @@ function FileInput({ onSource }: { readonly onSource: (source: Source | null) =>
 function parametersOf(source: Source | null, answers: Answers): Answers {
   const ignore = [source?.parameters['ignore'], answers['ignore']].filter(Boolean).join();
   return Object.fromEntries(
-    Object.entries({ ...source?.parameters, ...answers, ignore }).filter(([, value]) => value !== ''),
+    Object.entries({
+      ...source?.parameters,
+      ...answers,
+      ignore,
+      ...(answers['by'] === inPlace && { by: 'id' }),
+    }).filter(([, value]) => value !== ''),
   );
 }
 
-export function ImportDialog({ pasted, onClose, ...list }: Props) {
+export function ImportDialog(props: Props) {
+  const { pasted, corner, onClose, ...list } = props;
   const { space } = list;
+  const covered = coveredBy(props);
   const [source, setSource] = useState<Source | null>(null);
-  const [answers, setAnswers] = useState<Answers>({});
+  const [answers, setAnswers] = useState<Answers>(covered === null ? {} : { by: inPlace });
   const [skipsInvalid, setSkipsInvalid] = useState(false);
   const run = useImport(space.many, source, parametersOf(source, answers));
   const { isRunning, hasBegun, problems, summary, failure } = run;
@@ -79,7 +100,17 @@ export function ImportDialog({ pasted, onClose, ...list }: Props) {
   const valid = summary?.outcome === 'checked' ? summary.added + summary.updated : 0;
   const canImport = valid > 0 && (problems.length === 0 || skipsInvalid);
   const isImported = summary?.outcome === 'imported';
+  // Undefined until the user has chosen. Stored keys are then a question, not a list of problems.
+  const mode = answers['by'];
+  const [proposed] = modesOf(space).find(([by]) => problems.some(({ upsertBy }) => upsertBy === by)) ?? [];
+  const isAsking =
+    mode === undefined && proposed !== undefined && !hasBegun && problems.every(({ question }) => !question);
+  const listed = isAsking ? [] : problems;
 
+  function setMode(by: string): void {
+    if ((by === inPlace) !== (mode === inPlace)) setSource(null);
+    setAnswers({ ...answers, by });
+  }
   function close(): void {
     if (isImported) onClose(describe(summary));
     else onClose(hasBegun ? 'The import was stopped. Some of its rows may have been written.' : undefined);
@@ -107,19 +138,29 @@ export function ImportDialog({ pasted, onClose, ...list }: Props) {
               onSource={(next) => {
                 setSource(next);
                 // An answer about another file would be a guess.
-                setAnswers({ by: answers['by'] ?? '' });
+                setAnswers(mode ? { by: mode } : {});
               }}
             />
           ) : (
-            <PastedText {...list} pasted={pasted} onSource={setSource} />
+            <PastedText
+              {...list}
+              pasted={pasted}
+              covered={covered}
+              ids={mode === inPlace && corner ? corner.ids : null}
+              onSource={setSource}
+            />
           )}
           <div class="field-choices wide">
             <label>
               <span class="caption">Rows</span>
               <Select
-                value={answers['by'] ?? ''}
-                options={modesOf(space)}
-                onInput={(by) => setAnswers({ ...answers, by })}
+                value={mode ?? ''}
+                options={
+                  covered === null
+                    ? modesOf(space)
+                    : [[inPlace, 'Update the rows from the cell on'], ...modesOf(space)]
+                }
+                onInput={setMode}
               />
             </label>
             <Questions key={pasted ?? source} problems={problems} answers={answers} onAnswer={setAnswers} />
@@ -127,8 +168,13 @@ export function ImportDialog({ pasted, onClose, ...list }: Props) {
         </fieldset>
         {isRunning && <Progress progress={run.progress} />}
         <p role="status" class="summary">
-          {summary !== null && describe(summary)}
-          {summary !== null &&
+          {isAsking ? (
+            <UpdateQuestion by={proposed} onAnswer={setMode} />
+          ) : (
+            summary !== null && describe(summary)
+          )}
+          {!isAsking &&
+            summary !== null &&
             summary.problemCount > problems.length &&
             ` (the first ${problems.length} are listed)`}
         </p>
@@ -137,12 +183,12 @@ export function ImportDialog({ pasted, onClose, ...list }: Props) {
             {failure}
           </p>
         )}
-        {problems.length > 0 && <Problems problems={problems} addedLines={addedLines} />}
+        {listed.length > 0 && <Problems problems={problems} addedLines={addedLines} />}
         {summary?.preview !== undefined && summary.preview.rows.length > 0 && (
-          <Preview space={space} preview={summary.preview} problems={problems} addedLines={addedLines} />
+          <Preview space={space} preview={summary.preview} problems={listed} addedLines={addedLines} />
         )}
         <div class="buttons">
-          {valid > 0 && problems.length > 0 && (
+          {valid > 0 && listed.length > 0 && (
             <label class="option">
               <input type="checkbox" checked={skipsInvalid} onChange={() => setSkipsInvalid(!skipsInvalid)} />
               Skip the rows with problems

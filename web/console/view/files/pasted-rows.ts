@@ -1,16 +1,25 @@
 import { isSerialId, type FieldDescription } from '../../../spaces.js';
+import { cellOfText } from '../../state/copied-text.js';
+import { isNumber } from '../../state/values.js';
 
 /* Rows from a spreadsheet: lines with tabs between their cells. All functions are pure. */
 
 /** A cell with a tab or a line break has quotation marks around it. */
-const cell = /("(?:[^"]|"")*"(?=[\t\r\n]|$)|[^\t\r\n]*)(\t?)/y;
+const cellPattern = /("(?:[^"]|"")*"(?=[\t\r\n]|$)|[^\t\r\n]*)(\t|\r\n?|\n|$)/g;
+
+/** The cells of each line, also of the empty ones. A line break at the end begins no line. */
+export function* linesOf(text: string): Generator<readonly string[]> {
+  const cells = [];
+  for (const [whole, cell = '', end] of text.matchAll(cellPattern)) {
+    if (whole === '' && cells.length === 0) return;
+    cells.push(cell);
+    if (end !== '\t') yield cells.splice(0);
+  }
+}
 
 /** Those of the first line that is not empty. */
 export function firstCellsOf(text: string): readonly string[] {
-  const cells = [];
-  cell.lastIndex = /^\s*\n/.exec(text)?.[0].length ?? 0;
-  for (let match = cell.exec(text); match !== null; match = match[2] === '' ? null : cell.exec(text))
-    cells.push(match[1] ?? '');
+  const [cells = ['']] = linesOf(text.replace(/^\s*\n/, ''));
   return cells;
 }
 
@@ -31,9 +40,44 @@ export function guessFields(
   columns: readonly FieldDescription[],
 ): readonly string[] {
   const hasId = cells.length >= columns.length || /^\d*$/.test(cells[columns.findIndex(isSerialId)] ?? '');
-  const names = columns.filter((field) => hasId || !isSerialId(field)).map(({ name }) => name);
-  return cells.map((_, at) => names[at] ?? '');
+  const left = columns.filter((field) => hasId || !isSerialId(field));
+  return cells.map((cell, at) => {
+    // If columns are left out, a number or a date passes those of texts: `2 4.49` is an id and a price.
+    const reachable = left.filter((_, skipped) => left.length - skipped >= cells.length - at);
+    if (left[0]?.input === 'text' && !left[0].isKey)
+      left.splice(
+        0,
+        reachable.findIndex((field) => looksLike(cell, field)),
+      );
+    return left.shift()?.name ?? '';
+  });
 }
+
+const looksLike = (cell: string, field: FieldDescription): boolean =>
+  /^\d+([-./])\d\d?\1\d/.test(cell)
+    ? ['day', 'time'].includes(field.input)
+    : isNumber(field) && /^\P{L}*$/u.test(cell) && /\d/.test(cell);
+
+/** The fields that a text covers from the column `name` on. Null if it is rows of its own: with a key, or too wide. */
+export function coveredFields(
+  text: string,
+  columns: readonly FieldDescription[],
+  name: string,
+): readonly string[] | null {
+  const cells = firstCellsOf(text);
+  const covered = columns.slice(columns.findIndex((field) => field.name === name)).slice(0, cells.length);
+  return covered.length < cells.length || covered.some(({ isKey }) => isKey)
+    ? null
+    : covered.map((field) => field.name);
+}
+
+/** Puts an id in front of each line. */
+export const withIds = (text: string, ids: readonly string[]): string =>
+  Array.from(linesOf(text), (cells, at) => [cellOfText(ids[at] ?? ''), ...cells].join('\t')).join('\n');
+
+/** A single line is a value, whatever it says. */
+export const beginsWithHeader = (text: string, fields: readonly FieldDescription[]): boolean =>
+  /[\r\n]/.test(text.trim()) && isHeader(firstCellsOf(text), fields);
 
 /** The text below a header, and the names in that header of the columns without a field. */
 export function withHeader(text: string, fields: readonly string[]) {

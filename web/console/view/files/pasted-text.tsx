@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ListRequest } from '../../state/list-request.js';
-import { firstCellsOf, guessFields, isHeader, withHeader } from './pasted-rows.js';
+import { beginsWithHeader, firstCellsOf, guessFields, linesOf, withHeader, withIds } from './pasted-rows.js';
 import { fieldTitle } from '../../state/values.js';
 import { Select } from '../select.js';
 import { columnsOf } from '../table/columns.js';
@@ -10,6 +10,10 @@ const typingPauseMs = 300;
 
 interface Props extends ListRequest {
   readonly pasted: string;
+  /** The fields from the cell on that the text was pasted on. */
+  readonly covered: readonly string[] | null;
+  /** The rows that the lines update; null if the lines are rows of their own. */
+  readonly ids: readonly string[] | null;
   readonly onSource: (source: Source | null) => void;
 }
 
@@ -21,23 +25,34 @@ function sourceOf(text: string, fields: readonly string[] | null): Source {
 }
 
 /** The text of the clipboard, which can be corrected here, and the fields of its columns. */
-export function PastedText({ space, address, pasted, onSource }: Props) {
+export function PastedText({ space, address, pasted, covered, ids, onSource }: Props) {
   const [text, setText] = useState(pasted);
   const [chosenHeader, setChosenHeader] = useState<boolean | null>(null);
-  const [chosenFields, setChosenFields] = useState<readonly string[]>([]);
+  const [chosenFields, setChosenFields] = useState<readonly string[]>(covered ?? []);
   const cells = firstCellsOf(text);
-  const hasHeader = chosenHeader ?? isHeader(cells, space.fields);
-  const fields =
-    chosenFields.length === cells.length ? chosenFields : guessFields(cells, columnsOf(space, address));
+  const hasHeader = ids === null && (chosenHeader ?? beginsWithHeader(text, space.fields));
+  const columns = columnsOf(space, address);
+  const start = columns.findIndex(({ name }) => name === covered?.[0]);
+  const guessed =
+    ids === null ? guessFields(cells, columns) : cells.map((_, at) => columns[start + at]?.name ?? '');
+  const fields = chosenFields.length === cells.length ? chosenFields : guessed;
+  const isTooLong = ids !== null && [...linesOf(text)].length > ids.length;
+  const [key, ...parts] = space.fields.filter(({ isKey }) => isKey);
+  const idName = key === undefined || parts.length > 0 ? 'id' : key.name;
   const isEmpty = text.trim() === '';
   useEffect(() => {
-    if (isEmpty) return undefined;
+    if (isEmpty || isTooLong) return undefined;
     const timer = setTimeout(
-      () => onSource(sourceOf(text, hasHeader ? null : fields)),
+      () =>
+        onSource(
+          ids === null
+            ? sourceOf(text, hasHeader ? null : fields)
+            : sourceOf(withIds(text, ids), [idName, ...fields]),
+        ),
       text === pasted ? 0 : typingPauseMs,
     );
     return () => clearTimeout(timer);
-  }, [text, hasHeader, fields.join()]);
+  }, [text, hasHeader, fields.join(), ids]);
   /** What was checked is no longer what the dialog shows. */
   function change<T>(set: (value: T) => void, value: T): void {
     onSource(null);
@@ -61,7 +76,13 @@ export function PastedText({ space, address, pasted, onSource }: Props) {
           onInput={({ currentTarget: { value } }) => value !== text && change(setText, value)}
         />
       </label>
-      {!isEmpty && (
+      {isTooLong && (
+        <p class="problem" role="alert">
+          The text has more lines than the page has rows from this cell on ({ids.length}). Remove lines,
+          choose a larger page, or paste them with their ids.
+        </p>
+      )}
+      {!isEmpty && ids === null && (
         <label class="option">
           <input type="checkbox" checked={hasHeader} onChange={() => change(setChosenHeader, !hasHeader)} />
           The text has a header

@@ -1,5 +1,7 @@
 import { useRef } from 'preact/hooks';
 import type { ImportProblem } from '../../../../src/files/import/report.js';
+import { wordsOf } from '../../../spaces.js';
+import { Button } from '../button.js';
 import { Select } from '../select.js';
 
 export type Answers = Readonly<Record<string, string>>;
@@ -74,6 +76,20 @@ export function Questions({ problems, answers, onAnswer }: Props) {
           Skip the column {name}
         </label>
       ))}
+    </>
+  );
+}
+
+/** For rows that cannot be added, but have a key. The answer is that key, or the empty text. */
+export function UpdateQuestion({ by, onAnswer }: { by: string; onAnswer: (by: string) => void }) {
+  const key = wordsOf(by).replaceAll(',', ' and ');
+  return (
+    <>
+      Update the stored rows that have the same {key}?{' '}
+      <Button kind="primary" onPress={() => onAnswer(by)}>
+        Update by {key}
+      </Button>{' '}
+      <Button onPress={() => onAnswer('')}>Only add rows</Button>
     </>
   );
 }

@@ -5,6 +5,28 @@ export type Step = 'here' | 'up' | 'down' | 'left' | 'right' | 'first' | 'last' 
 /** The cells with a value. */
 export const cellSelector = '[data-field]';
 
+/** The cell that has the focus, or had it last; at first the top left one. */
+export const currentCell = () => document.querySelector<HTMLElement>(`${cellSelector}[tabindex="0"]`);
+
+/** The column of a cell, and the rows of the page from its own on. */
+export interface Corner {
+  readonly name: string;
+  readonly ids: readonly string[];
+}
+
+/** Null unless a cell has the focus. */
+export function focusedCorner(): Corner | null {
+  const name = document.activeElement?.closest<HTMLElement>(cellSelector)?.dataset['field'];
+  const ids = [];
+  for (
+    let row: Element | null | undefined = document.activeElement?.closest('tr');
+    row;
+    row = row.nextElementSibling
+  )
+    ids.push(row.getAttribute('data-id') ?? '');
+  return name === undefined ? null : { name, ids };
+}
+
 const rowSteps: Partial<Record<Step, number>> = { up: -1, down: 1, pageUp: -10, pageDown: 10 };
 const columnSteps: Partial<Record<Step, number>> = { left: -1, right: 1, first: -Infinity, last: Infinity };
 
