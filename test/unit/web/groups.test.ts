@@ -52,3 +52,9 @@ test('bars begin at zero, also for negative values', () => {
   ]);
   expect(barsOf([0])).toEqual([{ x: 0, width: 0 }]);
 });
+
+test('a unique number is not summed by default', () => {
+  expect(
+    groupingOf({ ...space, upsertKeys: [['id'], ['salary']] }, parseAddress('#groups=*')).number?.name,
+  ).toBe('ACCOUNT');
+});

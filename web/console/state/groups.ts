@@ -40,7 +40,7 @@ export interface Groups {
   readonly groups?: readonly Group[];
 }
 
-export function groupingOf({ groups, fields }: SpaceDescription, address: Address): Grouping {
+export function groupingOf({ groups, fields, upsertKeys }: SpaceDescription, address: Address): Grouping {
   const withField = <Item extends { readonly field: string }>(item: Item) =>
     fields
       .filter(({ name }) => name === item.field)
@@ -55,7 +55,9 @@ export function groupingOf({ groups, fields }: SpaceDescription, address: Addres
   const measure = measured !== undefined && (kind === 'sum' || kind === 'average') ? kind : 'count';
   const isOrdinal = key !== undefined && (['day', 'time'].includes(key.field.input) || isNumber(key.field));
   const rank = address.rank === 'value' || (address.rank === '' && isOrdinal) ? 'value' : 'size';
-  return { keys, numbers, key, number: measured ?? numbers[0], measure, rank };
+  // A unique number names its row: its sum means nothing.
+  const amount = numbers.find(({ field }) => !upsertKeys.some((names) => names.includes(field.name)));
+  return { keys, numbers, key, number: measured ?? amount, measure, rank };
 }
 
 const hasFewValues = ({ field: { values, relation, input }, period }: GroupKey): boolean =>
