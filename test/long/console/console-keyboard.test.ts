@@ -170,6 +170,7 @@ test('the employees are filtered, sorted and paged', async () => {
 test('an employee is added, changed and removed; each closed dialog restores the focus', async () => {
   await tabTo('Skip to employees');
   await press('Enter');
+  expect(await focused()).toBe('1');
   await tabTo('Add employee');
   await openDialog('Enter');
   expect(await focused()).toBe('Name');

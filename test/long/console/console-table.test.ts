@@ -48,7 +48,7 @@ afterAll(() => gateway.stop());
 
 const note = `First line\n${'A long text that goes on. '.repeat(12)}The end`;
 /** A row on the clipboard. */
-const line = (row: number) => `${row}\tPart ${row}\tin-progress\t"${note}"\tAcme\t\t'=1+1`;
+const line = (row: number) => `${row}\tPart ${row}\tin-progress\t"${note}"\t1\t\t'=1+1`;
 const write = (chunk: string) =>
   cluster().evaluate('solo', `local parts = box.space.parts box.atomic(function() ${chunk} end)`);
 beforeEach(() =>
@@ -224,7 +224,9 @@ describe('cells', () => {
     await savePicture(page, 'table-errors');
     await button(page, 'Next').click();
     await page.getByText('Price of part 1, “abc”: Must be an integer.').waitFor();
-    await button(page, 'Previous').click();
+    await chooseSpace(page, 'Makers');
+    await savePicture(page, 'table-left');
+    await page.getByText('2 cells not saved in').getByRole('link', { name: 'Parts' }).click();
     await page.reload();
     await cell(page, 1, 'price').getByText('abc').waitFor();
     await button(page, '2 cells not saved').press('Enter');
@@ -253,7 +255,6 @@ describe('selected rows', () => {
     await cell(page, 1, 'price').click();
     await press(page, 'Shift+ArrowDown', 'Shift+ArrowDown');
     await button(page, 'Set a field for 3').press('Enter');
-    await page.locator('dialog select').selectOption('price');
     await page.locator('dialog [name=price]').fill('50');
     await write(`parts:update(2, {{'=', 3, 77}})`);
     await press(page, 'Enter');

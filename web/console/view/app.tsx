@@ -9,6 +9,8 @@ import { useAbilities, useToken } from './hooks.js';
 import { lazy } from './lazy.js';
 import { useAddress } from './navigation.js';
 import { focusData } from './sidebar.js';
+import { currentCell } from './table/grid-focus.js';
+import { UnsavedSpaces } from './table/unsaved-cells.js';
 import { TokenForm } from './token-form.js';
 
 const ClusterView = lazy(async () => (await import('./cluster/cluster-view.js')).ClusterView);
@@ -21,6 +23,12 @@ export function App() {
   ) : (
     <TokenForm rejectedToken={token} rejection={rejection} />
   );
+}
+
+function skipToData(): void {
+  const cell = currentCell();
+  if (cell === null) focusData();
+  else cell.focus();
 }
 
 function Console() {
@@ -44,12 +52,13 @@ function Console() {
   return (
     <>
       {!isCluster && space !== undefined && (
-        <button type="button" class="skip primary" onClick={focusData}>
+        <button type="button" class="skip primary" onClick={skipToData}>
           Skip to {others.length === 0 ? wordsOf(space.many) : 'data'}
         </button>
       )}
       <Header live={live} address={address} />
       <main>
+        <UnsavedSpaces spaces={abilities?.spaces ?? []} address={address} />
         {isCluster ? (
           <ClusterView live={live} canManage={abilities?.canManage === true} onAnnounce={announce} />
         ) : space === undefined ? (

@@ -124,14 +124,14 @@ async function write(place: CellPlace, signal: AbortSignal): Promise<void> {
   setEdit(space, key, problem === null && isLatest ? null : { ...latest, seen });
 }
 
-/** Renders again when a cell changes its state. Rows that were read anew, with another key, are newer than all replies. */
-export function useCellEdits(rowsKey: string): void {
+/** Renders again when a cell changes its state. Rows that were read anew, with another `rowsKey`, are newer than all replies. */
+export function useCellEdits(rowsKey?: string): void {
   const [, setChanges] = useState(0);
   useLayoutEffect(() => {
     const listener = () => setChanges((before) => before + 1);
     listeners.add(listener);
     if (replies.size > 0) listener();
-    replies.clear();
+    if (rowsKey !== undefined) replies.clear();
     return () => void listeners.delete(listener);
   }, [rowsKey]);
 }

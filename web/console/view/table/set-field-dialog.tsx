@@ -12,6 +12,7 @@ import { Field } from '../records/field.js';
 import { Select } from '../select.js';
 import { useMutation } from '../use-mutation.js';
 import { saveCell, stateOf } from './cell-edits.js';
+import { currentCell } from './grid-focus.js';
 
 interface Props extends RowDialogProps {
   /** As the list has them now. */
@@ -30,7 +31,9 @@ const listOf = (texts: readonly string[], separator: string): string =>
 /** Gives one field the same value in all rows, in one transaction. It fails if another user has changed one of the former values. */
 export function SetFieldDialog({ space, selected, fields, live, onFinish, onCancel }: Props) {
   const [rows, setRows] = useState(selected);
-  const [field, setField] = useState(fields[0]);
+  const [field, setField] = useState(
+    () => fields.find(({ name }) => name === currentCell()?.dataset['field']) ?? fields[0],
+  );
   const [text, setText] = useState('');
   const [problem, setProblem] = useState<string | null>(null);
   const { isPending, error, submit } = useMutation(updateManyOperation(space), `${space.many} set`);

@@ -1,11 +1,11 @@
-import { wordsOf, titleOf } from '../../../spaces.js';
+import { wordsOf, titleOf, type SpaceDescription } from '../../../spaces.js';
 import { formatAddress, inSpace, toAddress } from '../../state/address.js';
 import type { LiveState } from '../../state/live-state.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
 import { beginningOf } from '../../state/messages.js';
 import { Button } from '../button.js';
 import { PendingNotice } from '../pending-notice.js';
-import { unsavedIn } from './cell-edits.js';
+import { unsavedIn, useCellEdits } from './cell-edits.js';
 import type { Grid } from './grid.js';
 
 interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {
@@ -51,6 +51,28 @@ export function UnsavedElsewhere({ space, address, columns, rows }: Omit<Props, 
           </Button>
         </p>
       ))}
+    </>
+  );
+}
+
+/** Leads back to the refused cells of each space whose table is not shown. A refusal can arrive after the user has left. */
+export function UnsavedSpaces({
+  spaces,
+  address,
+}: Pick<Props, 'address'> & { readonly spaces: readonly SpaceDescription[] }) {
+  useCellEdits();
+  const isTable = address.view === 'data' && address.row === '' && address.groups === '';
+  return (
+    <>
+      {spaces.map((space) => {
+        const { length } = unsavedIn(space).filter(({ problem }) => problem !== null);
+        return length === 0 || (isTable && space.many === address.space) ? null : (
+          <p key={space.many} class="problem" role="alert">
+            {length === 1 ? '1 cell' : `${length} cells`} not saved in{' '}
+            <a href={formatAddress(inSpace(address, space.many))}>{titleOf(space.many)}</a>
+          </p>
+        );
+      })}
     </>
   );
 }
