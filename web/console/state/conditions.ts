@@ -67,6 +67,19 @@ export function filterFieldsOf(
   return [...ownFieldsOf(space), ...related];
 }
 
+/** The texts of related rows that the table shows for its references. */
+export function relatedLabelsOf(
+  space: SpaceDescription,
+  spaces: readonly SpaceDescription[],
+): readonly FilterField[] {
+  const shown = space.fields.flatMap(
+    ({ relation }) => relation?.labelFields.map((name) => `${relation.name}.${name}`) ?? [],
+  );
+  return filterFieldsOf(space, spaces).filter(
+    ({ path, field }) => shown.includes(path) && field.operators.includes('contains'),
+  );
+}
+
 /** With the usual operator of the field, and no value yet. */
 export function newCondition({ path, field }: FilterField): Condition {
   const { operator } = inputOf(field);

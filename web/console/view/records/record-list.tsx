@@ -1,5 +1,6 @@
 import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { type Address, allRows, fromAddress, inSpace, typedIn } from '../../state/address.js';
+import { type Address, allRows, fromAddress, inSpace, newList, typedIn } from '../../state/address.js';
+import { relatedLabelsOf } from '../../state/conditions.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
 import { isFar } from '../../state/pages.js';
@@ -69,6 +70,7 @@ export function RecordList({ spaces, live, onReload, ...list }: Props) {
         {page === null && isLoading && <div class="placeholder rows" aria-hidden="true" />}
         {page !== null && <RecordTable key={space.many} {...list} columns={columns} held={held} />}
         {(held.rows.length === 0 || address.id !== '') && <Explanation {...list} />}
+        {page?.nodes.length === 0 && !isLoading && <SearchScope spaces={spaces} {...list} />}
         <div class="list-end">
           <div class="list-actions">
             <SelectionActions
@@ -105,6 +107,24 @@ function SearchNotice({ space, records: { page } }: List) {
     <p class="notice" role="status">
       Showing {wordsOf(space.many)} whose {page.search.fields.map(fieldTitle).join(' or ').toLowerCase()}{' '}
       starts with this text. A search inside all texts would examine too many rows.
+    </p>
+  );
+}
+
+/** The table shows labels of related rows. To search them too would make a scan of a search that an index serves. */
+function SearchScope({ spaces, space, address }: List & Pick<Props, 'spaces'>) {
+  const [text, labels] = [address.search.trim(), relatedLabelsOf(space, spaces)];
+  if (text === '' || labels.length === 0) return null;
+  const filterBy = (path: string) =>
+    navigate({ ...newList, search: '', filter: [...address.filter, { path, operator: 'contains', text }] });
+  return (
+    <p class="notice search-scope">
+      The search looks in the fields of {wordsOf(space.many)}, not in related rows. Filter instead by
+      {labels.map(({ path, title }) => (
+        <Button key={path} kind="small" onPress={() => filterBy(path)}>
+          {title}
+        </Button>
+      ))}
     </p>
   );
 }
