@@ -102,9 +102,9 @@ test('an enum is a choice', async () => {
   await page.getByRole('row', { name: 'Sweep DONE' }).waitFor();
 });
 
-test('a choice says that it is optional', async () => {
+test('a choice names its default', async () => {
   const page = await open('tasks&edit=new');
-  expect(await page.locator('dialog [name=isUrgent] option:checked').textContent()).toBe('(optional)');
+  expect(await page.locator('dialog [name=isUrgent] option:checked').textContent()).toBe('(default: No)');
 });
 
 test('a refused removal of several rows names each row in the way', async () => {

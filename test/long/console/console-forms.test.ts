@@ -100,13 +100,34 @@ test('a text that is the id of one row and the label of another must be chosen',
   await page.keyboard.press('Escape');
   await page.keyboard.press('Enter');
   await form.getByText('Several tracks have this id or name').waitFor();
-  await form.getByLabel('Track').click();
+  await options(page).toHaveLength(2);
+  await savePicture(page, 'forms-choose');
   await page.getByRole('option', { name: '1 · 21' }).click();
   await press(page, 'Save');
   await form.waitFor({ state: 'detached' });
   expect(await gateway.ask('{ invoice(id: 8) { lines { nodes { trackId } } } }')).toMatchObject({
     invoice: { lines: { nodes: [{ trackId: '1' }] } },
   });
+  await page.getByRole('link', { name: 'was added' }).click();
+  expect(page.url()).toMatch(/&row=\d/);
+});
+
+test('a search without a result offers to filter by the related row', async () => {
+  const page = await open('invoices&search=McDonald');
+  await page.getByText('not in related rows').waitFor();
+  await savePicture(page, 'forms-related');
+  await press(page, 'Customer › Last name');
+  await page.getByText('Side Street').waitFor();
+});
+
+test('an invalid choice in the address is reported, and is no option of a new row', async () => {
+  const page = await open('customers&status-eq=IN_PROGRESS&edit=new');
+  await page.getByText('Must be one of new, in-progress.').waitFor();
+  await eventually(() => page.locator('dialog [name=status] option').allTextContents()).toEqual([
+    '(default: in-progress)',
+    'new',
+    'in-progress',
+  ]);
 });
 
 test.each(looks)('an invoice with three lines is saved once, by keyboard ($width px)', async (look) => {

@@ -46,6 +46,8 @@ export interface Page {
 
 export interface Written {
   readonly bookmark: string;
+  /** Of a mutation that adds or changes one row. */
+  readonly row?: Row;
 }
 
 export type Mutation<Payload> = Operation<{ readonly written: Payload | null }, { readonly input: object }>;

@@ -26,6 +26,14 @@ export interface Form {
 export const textOf = ({ row, edits, filled }: Form, field: FieldDescription): string =>
   edits[field.name]?.text ?? (row === null ? (filled?.get(field.name) ?? '') : inputText(row, field));
 
+/** What an empty input means; null if it needs a value. Only a new row gets the default. */
+export function placeholderOf({ row }: Form, field: FieldDescription): string | null {
+  const { isReadable, isNullable, isRequired, default: value } = field;
+  if (row !== null) return !isReadable ? 'hidden – leave empty to keep' : isNullable ? 'optional' : null;
+  if (value === null || value === '') return isRequired ? null : 'optional';
+  return `default: ${value === true ? 'Yes' : value === false ? 'No' : value}`;
+}
+
 /** The values that all rows of the list have, so that a new row belongs to it. */
 export function filledBy({ filter, match }: Address): ReadonlyMap<string, string> {
   const certain = match === 'any' && filter.length > 1 ? [] : filter;

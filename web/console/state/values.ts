@@ -5,11 +5,16 @@ import { beginningOf } from './messages.js';
 
 /** Values of fields as text and back. All functions are pure. */
 
-type Typed = Pick<FieldDescription, 'input'>;
+type Typed = Pick<FieldDescription, 'input'> & Partial<FieldDescription>;
 
 /** Returns null if the text is no value of this type. An enum value can be its declared text. The gateway checks all other limits. */
-export const parseValue = (text: string, field: Typed & Partial<FieldDescription>): Value =>
-  field.values?.[field.valueTexts?.indexOf(text.trim()) ?? -1] ?? inputOf(field).parse(text);
+export function parseValue(text: string, field: Typed): Value {
+  const { values, valueTexts } = field;
+  if (!values) return inputOf(field).parse(text);
+  return (
+    values[valueTexts?.indexOf(text.trim()) ?? -1] ?? values.find((each) => each === text.trim()) ?? null
+  );
+}
 
 /** The label of a column or input. */
 export const fieldTitle = ({ name, relation, input, type }: FieldDescription): string =>
@@ -17,7 +22,9 @@ export const fieldTitle = ({ name, relation, input, type }: FieldDescription): s
 
 /** Why `parseValue` returned null. */
 export const problemOf = (field: Typed, text: string): string =>
-  inputOf(field).problem?.(text) ?? 'Must have a value.';
+  field.valueTexts
+    ? `Must be one of ${field.valueTexts.join(', ')}.`
+    : (inputOf(field).problem?.(text) ?? 'Must have a value.');
 
 export const isNumber = (field: Typed): boolean => inputOf(field).control === 'number';
 

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../spaces.js';
 import { type Address, inSpace } from '../state/address.js';
@@ -28,7 +29,7 @@ export function DataView({ spaces, address: chosen, live }: Props) {
     view: chosen.view,
     space: space.many,
   };
-  const [status, setStatus] = useState('');
+  const [status, setStatus] = useState<ComponentChildren>('');
   useLayoutEffect(() => {
     if (chosen.space === space.many) return;
     if (found === undefined && chosen.space !== '')

@@ -8,13 +8,13 @@ interface Props extends AriaAttributes {
   readonly onInput: (value: string) => void;
 }
 
-/** Also shows a value that is no option, such as one of an old address or draft. */
+/** Also shows a value that is no option, such as one of an old address or draft, but does not offer it. */
 export function Select({ value, options, onInput, ...attributes }: Props) {
   const all = options.some(([each]) => each === value) ? options : [...options, [value, value]];
   return (
     <select {...attributes} value={value} onInput={({ currentTarget }) => onInput(currentTarget.value)}>
-      {all.map(([each, label]) => (
-        <option key={each} value={each}>
+      {all.map(([each, label], at) => (
+        <option key={each} value={each} hidden={at === options.length}>
           {label}
         </option>
       ))}

@@ -1,6 +1,8 @@
+import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { type Address, newList, ungrouped } from '../../state/address.js';
+import type { Written } from '../../graphql/records.js';
+import { type Address, formatAddress, newList, toAddress, ungrouped } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
@@ -24,8 +26,8 @@ interface Props {
   readonly address: Address;
   readonly live: LiveState;
   /** What has just happened. */
-  readonly status: string;
-  readonly setStatus: (message: string) => void;
+  readonly status: ComponentChildren;
+  readonly setStatus: (message: ComponentChildren) => void;
 }
 
 /** The rows of one space. */
@@ -40,8 +42,10 @@ export function RecordsPanel({ spaces, space, address, live, status, setStatus }
   const isRemoving = selection.removing.length > 0;
   const close = isRemoving ? () => selection.setRemoving([]) : closeDialog;
 
-  function finish(message: string): void {
-    setStatus(message);
+  function finish(message: string, written?: Written): void {
+    // A new row is often on another page.
+    const row = address.edit === 'new' && written?.row && toAddress(written.row.id);
+    setStatus(row ? <a href={formatAddress({ ...address, edit: '', row })}>{message}</a> : message);
     selection.select([]);
     reload();
     close();

@@ -35,6 +35,12 @@ export function ReferencePicker({ field, space, value, onInput, ...attributes }:
     setIsOpen(isShown);
     setActiveId(null);
   }
+  // The message of a refused text says to choose from the list.
+  const isInvalid = attributes['aria-invalid'];
+  function offer(): void {
+    if (isInvalid && document.activeElement === input.current) show(true);
+  }
+  useLayoutEffect(offer, [isInvalid]);
   function choose(row: Row): void {
     show(false);
     onInput(textOfChoice(field, space, row));
@@ -66,6 +72,7 @@ export function ReferencePicker({ field, space, value, onInput, ...attributes }:
         aria-controls={listId}
         aria-activedescendant={active < 0 ? undefined : `${listId}-${active}`}
         onClick={() => show(true)}
+        onFocus={offer}
         onBlur={() => show(false)}
         onKeyDown={onKeyDown}
         onInput={({ currentTarget }) => {
@@ -133,14 +140,17 @@ function useFound(lookup: Lookup | null): Found | 'failed' | 'pending' {
   return last !== null && last.text === lookup?.text ? last.found : 'pending';
 }
 
-/** Lies in the top layer, so that no dialog or table clips it; below the anchor, or above if there is more room. */
+/** Lies in the top layer, so that no dialog or table clips it; below the anchor and its error, or above if there is more room. */
 function Popup({ anchor, children }: { anchor: HTMLElement | null; children: ComponentChildren }) {
   const element = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const popup = element.current;
     if (popup === null || anchor === null) return undefined;
     const place = (): void => {
-      const { left, top, bottom, width } = anchor.getBoundingClientRect();
+      const { left, top, width } = anchor.getBoundingClientRect();
+      const { bottom } = (
+        anchor.parentElement?.querySelector('.field-problem') ?? anchor
+      ).getBoundingClientRect();
       const { clientWidth, clientHeight } = document.documentElement;
       const [below, ownWidth] = [clientHeight - bottom, Math.min(Math.max(width, 320), clientWidth - 16)];
       const isAbove = below < 240 && top > below;

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { knownSpace } from '../../api/known-spaces.js';
 import { inputOf } from '../../state/inputs.js';
-import { declaredText } from '../../state/values.js';
+import { declaredText, parseValue } from '../../state/values.js';
 import { type Options, Select } from '../select.js';
 import { ReferencePicker } from './reference-picker.js';
 import type { ValueInputProps } from './value-input-props.js';
@@ -25,7 +25,8 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
     const options = field.values?.map((each) => [each, declaredText(each, field)] as const) ?? yesOrNo;
     const { placeholder, ...others } = attributes;
     const none = placeholder === undefined ? '' : `(${placeholder})`;
-    return <Select {...others} value={value} options={[['', none], ...options]} onInput={onInput} />;
+    const chosen = String(parseValue(value, field) ?? value);
+    return <Select {...others} value={chosen} options={[['', none], ...options]} onInput={onInput} />;
   }
   // Filters look for a part of a line.
   if ((field.isMultiline || control === 'lines' || hadLines) && type === 'text')

@@ -2,7 +2,14 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { titleOf, wordsOf } from '../../../spaces.js';
 import type { ChildList } from '../../graphql/row-queries.js';
 import { maxNewChildren, type Part } from '../../state/child-forms.js';
-import { type Edits, type FormProblems, inputsOf, textOf, withText } from '../../state/record-form.js';
+import {
+  type Edits,
+  type FormProblems,
+  inputsOf,
+  placeholderOf,
+  textOf,
+  withText,
+} from '../../state/record-form.js';
 import { Button } from '../button.js';
 import { Field } from '../records/field.js';
 
@@ -17,17 +24,14 @@ export function FormFields({ prefix, space, form, problems, onEdit }: FieldsProp
   return (
     <div class="fields">
       {inputsOf(space, row).map((field) => {
-        const { name, isReadable, isRequired, isNullable } = field;
-        const isHidden = row !== null && !isReadable;
-        // Only a new row gets the default.
-        const isOptional = row === null ? !isRequired : isNullable;
+        const { name } = field;
         return (
           <Field
             key={name}
             field={field}
             prefix={prefix}
             value={textOf(form, field)}
-            placeholder={isHidden ? 'hidden – leave empty to keep' : isOptional ? 'optional' : null}
+            placeholder={placeholderOf(form, field)}
             problem={problems[prefix + name] ?? null}
             onInput={(text) => onEdit(withText(form, { field, text }))}
           />

@@ -16,6 +16,7 @@ import {
   placesOf,
   withoutBlanks,
 } from '../../state/child-forms.js';
+import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
 import { describeError } from '../../state/messages.js';
 import { type Edits, filledBy, type FormProblems, inputsOf, problemsOf } from '../../state/record-form.js';
 import { readDraft, writeDraft } from '../drafts.js';
@@ -40,9 +41,12 @@ export function useRecordForm(space: SpaceDescription, row: Row | null, address:
   const operation = writeOperation(kind, space);
   const { isPending, error, submit } = useMutation(operation, draftName);
   const lists = childListsOf(space, knownSpaces(), kind);
+  const filter = address.filter.filter(
+    (each) => problemOfCondition(filterFieldsOf(space, knownSpaces()), each) === null,
+  );
   const familyOf = ({ edits, children }: Typed): FamilyForm => ({
     space,
-    form: { row, edits, filled: filledBy(address) },
+    form: { row, edits, filled: filledBy({ ...address, filter }) },
     lists,
     children,
   });
