@@ -39,7 +39,7 @@ test.each([
   async (width, colorScheme) => {
     const { page } = await open(`${gateway.url}/#space=invoices&search=Boston`, { width, colorScheme });
     const first = page.locator('[data-testid=invoices][aria-busy=false] tbody tr').first();
-    expect((await first.boundingBox())?.y).toBeLessThan(600);
+    expect((await first.boundingBox())?.y).toBeLessThan(400);
     expect(await pageWidth(page)).toBe(width);
     await showView(page, 'Cluster');
     await page.locator('.drawing .node.leader').waitFor();
@@ -47,6 +47,10 @@ test.each([
     await untilCount(page, '15 invoices');
     await chooseSpace(page, 'Customers');
     await untilCount(page, '5 customers');
+    await chooseSpace(page, 'Relations');
+    await page
+      .getByText('Agent refers to Employees')
+      .waitFor({ state: width > 640 ? 'attached' : 'visible' });
   },
 );
 

@@ -26,6 +26,8 @@ const pairs: readonly (readonly [string, string, number])[] = [
   ['wait', 'ground', 4.5],
   ['wait', 'wait-soft', 4.5],
   ['line-strong', 'surface', 3],
+  ['accent', 'good-soft', 4.5],
+  ['good', 'good-soft', 4.5],
   ['good', 'surface', 3],
 ];
 

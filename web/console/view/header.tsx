@@ -26,7 +26,7 @@ export function Header({ live, address }: { live: LiveState; address: Address })
   const { tone, headline } = clusterStatusOf(live);
   const problems = problemsOf(live);
   return (
-    <header class="top">
+    <header class={isCluster ? 'top' : 'top compact'}>
       <div class="bar">
         <ProjectHeading status={headline} />
         <Tabs

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import { type SpaceDescription, titleOf } from '../../../spaces.js';
+import { type FieldDescription, type SpaceDescription, titleOf } from '../../../spaces.js';
 import { type Address, formatAddress, inSpace } from '../../state/address.js';
 import { shorten } from '../../state/messages.js';
 import {
@@ -12,6 +12,7 @@ import {
 } from '../../state/relations-layout.js';
 import { fieldTitle } from '../../state/values.js';
 import '../../style/relations.css';
+import { useMedia } from '../hooks.js';
 
 interface Props {
   readonly spaces: readonly SpaceDescription[];
@@ -26,6 +27,7 @@ export function RelationsDrawing({ spaces, address }: Props) {
   const { boxes, arrows, width, height } = useMemo(() => layOutRelations(spaces), [spaces]);
   const [marked, mark] = useState<string | null>(null);
   const [outerWidth, outerHeight] = [width + 2 * margin, height + 2 * margin];
+  if (useMedia('(max-width: 640px)')) return <RelationList boxes={boxes} address={address} />;
   return (
     <>
       <p class="muted">
@@ -78,12 +80,28 @@ export function RelationsDrawing({ spaces, address }: Props) {
   );
 }
 
+/** A narrow screen has no room for two boxes and an arrow. */
+const RelationList = ({ boxes, address }: { boxes: readonly Box[]; address: Address }) => (
+  <dl class="relation-list">
+    {boxes.map(({ space: { many }, references }) => (
+      <div key={many}>
+        <dt>
+          <a href={formatAddress(inSpace(address, many))}>{titleOf(many)}</a>
+        </dt>
+        {references.map((field) => (
+          <dd key={field.name}>{describeReference(field)}</dd>
+        ))}
+      </div>
+    ))}
+  </dl>
+);
+
+const describeReference = (field: FieldDescription): string =>
+  `${fieldTitle(field)} refers to ${titleOf(field.relation?.many ?? '')}`;
+
 /** The name of the link: all that the box and its arrows show. */
 const describe = ({ space, references }: Box): string =>
-  [
-    titleOf(space.many),
-    ...references.map((field) => `${fieldTitle(field)} refers to ${titleOf(field.relation?.many ?? '')}`),
-  ].join('. ');
+  [titleOf(space.many), ...references.map(describeReference)].join('. ');
 
 function Space(box: Box) {
   return (
