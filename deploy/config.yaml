@@ -78,6 +78,10 @@ feedback:
 memtx:
   memory: 536870912
 
+wal:
+  # A write is on the disks of a majority before it is acknowledged. With `write`, a power failure of several hosts can lose it.
+  mode: fsync
+
 snapshot:
   by:
     # Logs are removed after a snapshot. By default there is one per hour, and an hour of logs can fill a disk.

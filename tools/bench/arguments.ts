@@ -34,11 +34,12 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
 Compares this gateway with other servers on one cluster of three private nodes with 10,000
 employees. Requests have the headers of common GraphQL clients; every response is checked.
 Then measures the change feed: its cost for writes, its latency, and many subscribers.
+Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
 
   --quick         ${quick.rounds} rounds of ${quick.seconds} s without the change feed, in less than a minute
   --rounds N      up to 100 (default ${full.rounds}); each server runs once per round and workload
   --seconds S     duration of each run, up to 60 (default ${full.seconds})
-  --changes       measures only the change feed
+  --changes       measures only the change feed and fsync
   --live          measures live queries instead, one for each subscriber
   --fan-out       measures how fast subscribers receive a change of leader instead
   --subscribers N up to 20,000 (default 10,000)

@@ -51,13 +51,17 @@ export class BenchCluster {
   static async start(
     tarantool: TarantoolBinary,
     directory: string,
-    settings: { readonly spaces?: object; readonly [setting: string]: unknown } = {},
+    {
+      walMode = 'write',
+      ...settings
+    }: { readonly walMode?: string; readonly spaces?: object; readonly [setting: string]: unknown } = {},
   ): Promise<BenchCluster> {
     const cluster = await PrivateCluster.start({
       tarantool,
       directory: join(directory, 'cluster'),
       adjust: (config) => {
         sectionOf(config, 'replication')['timeout'] = replicationTimeout;
+        config['wal'] = { mode: walMode };
         const role = sectionOf(config, 'roles_cfg', 'roles.records');
         Object.assign(role, settings, { spaces: { ...sectionOf(role, 'spaces'), ...settings.spaces } });
       },

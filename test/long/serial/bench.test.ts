@@ -43,7 +43,7 @@ test('npm run bench gets correct responses from every server under every workloa
 test('npm run bench -- --changes reports the cost for writes, the latency and the fan-out', async () => {
   const run = bench('--changes', '--subscribers', '20', '--rounds', '1', '--seconds', '0.05');
   expect(await run.exit(), run.output).toBe(0);
-  for (const variant of ['changes: false', 'full log', 'full log, 1 subscriber'])
+  for (const variant of ['changes: false', 'full log', 'full log, 1 subscriber', 'full log, fsync'])
     expect(run.output).toMatch(
       new RegExp(String.raw`^${variant} +[\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+$`, 'm'),
     );

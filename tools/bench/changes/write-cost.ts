@@ -16,9 +16,10 @@ const variants = [
   { name: 'changes: false', changes: false, hasSubscriber: false },
   { name: 'full log', changes: limit, hasSubscriber: false },
   { name: 'full log, 1 subscriber', changes: limit, hasSubscriber: true },
+  { name: 'full log, fsync', changes: limit, hasSubscriber: false, walMode: 'fsync' },
 ] as const;
 
-/** Compares mutations on new clusters that differ only in their change feed. Rejects like `compare`. */
+/** Compares mutations on new clusters that differ only in their change feed and `wal.mode`. Rejects like `compare`. */
 export async function measureWriteCost(
   options: TargetOptions,
   plan: ComparePlan,
@@ -39,11 +40,11 @@ export async function measureWriteCost(
 }
 
 async function startVariant(
-  { name, changes, hasSubscriber }: (typeof variants)[number],
+  { name, hasSubscriber, ...settings }: (typeof variants)[number],
   cpu: LeaderCpu,
   { cluster: { tarantool }, directory, releases }: TargetOptions,
 ): Promise<BenchTarget> {
-  const cluster = await BenchCluster.start(tarantool, directory, { changes });
+  const cluster = await BenchCluster.start(tarantool, directory, settings);
   releases.push(() => cluster.stop());
   await cluster.addChanges(limit.max_rows);
   const gateway = await startGateway({ cluster, directory, releases });
