@@ -62,10 +62,32 @@ groups:
         labels: { severity: ticket }
         annotations: { summary: 'Gateway {{ $labels.instance }} cannot reach {{ $labels.node }}, others can' }
       - alert: NodeMemoryLow
-        expr: max by (shard, node) (employee_gateway_node_memory_used_ratio) > 0.8 or sum by (shard, node) (increase(employee_gateway_node_call_failures_total{reason="OUT_OF_MEMORY"}[5m])) > 0
+        expr: |
+          max by (shard, node) (employee_gateway_node_memory_used_ratio) > 0.8
+          or max by (shard, node) (employee_gateway_node_outcomes_used_ratio) > 0.8
+          or sum by (shard, node) (increase(employee_gateway_node_call_failures_total{reason="OUT_OF_MEMORY"}[5m])) > 0
         labels: { severity: page }
         annotations:
           { summary: 'Node {{ $labels.node }} is almost out of memory: without memory, writes fail' }
+      - alert: NodeMemoryFragmented
+        expr: |
+          max by (shard, node) (employee_gateway_node_memory_reserved_ratio) > 0.9
+          unless on (node) ALERTS{alertname="NodeMemoryLow"}
+        labels: { severity: ticket }
+        annotations:
+          { summary: 'Node {{ $labels.node }} has reserved almost all of its memory: large writes can fail' }
+      # Space that has halved within an hour is gone within the next. Unlike a trend, this ignores logs that grow and are removed.
+      - alert: NodeDiskLow
+        expr: |
+          min by (shard, node) (
+            employee_gateway_node_disk_free_bytes < employee_gateway_node_disk_needed_bytes
+            or employee_gateway_node_disk_free_bytes < max_over_time(employee_gateway_node_disk_free_bytes[1h]) / 2
+          )
+        labels: { severity: page }
+        annotations:
+          {
+            summary: 'Node {{ $labels.node }} is running out of disk space: {{ $value | humanize1024 }}B are left',
+          }
       - alert: NodeFiberFailed
         expr: max by (shard, node) (increase(employee_gateway_node_fiber_failures_total[15m])) > 0
         labels: { severity: ticket }
@@ -100,7 +122,7 @@ groups:
       - alert: ReplicationLags
         expr: |
           max by (shard, node, peer) (
-            (employee_gateway_replication_lag_seconds > 5)
+            (employee_gateway_replication_lag_seconds > 5 and employee_gateway_replication_up == 1)
             - on (instance, node) group_left () employee_gateway_node_clock_skew_seconds
             + on (instance, peer) group_left () label_replace(employee_gateway_node_clock_skew_seconds, "peer", "$1", "node", "(.+)")
           ) > 5
@@ -108,13 +130,12 @@ groups:
         for: 2m
         labels: { severity: ticket }
         annotations: { summary: 'Node {{ $labels.node }} is {{ $value }} s behind {{ $labels.peer }}' }
+      # Rounded, because increase() extrapolates.
       - alert: LeaderFlapping
-        expr: max by (shard) (increase(employee_gateway_leadership_changes_total{kind="elected"}[15m])) > 3
+        expr: round(max by (shard) (increase(employee_gateway_failovers_total[15m]))) >= 3
         labels: { severity: ticket }
         annotations:
-          {
-            summary: 'More than three elections{{ with $labels.shard }} of {{ . }}{{ end }} within 15 minutes',
-          }
+          { summary: '{{ $value }} failovers{{ with $labels.shard }} of {{ . }}{{ end }} within 15 minutes' }
       - alert: EventLoopLag
         expr: nodejs_eventloop_lag_p99_seconds{job="employee-gateway"} > 0.2
         for: 2m

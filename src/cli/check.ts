@@ -21,6 +21,7 @@ import { plainChecks } from './checks/plain-checks.js';
 import { releaseChecks } from './checks/release-checks.js';
 import { gatherSettingsFacts, settingsChecks } from './checks/settings-checks.js';
 import { shardingChecks } from './checks/sharding-checks.js';
+import { storageChecks } from './checks/storage-checks.js';
 import { timingChecks } from './checks/timing-checks.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { readOrReport } from './run-command.js';
@@ -64,7 +65,7 @@ function adviseIsolation(operations: readonly OwnOperation[]): readonly string[]
 /** The findings of each replica set, then those of the whole cluster. */
 function checkCluster(facts: ClusterFacts): readonly CheckFinding[] {
   const { isPlain, bucketCount } = facts.cluster;
-  const ofEach = isPlain ? plainChecks : { ...clusterChecks, ...nodeConfigChecks };
+  const ofEach = isPlain ? plainChecks : { ...clusterChecks, ...nodeConfigChecks, ...storageChecks };
   const ofAll = isPlain ? shardingChecks : { ...shardingChecks, ...releaseChecks, ...timingChecks };
   const ofShards = [...factsByShard(facts)].flatMap(([shard, own]) =>
     runChecks(ofEach, own).map((finding) => (bucketCount === null ? finding : { shard, ...finding })),

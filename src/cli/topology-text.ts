@@ -1,4 +1,10 @@
 import {
+  explainUnlistedMembers,
+  memberIdOf,
+  membershipOf,
+  unlistedMembersOf,
+} from '../replicaset/members.js';
+import {
   describeUnreachable,
   explainNotWritable,
   type NodeView,
@@ -15,10 +21,14 @@ import { type Paint, alignColumns } from '../terminal.js';
 export function renderTopology(name: string, view: ReplicaSetView, paint: Paint): string {
   const reason = explainNotWritable(view);
   const leader = reason === null ? paint('green', `leader ${view.leader}, writable`) : paint('red', reason);
+  const { members, quorum } = membershipOf(view);
+  const majority =
+    quorum === null ? `${view.quorum} of ${view.nodes.length}` : `${quorum} of ${members.length}`;
   return [
-    `${paint('bold', name)}  term ${view.term}, quorum ${view.quorum} of ${view.nodes.length}, ${leader}`,
+    `${paint('bold', name)}  term ${view.term}, quorum ${majority}, ${leader}`,
     '',
     ...renderNodes(view, paint),
+    ...explainUnlistedMembers(view).map(({ text, fix }) => paint('red', `!  ${text}: ${fix}`)),
     '',
     ...renderReplication(view, paint),
     ...renderDeclarationProblems(view, paint),
@@ -39,10 +49,12 @@ export function renderSummaryLine(
   const orphans = view.nodes.filter(isOrphan).map((node) => node.name);
   const { declarationProblems: { length: problems } = [] } = view;
   const differences = differencesOf(allNodes);
+  const unlisted = unlistedMembersOf(view).map(({ id, name }) => name ?? `member ${id}`);
   const allHealthy =
     reachable === view.nodes.length &&
     broken === 0 &&
     orphans.length === 0 &&
+    unlisted.length === 0 &&
     problems === 0 &&
     differences.length === 0;
   return paint(
@@ -52,6 +64,7 @@ export function renderSummaryLine(
         ? `replication ${links.length === 0 && reachable > 1 ? 'unknown' : 'healthy'}`
         : `replication broken in ${broken} of ${links.length} rows`) +
       (orphans.length === 0 ? '' : `, cannot lead yet: ${orphans.join(', ')}`) +
+      (unlisted.length === 0 ? '' : `, not in config.yaml: ${unlisted.join(', ')}`) +
       (problems === 0 ? '' : `, problems of declared spaces: ${problems}`) +
       (differences.length === 0 ? '' : `, nodes differ in ${differences.join(' and ')}`),
   );
@@ -73,6 +86,7 @@ function renderNodes(view: ReplicaSetView, paint: Paint): string[] {
       node.name,
       node.uri,
       describeRole(node, view),
+      orDash(memberIdOf(node, view)),
       orDash(status?.term),
       status === null || status.lsn < 0 ? '-' : String(status.lsn),
       orDash(status?.version.replace(/-\d+-g[0-9a-f]+$/, '')),
@@ -83,7 +97,7 @@ function renderNodes(view: ReplicaSetView, paint: Paint): string[] {
     ];
   });
   const [header = '', ...lines] = alignColumns([
-    [' ', 'node', 'uri', 'role', 'term', 'lsn', 'version', 'package', 'declaration', 'uptime', ''],
+    [' ', 'node', 'uri', 'role', 'id', 'term', 'lsn', 'version', 'package', 'declaration', 'uptime', ''],
     ...rows,
   ]);
   return [

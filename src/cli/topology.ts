@@ -2,6 +2,7 @@ import { systemClock, timeoutSignal } from '../clock.js';
 import type { Configuration } from '../config/configuration.js';
 import { silentLog } from '../observability/log.js';
 import { nodeOpenerOf } from '../plain/plain-node.js';
+import { memberIdOf, unlistedMembersOf } from '../replicaset/members.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { type BucketReport, reportBuckets } from '../shards/bucket-report.js';
 import { waitForViews } from '../shards/observed-shards.js';
@@ -68,7 +69,12 @@ function toText(shards: ShardViews, report: BucketReport | null, paint: Paint): 
 }
 
 function toJson(views: ShardViews, report: BucketReport | null): string {
-  const shards = views.map(({ name, view }) => ({ name, ...view }));
+  const shards = views.map(({ name, view }) => ({
+    name,
+    ...view,
+    nodes: view.nodes.map((node) => ({ id: memberIdOf(node, view) ?? null, ...node })),
+    unlistedMembers: unlistedMembersOf(view),
+  }));
   if (report === null) return JSON.stringify(shards[0], null, 2);
   const { count, toMove, isMoving, missing, duplicated } = report;
   const buckets = { count, toMove, isMoving, missing: missing.toString(), duplicated: duplicated.toString() };

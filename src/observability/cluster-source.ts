@@ -43,11 +43,18 @@ export interface ReplicaSetSource {
 
 type Counts<Name extends string> = Readonly<Record<Name, number>>;
 
-interface ObservedNode {
+export interface ObservedNode {
   readonly name: string;
   readonly reach: 'unknown' | 'reachable' | 'unreachable';
   readonly status: {
-    readonly memory: { readonly used: number; readonly limit: number } | null;
+    readonly memory: {
+      readonly used: number;
+      readonly limit: number;
+      readonly reserved?: number | undefined;
+      readonly outcomes?: number | undefined;
+    } | null;
+    readonly disk?: Counts<'free' | 'needed'> | undefined;
+    readonly handoverTerm?: number | undefined;
     readonly packageVersion?: string | undefined;
     readonly declaration?: { readonly hash: string; readonly ofGateways: readonly string[] } | undefined;
     readonly fiberFailures?: readonly { readonly count: number }[] | undefined;

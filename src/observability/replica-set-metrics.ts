@@ -1,7 +1,7 @@
 import type { Registry } from 'prom-client';
 import type { Clock } from '../clock.js';
 import { withDeprecatedKeys } from '../deprecated-names.js';
-import type { ClusterSource, ReplicaSetSource, ShardLabel } from './cluster-source.js';
+import type { ClusterSource, ObservedNode, ReplicaSetSource, ShardLabel } from './cluster-source.js';
 import { addCounter, addGauge, type Description, type Sample } from './prometheus.js';
 
 type Source = Pick<ReplicaSetSource, 'view' | 'counts' | 'onLeadership'>;
@@ -39,6 +39,8 @@ type Elections = ReturnType<typeof countElections>;
 
 function countElections(source: Source, clock: Clock) {
   const changes = { LOST: 0, ELECTED: 0 };
+  let failovers = 0;
+  let ledTerm = source.view.leader === null ? null : source.view.term;
   let totalMs = 0;
   let leaderlessSince = source.view.leader === null ? clock.now() : null;
   const leaderlessMs = () => totalMs + (leaderlessSince === null ? 0 : clock.now() - leaderlessSince);
@@ -47,13 +49,30 @@ function countElections(source: Source, clock: Clock) {
       changes[kind] += 1;
       totalMs = leaderlessMs();
       leaderlessSince = kind === 'LOST' ? clock.now() : null;
+      if (kind === 'LOST') return;
+      if (ledTerm !== null && hasFailedOver(source, ledTerm)) failovers += 1;
+      ledTerm = source.view.term;
     },
     { isBackground: true },
   );
-  return { changes, leaderlessMs, stop };
+  return { changes, failovers: () => failovers, leaderlessMs, stop };
 }
 
+/** In the same term, the gateway has only reconnected. */
+const hasFailedOver = ({ view }: Source, ledTerm: number): boolean =>
+  view.term > ledTerm && !view.nodes.some(({ status }) => (status?.handoverTerm ?? -1) >= ledTerm);
+
 const reachable = ({ view }: Source) => view.nodes.filter(({ reach }) => reach === 'reachable');
+
+/** A sample for each reachable node that reports the value. */
+const byNode = (valueOf: (status: NonNullable<ObservedNode['status']>) => number | null | undefined) => ({
+  labelNames: ['node'],
+  read: (source: Source) =>
+    reachable(source).flatMap(({ name, status }): Sample[] => {
+      const value = status && valueOf(status);
+      return value == null ? [] : [[value, { node: name }]];
+    }),
+});
 
 const upstreams = (source: Source) =>
   reachable(source).flatMap(({ name, status }) =>
@@ -68,6 +87,11 @@ const metrics: readonly Metric[] = [
     labelNames: ['kind'],
     read: (_, { changes }) =>
       Object.entries(changes).map(([kind, count]) => [count, { kind: kind.toLowerCase() }]),
+  },
+  {
+    name: 'failovers_total',
+    help: 'Elections that this gateway saw after a leader failed: not after a transfer or a shutdown',
+    read: (_, { failovers }) => [[failovers()]],
   },
   {
     name: 'leaderless_seconds_total',
@@ -131,12 +155,28 @@ const metrics: readonly Metric[] = [
   },
   {
     name: 'node_memory_used_ratio',
-    help: 'Share of memtx.memory that rows and indexes use',
-    labelNames: ['node'],
-    read: (source) =>
-      reachable(source).flatMap(({ name, status }) =>
-        status?.memory == null ? [] : [[status.memory.used / status.memory.limit, { node: name }]],
-      ),
+    help: 'Share of memtx.memory in the slabs of rows and indexes',
+    ...byNode(({ memory }) => memory && memory.used / memory.limit),
+  },
+  {
+    name: 'node_memory_reserved_ratio',
+    help: 'Share of memtx.memory that is used, or was freed and can be fragmented: quota_used_ratio of Tarantool',
+    ...byNode(({ memory }) => memory?.reserved && memory.reserved / memory.limit),
+  },
+  {
+    name: 'node_outcomes_used_ratio',
+    help: 'Size of the stored results of writes, as a share of the size at which new writes are refused',
+    ...byNode(({ memory }) => memory?.outcomes),
+  },
+  {
+    name: 'node_disk_free_bytes',
+    help: 'Free space in the fullest data directory of the node',
+    ...byNode(({ disk }) => disk?.free),
+  },
+  {
+    name: 'node_disk_needed_bytes',
+    help: 'Space for the next snapshot of the node, and for its logs until then',
+    ...byNode(({ disk }) => disk?.needed),
   },
   {
     name: 'node_clock_skew_seconds',
@@ -150,13 +190,7 @@ const metrics: readonly Metric[] = [
   {
     name: 'node_fiber_failures_total',
     help: 'Uncaught errors in the background fibers of the node since its start',
-    labelNames: ['node'],
-    read: (source) =>
-      reachable(source).flatMap(({ name, status }) =>
-        status?.fiberFailures === undefined
-          ? []
-          : [[status.fiberFailures.reduce((sum, { count }) => sum + count, 0), { node: name }]],
-      ),
+    ...byNode(({ fiberFailures }) => fiberFailures?.reduce((sum, { count }) => sum + count, 0)),
   },
   {
     name: 'requests_total',

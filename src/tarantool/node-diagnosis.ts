@@ -29,7 +29,8 @@ export interface NodeDiagnosis {
   readonly replicationTimeoutSeconds: number;
   readonly electionTimeoutSeconds: number;
   readonly netMsgMax: number;
-  readonly memory: { readonly used: number; readonly limit: number };
+  /** Absent from older nodes. */
+  readonly walMode?: string | undefined;
 }
 
 /** Such as `execute` on the `function` `records.get`; the name is empty for the `universe`. */
@@ -68,7 +69,7 @@ const nodeDiagnosis = z
     replication_timeout: count,
     election_timeout: count,
     net_msg_max: count,
-    memory: z.object({ used: count, limit: count }),
+    wal_mode: text.optional(),
   })
   .transform(
     ({
@@ -78,6 +79,7 @@ const nodeDiagnosis = z
       replication_timeout,
       election_timeout,
       net_msg_max,
+      wal_mode,
       ...same
     }): NodeDiagnosis => ({
       ...same,
@@ -87,6 +89,7 @@ const nodeDiagnosis = z
       replicationTimeoutSeconds: replication_timeout,
       electionTimeoutSeconds: election_timeout,
       netMsgMax: net_msg_max,
+      walMode: wal_mode,
     }),
   );
 

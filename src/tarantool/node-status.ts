@@ -26,8 +26,15 @@ export interface NodeStatus {
   readonly awaitsGrants?: boolean | undefined;
   /** Null from older nodes. */
   readonly clocks: NodeClocks | null;
-  /** Bytes of `memtx.memory`; null from older nodes. */
-  readonly memory: { readonly used: number; readonly limit: number } | null;
+  /** Null from older nodes. */
+  readonly memory: NodeMemory | null;
+  /** Bytes in its fullest data directory; `needed` until old files are removed. Only from newer nodes on Linux. */
+  readonly disk?: { readonly directory: string; readonly free: number; readonly needed: number } | undefined;
+  /** Absent from older nodes. The quorum is null on Tarantool 2.6, where only config.yaml decides it. */
+  readonly membership?:
+    { readonly members: readonly RegisteredMember[]; readonly quorum: number | null } | undefined;
+  /** The term whose leader has just announced a transfer or its shutdown to this node. */
+  readonly handoverTerm?: number | undefined;
   /** Of the Lua application; absent from older nodes, like the next. */
   readonly packageVersion?: string | undefined;
   readonly declaration?: DeclarationStatus | undefined;
@@ -38,6 +45,23 @@ export interface NodeStatus {
   /** Since the start of the node; absent from older nodes. */
   readonly fiberFailures?: readonly FiberFailure[] | undefined;
   readonly replication: readonly ReplicationLink[];
+}
+
+/** Bytes of `memtx.memory`. Older nodes report only the first two. */
+export interface NodeMemory {
+  readonly used: number;
+  readonly limit: number;
+  /** Includes freed memory, which can be too fragmented for large rows. */
+  readonly reserved?: number | undefined;
+  /** The stored results of writes, as a share of their own limit. */
+  readonly outcomes?: number | undefined;
+}
+
+/** A row of the space `_cluster`. */
+export interface RegisteredMember {
+  readonly id: number;
+  readonly uuid: string;
+  readonly name: string | null;
 }
 
 /** The declared spaces in the config.yaml that a node has loaded. */
@@ -182,6 +206,15 @@ const bucketStatus = z.object({
   keys: z.array(z.object({ space: z.string(), text: z.string() })).optional(),
 });
 
+const memory = z.object({
+  used: z.number(),
+  limit: z.number().positive(),
+  reserved: z.number().optional(),
+  outcomes: z.number().optional(),
+});
+
+const member = z.object({ id: count, uuid: text, name: orNull(text) });
+
 const nodeStatus = z
   .object({
     name: z.string().min(1).max(500),
@@ -201,7 +234,10 @@ const nodeStatus = z
     awaits_grants: z.boolean().optional(),
     monotonic_time: orNull(z.number()),
     wall_time: orNull(z.number()),
-    memory: orNull(z.object({ used: z.number(), limit: z.number().positive() })),
+    memory: orNull(memory),
+    disk: z.object({ directory: text, free: z.number(), needed: z.number() }).optional(),
+    membership: z.object({ members: z.array(member).max(100), quorum: orNull(count) }).optional(),
+    handover_term: term.optional(),
     package_version: text.optional(),
     declaration: declarationStatus.optional(),
     declaration_problems: declarationProblems.nullish(),
@@ -225,6 +261,7 @@ const nodeStatus = z
       declaration_problems,
       buckets,
       fiber_failures,
+      handover_term,
       ...same
     }): NodeStatus => ({
       ...same,
@@ -232,6 +269,7 @@ const nodeStatus = z
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,
+      handoverTerm: handover_term,
       clocks:
         monotonic_time === null || wall_time === null
           ? null

@@ -1,6 +1,7 @@
 import { upgradeFor } from '../../config/options/versions.js';
 import { explainOpenFileLimit } from '../../open-files.js';
 import { quorumOf } from '../../replicaset/leadership.js';
+import { explainUnlistedMembers, membershipOf } from '../../replicaset/members.js';
 import type { NodeErrorCode } from '../../tarantool/errors.js';
 import type { Right } from '../../tarantool/node-diagnosis.js';
 import type { FiberFailure, ReplicationStream } from '../../tarantool/node-status.js';
@@ -49,7 +50,7 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
   },
   quorum: {
     rule: 'A majority replicates from the leader, also with one node less. All nodes use the same quorum.',
-    run: (facts) => [checkMajority(facts), ...differentQuorums(facts)],
+    run: (facts) => [checkMajority(facts), ...differentQuorums(facts), ...unlistedMembers(facts)],
   },
   replication: {
     rule: `Every node replicates from every other, with a lag of at most ${maxLagSeconds} s.`,
@@ -143,9 +144,10 @@ function checkMajority(facts: ClusterFacts): Finding {
   const reachable = reachableNodes(facts);
   const { leader, views } = leadershipOf(facts);
   const stopped = reachable.filter((node) => leader !== null && !replicatesFrom(node, leader));
-  const spare = reachable.length - stopped.length - quorumOf(facts.nodes);
+  const needed = membershipOf({ leader, nodes: views }).quorum ?? quorumOf(facts.nodes);
+  const spare = reachable.length - stopped.length - needed;
   const text =
-    `${reachable.length} of ${all} nodes are reachable, ${quorumOf(facts.nodes)} are needed` +
+    `${reachable.length} of ${all} nodes are reachable, ${needed} are needed` +
     (stopped.length === 0 ? '' : `; ${namesOf(stopped)} cannot help: no replication from the leader`);
   const forMissing = views.some((node) => node.refusesPassword)
     ? 'correct the password'
@@ -168,6 +170,11 @@ const isFollowing = (upstream: ReplicationStream | null | undefined): boolean =>
 
 const seeReplicationStopped = 'see ReplicationStopped in docs/runbook.md';
 
+function unlistedMembers(facts: ClusterFacts): readonly Finding[] {
+  const { leader, views } = leadershipOf(facts);
+  return explainUnlistedMembers({ leader, nodes: views }).map(({ text, fix }) => warning(text, fix));
+}
+
 /** A node has another quorum if it has other members, or a number in place of `N / 2 + 1`. */
 function differentQuorums(facts: ClusterFacts): readonly Finding[] {
   const needed = quorumOf(facts.nodes);
@@ -176,7 +183,7 @@ function differentQuorums(facts: ClusterFacts): readonly Finding[] {
     .map(({ name, diagnosis: { quorum } }) =>
       error(
         `${name} has a quorum of ${quorum}, but ${needed} of the ${facts.nodes.length} nodes in CLUSTER_CONFIG are a majority`,
-        'use the same config.yaml for nodes and gateway, with replication.synchro_quorum: N / 2 + 1, and expel removed members',
+        'use the same config.yaml for nodes and gateway, with replication.synchro_quorum: N / 2 + 1, and run employee-gateway expel for removed members',
       ),
     );
 }

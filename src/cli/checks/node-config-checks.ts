@@ -15,10 +15,6 @@ const skewWarningMs = 1_000;
 /** A node that starts with a larger lag (`replication.sync_lag`) does not take part in elections. */
 const skewErrorMs = 10_000;
 
-/** Shares of `memtx.memory`. */
-const memoryWarning = 0.75;
-const memoryError = 0.9;
-
 /** The configuration of the nodes, as they run with it. */
 export const nodeConfigChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
   'clock-skew': {
@@ -106,23 +102,6 @@ export const nodeConfigChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
   schema: {
     rule: 'The schema has the version of the application on the nodes.',
     run: (facts) => checkSchema(diagnosedNodes(facts)),
-  },
-  memory: {
-    rule: `The nodes use at most ${100 * memoryWarning} % of their memory.`,
-    run: (facts) => {
-      const shares = diagnosedNodes(facts).map(({ name, diagnosis: { memory } }) => ({
-        name,
-        share: memory.used / memory.limit,
-      }));
-      const full = shares.filter(({ share }) => share > memoryWarning);
-      if (full.length === 0 && shares.length > 0)
-        return ok(`at most ${Math.ceil(100 * Math.max(...shares.map(({ share }) => share)))} % used`);
-      const fix = 'raise memtx.memory in config.yaml, and restart the nodes one by one';
-      return full.map(({ name, share }) => {
-        const text = `${name} uses ${Math.round(100 * share)} % of its memory`;
-        return share > memoryError ? error(text, fix) : warning(text, fix);
-      });
-    },
   },
 };
 

@@ -62,6 +62,8 @@ test('employee-gateway check has no errors for a healthy cluster', async () => {
   expect(output).toMatch(/^ok +rights +gateway can call 7 functions and nothing else$/m);
   expect(output).toMatch(/^ok +fencing +strict on instance001, instance002, instance003$/m);
   expect(output).toMatch(/^ok +synchronous +employees, requests$/m);
+  expect(output).toMatch(/^warning +durability +wal.mode is write on instance001, instance002, instance003/m);
+  expect(output).toMatch(/^ok +disk +at least [\d,]+ MiB free$/m);
   expect(output).toMatch(/^ok +schema +version 1$/m);
   expect(output).toMatch(/^ok +clock-skew +at most \d+ ms$/m);
   expect(output).toMatch(/^ok +release +package [\d.]+, declaration [\da-f]{12}$/m);

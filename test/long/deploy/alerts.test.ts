@@ -1,26 +1,13 @@
-import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
-import { deployed } from '../../support/hosts/deploy.js';
+import { type Alert, expectAlerts, type Samples, scrape } from '../../support/hosts/prometheus.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { Launched } from '../../support/processes/launched.js';
 import { waitForLinks } from '../../support/replication.js';
 
 /* The rules of deploy/prometheus, evaluated by promtool on the metrics of a real cluster. */
-
-/** A text is a series in the notation of promtool. */
-type Samples = Readonly<Record<string, number | string>>;
-type Alert = {
-  readonly alertname: string;
-  readonly node?: string;
-  readonly peer?: string;
-  readonly shard?: string;
-};
 
 const cluster = useCluster({ links: 'proxied' });
 let gateway: GatewayProcess;
@@ -48,42 +35,14 @@ afterAll(() => gateway.end('SIGKILL'));
 
 /** The gateway's own metrics, once they show a leader, and this many reachable nodes and working links. */
 function scrapeWhen({ nodes, links }: { nodes: number; links: number }): Promise<Samples> {
-  const scrape = async () => {
-    const text = await (await fetch(`http://${metricsAddress}/metrics`)).text();
-    const count = (name: string) => text.match(new RegExp(`^employee_gateway_${name}{.*} 1$`, 'gm'))?.length;
+  const probe = async () => {
+    const samples = await scrape(metricsAddress);
+    const count = (name: string) =>
+      Object.entries(samples).filter(([key, value]) => key.startsWith(`${name}{`) && value === 1).length;
     expect(['node_is_leader', 'node_reachable', 'replication_up'].map(count)).toEqual([1, nodes, links]);
-    return Object.fromEntries(
-      [...text.matchAll(/^employee_gateway_(.+) (\S+)$/gm)].map(([, series = '', value]) => [
-        series,
-        Number(value),
-      ]),
-    );
+    return samples;
   };
-  return waitFor('the metrics show the state', scrape, { timeoutMs: 30_000 });
-}
-
-/** Exactly these alerts fire if the gateways report the samples for ten minutes. */
-async function expectAlerts(gateways: readonly Samples[], alerts: readonly Alert[]): Promise<void> {
-  const series = gateways.flatMap((samples, index) =>
-    Object.entries(samples).map(([key, value]) => {
-      const [name, labels = '}'] = key.split('{');
-      return {
-        series: `employee_gateway_${name}{instance="gateway${index}",${labels}`,
-        values: typeof value === 'string' ? value : `${value.toFixed(6)}+0x10`,
-      };
-    }),
-  );
-  const expected = alerts.map((alert) => Object.entries(alert).map(([name, value]) => `${name}="${value}"`));
-  const query = {
-    expr: 'count by (alertname, shard, node, peer) (ALERTS{alertstate="firing"})',
-    eval_time: '10m',
-    exp_samples: expected.map((labels) => ({ labels: `{${labels.join()}}`, value: 1 })),
-  };
-  const tests = [{ interval: '1m', input_series: series, promql_expr_test: [query] }];
-  const path = join(cluster().directory, 'alerts.json');
-  await writeFile(path, JSON.stringify({ rule_files: [deployed('prometheus/alerts.yaml')], tests }));
-  const { stdout } = await promisify(execFile)('promtool', ['test', 'rules', path]);
-  expect(stdout).toContain('SUCCESS');
+  return waitFor('the metrics show the state', probe, { timeoutMs: 30_000 });
 }
 
 /** The nodes that errors of `check` are about. */
@@ -136,6 +95,19 @@ test('a node that only one gateway cannot reach is reported as a fault of that g
   );
 });
 
+test('a gateway that reconnects to the same leader counts no failover', async () => {
+  await cluster().links.partition('gateway', leader);
+  await waitFor(
+    'the leader is lost',
+    async () => (await scrape(metricsAddress))[`node_is_leader{node="${leader}"}`] === 0,
+  );
+  cluster().links.healAll();
+  const after = await scrapeWhen({ nodes: 3, links: 6 });
+  const increase = (name: string) => Number(after[name]) - Number(healthy[name]);
+  // A busy machine can cause an election.
+  expect(increase('failovers_total')).toBeLessThanOrEqual(increase('term'));
+});
+
 test('a lag is reported, unless the clock of the leader explains it', async () => {
   const lagging = { ...healthy, [`replication_lag_seconds{node="${follower}",peer="${leader}"}`]: 60 };
   await expectAlerts([lagging], [{ alertname: 'ReplicationLags', node: follower, peer: leader }]);
@@ -150,6 +122,15 @@ test('a fiber that has failed is reported', () => {
     [{ ...healthy, [series]: '0x4 1x5' }],
     [{ alertname: 'NodeFiberFailed', node: follower }],
   );
+});
+
+test('a large disk that fills fast is reported, but not logs that grow and are removed', async () => {
+  const series = `node_disk_free_bytes{node="${follower}"}`;
+  await expectAlerts(
+    [{ ...healthy, [series]: '100e9-6e9x10' }],
+    [{ alertname: 'NodeDiskLow', node: follower }],
+  );
+  await expectAlerts([{ ...healthy, [series]: '2e9-1e8x4 2e9-1e8x5' }], []);
 });
 
 test('declarations that differ for more than 5 minutes are reported', async () => {

@@ -42,6 +42,10 @@ function statusOf(name: string, changes: Partial<NodeStatus> = {}): NodeStatus {
     schemaVersion: 1,
     clocks: null,
     memory: null,
+    membership: {
+      quorum: 2,
+      members: names.map((each, index) => ({ id: index + 1, uuid: each, name: each })),
+    },
     replication: names
       .filter((peer) => peer !== name)
       .map((peer) => ({ peer, upstream: follow, downstream: follow })),
@@ -92,10 +96,10 @@ describe('the topology as text', () => {
     expect(`\n${renderTopology('replicaset001', view({}), plain)}\n`).toBe(`
 replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 
-   node         uri             role      term  lsn   version  package  declaration   uptime
-   instance001  127.0.0.1:3301  follower  7     1204  3.3.0    0.5.0    0123456789ab  75 s
-*  instance002  127.0.0.1:3302  leader    7     1204  3.3.0    0.5.0    0123456789ab  75 s
-   instance003  127.0.0.1:3303  follower  7     1204  3.3.0    0.5.0    0123456789ab  75 s
+   node         uri             role      id  term  lsn   version  package  declaration   uptime
+   instance001  127.0.0.1:3301  follower  1   7     1204  3.3.0    0.5.0    0123456789ab  75 s
+*  instance002  127.0.0.1:3302  leader    2   7     1204  3.3.0    0.5.0    0123456789ab  75 s
+   instance003  127.0.0.1:3303  follower  3   7     1204  3.3.0    0.5.0    0123456789ab  75 s
 
    node         peer         upstream (from peer)  downstream (to peer)
    instance001  instance002  follow, lag 0.3 ms    follow, lag 0.3 ms
@@ -139,10 +143,10 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     expect(`\n${renderTopology('replicaset001', view({ nodes }), plain)}\n`).toBe(`
 replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 
-   node         uri             role         term  lsn   version  package  declaration   uptime
-   instance001  127.0.0.1:3301  unreachable  -     -     -        -        -             -       connect ECONNREFUSED 127.0.0.1:3301
-*  instance002  127.0.0.1:3302  leader       7     1204  3.3.0    0.5.0    0123456789ab  75 s
-   instance003  127.0.0.1:3303  follower     7     1204  3.3.0    0.5.0    0123456789ab  75 s
+   node         uri             role         id  term  lsn   version  package  declaration   uptime
+   instance001  127.0.0.1:3301  unreachable  1   -     -     -        -        -             -       connect ECONNREFUSED 127.0.0.1:3301
+*  instance002  127.0.0.1:3302  leader       2   7     1204  3.3.0    0.5.0    0123456789ab  75 s
+   instance003  127.0.0.1:3303  follower     3   7     1204  3.3.0    0.5.0    0123456789ab  75 s
 
    node         peer         upstream (from peer)         downstream (to peer)
 !  instance002  instance001  disconnected, idle for 12 s  stopped               Connection refused (check instance001 first)

@@ -1,4 +1,5 @@
 -- records.diagnosis(): the configuration and state of this node, for `employee-gateway check`. Changes nothing.
+local capacity = require('records.storage.capacity')
 local clock = require('clock')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
@@ -49,7 +50,6 @@ local function durable_spaces()
 end
 
 local function diagnosis()
-    local memory = box.slab.info()
     local user = box.session.user()
     return {
         status = 'ok',
@@ -67,7 +67,9 @@ local function diagnosis()
         replication_timeout = box.cfg.replication_timeout,
         election_timeout = leadership.election_timeout(),
         net_msg_max = box.cfg.net_msg_max,
-        memory = {used = memory.arena_used, limit = memory.quota_size},
+        wal_mode = box.cfg.wal_mode,
+        -- For `check` of version 0.4 and older.
+        memory = capacity.memory(),
     }
 end
 

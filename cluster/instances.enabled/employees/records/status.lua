@@ -1,4 +1,5 @@
 -- replicaset.status(): the state of this node and of its replication. The gateway polls it on every node.
+local capacity = require('records.storage.capacity')
 local clock = require('clock')
 local fiber = require('fiber')
 local gateways = require('records.releases.gateways')
@@ -8,6 +9,7 @@ local stored = require('records.releases.stored')
 local uuid = require('uuid')
 local fibers = require('replicaset.fibers')
 local grants = require('replicaset.grants')
+local handover = require('replicaset.handover')
 local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
 local schema = require('records.schema.schema')
@@ -58,6 +60,15 @@ local function links()
     return result
 end
 
+-- The members in _cluster, from whose number Tarantool 3 computes its quorum.
+local function membership()
+    local registered = setmetatable({}, {__serialize = 'seq'})
+    for id, replica in pairs(box.info.replication) do
+        table.insert(registered, {id = id, uuid = replica.uuid, name = members.name_of(replica)})
+    end
+    return {members = registered, quorum = box.info.synchro and box.info.synchro.quorum}
+end
+
 -- At most 20, which are enough to begin with; nil if there are none. `records.diagnosis` has all.
 local function declaration_problems()
     local first = {unpack(schema.problems(), 1, MAX_PROBLEMS)}
@@ -78,7 +89,6 @@ end
 -- A gateway says which declaration it has: releases/gateways.lua.
 local function status(caller)
     local leader = leadership.info()
-    local memory = box.slab.info()
     return {
         status = 'ok',
         name = members.self(),
@@ -92,6 +102,7 @@ local function status(caller)
         leader = leader.leader,
         writable = leader.writable,
         read_only_reason = leader.read_only_reason,
+        handover_term = handover.term(),
         lsn = box.info.lsn,
         schema_version = schema.stored_version(),
         awaits_grants = grants.are_pending(leader.term),
@@ -103,7 +114,9 @@ local function status(caller)
         -- Seconds. Deadlines are measured by the monotonic clock; the gateway compares the wall clock with its own.
         monotonic_time = clock.monotonic(),
         wall_time = clock.time(),
-        memory = {used = memory.arena_used, limit = memory.quota_size},
+        memory = capacity.memory(),
+        disk = capacity.disk(),
+        membership = membership(),
         replication = setmetatable(links(), {__serialize = 'seq'}),
     }
 end

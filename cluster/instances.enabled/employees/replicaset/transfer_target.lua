@@ -2,6 +2,7 @@
 local log = require('log')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local early_election = require('replicaset.early_election')
+local handover = require('replicaset.handover')
 local members = require('replicaset.members')
 
 -- Seconds.
@@ -11,6 +12,7 @@ local transfer_target = {}
 
 -- Called by the leader. An answer also shows that this node is not frozen.
 function transfer_target.can_take_over(request)
+    handover.note(request)
     local replica = members.replica_of(request.leader)
     local upstream = replica and replica.upstream
     return {

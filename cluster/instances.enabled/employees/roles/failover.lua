@@ -3,6 +3,7 @@
 local candidate_backoff = require('replicaset.candidate_backoff')
 local early_election = require('replicaset.early_election')
 local fiber = require('fiber')
+local handover = require('replicaset.handover')
 local log = require('log')
 local members = require('replicaset.members')
 local passwords = require('replicaset.passwords')
@@ -21,6 +22,7 @@ local running = {}
 -- two candidates split the remaining votes, which costs an election timeout (measured: 90 of 103 times).
 local function resign()
     local was_leader = box.info.election.state == 'leader'
+    handover.announce(early_election.peers)
     local done, err = pcall(candidate_backoff.retire)
     if not done then
         log.warn('This node stops without resigning: %s', err)

@@ -15,6 +15,7 @@
 -- leader.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local handover = require('replicaset.handover')
 local candidate = require('tarantool2.candidate')
 local commitment = require('tarantool2.commitment')
 local follower = require('tarantool2.follower')
@@ -126,7 +127,10 @@ function election.start(configuration, list)
     fibers.loop('election_timer', check_timers)
     fibers.loop('election_replication', update_replication)
     replication_recovery.watch(state.reconnect)
-    box.ctl.on_shutdown(leader.resign)
+    box.ctl.on_shutdown(function()
+        handover.announce(state.peers)
+        leader.resign()
+    end)
 end
 
 -- Why this node does not replicate from a peer.

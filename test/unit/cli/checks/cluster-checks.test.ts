@@ -14,6 +14,7 @@ import { runChecks } from '../../../../src/cli/checks/findings.js';
 import { optionChecks } from '../../../../src/cli/checks/option-checks.js';
 import { releaseChecks } from '../../../../src/cli/checks/release-checks.js';
 import { shardingChecks } from '../../../../src/cli/checks/sharding-checks.js';
+import { storageChecks } from '../../../../src/cli/checks/storage-checks.js';
 import { timingChecks } from '../../../../src/cli/checks/timing-checks.js';
 import { calledFunctions, nodeConfigChecks } from '../../../../src/cli/checks/node-config-checks.js';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
@@ -48,7 +49,8 @@ const statusOf = (name: string, changes: Partial<NodeStatus>): NodeStatus => ({
   uptimeSeconds: 60,
   schemaVersion: 1,
   clocks: null,
-  memory: null,
+  memory: { used: 1, limit: 100 },
+  disk: { directory: 'var', free: 2, needed: 1 },
   fiberFailures: [],
   pid: 1,
   role: name === first ? 'leader' : 'follower',
@@ -80,7 +82,7 @@ const diagnosis: NodeDiagnosis = {
   replicationTimeoutSeconds: 0.25,
   electionTimeoutSeconds: 1,
   netMsgMax: 16_384,
-  memory: { used: 1, limit: 100 },
+  walMode: 'fsync',
 };
 
 interface Differences {
@@ -139,7 +141,14 @@ const publicRights = [
   { privileges: 'read', object: 'function', name: 'LUA' },
 ];
 
-const all = { ...clusterChecks, ...nodeConfigChecks, ...shardingChecks, ...releaseChecks, ...timingChecks };
+const all = {
+  ...clusterChecks,
+  ...nodeConfigChecks,
+  ...storageChecks,
+  ...shardingChecks,
+  ...releaseChecks,
+  ...timingChecks,
+};
 
 const problemsOf = (tested: ClusterFacts): readonly string[] =>
   runChecks(all, tested).flatMap(({ item, level, text, fix }) =>
@@ -446,12 +455,30 @@ describe('the checks of the cluster', () => {
       /^fibers: warning: instance003: the fiber shard has failed once, 90 s ago: no index: see NodeFiberFailed/,
     ],
     [
+      'no log',
+      { [third]: { diagnosis: { walMode: 'none' } } },
+      /^durability: error: wal.mode is none on instance003/,
+    ],
+    [
+      'an older node',
+      { [third]: { diagnosis: { walMode: undefined } } },
+      /^durability: warning: wal.mode is unknown/,
+    ],
+    [
       'a node that is nearly full',
-      { [third]: { diagnosis: { memory: { used: 95, limit: 100 } } } },
+      { [third]: { status: { memory: { used: 95, limit: 100 } } } },
       /^memory: error: instance003 uses 95 % of its memory: raise memtx\.memory/,
     ],
   ])('report %s', (_, differences, message) => {
     expect(problemsOf(facts(differences))).toEqual([expect.stringMatching(message)]);
+  });
+
+  test('count a member that config.yaml lacks for the quorum', () => {
+    const members = [...names, 'gone'].map((uuid, index) => ({ id: index + 1, uuid, name: null }));
+    expect(problemsOf(facts({ [first]: { status: { membership: { members, quorum: 3 } } } }))).toEqual([
+      expect.stringContaining('3 are needed; no more can fail'),
+      expect.stringMatching(/member 4 \(gone\) counts for the quorum.*expel 4$/),
+    ]);
   });
 
   test('do not count a node that does not replicate from the leader', () => {
@@ -533,7 +560,7 @@ describe('the checks of the cluster', () => {
 
 test('docs/monitoring.md lists the checks of the cluster', async () => {
   const text = await readFile(join(packageRoot, 'docs/monitoring.md'), 'utf8');
-  const section = /^## Diagnosis$[^]*?(?=^## )/m.exec(text)?.[0] ?? '';
+  const section = /^## Diagnosis$[^]*/m.exec(text)?.[0] ?? '';
   const rows = section.matchAll(/^\| `(?<item>[a-z-]+)` *\| (?<rule>[^|]*?) *\|$/gm);
   expect([...rows].map(({ groups }) => [groups?.['item'], groups?.['rule']])).toEqual(
     Object.entries({ ...all, ...optionChecks }).map(([item, { rule }]) => [item, rule]),

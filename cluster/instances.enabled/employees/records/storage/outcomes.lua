@@ -142,9 +142,18 @@ function outcomes.has(id, applied_at)
     return requests:get(id) ~= nil or (oldest ~= nil and applied_at < oldest.applied_at)
 end
 
+local function memory_share()
+    local requests, sharded = ownership.requests(), of_buckets()
+    return tonumber((requests and requests:bsize() or 0) + (sharded and sharded:bsize() or 0)) / box.cfg.memtx_memory
+end
+
 local function exceeds(fraction)
-    local sharded = of_buckets()
-    return tonumber(ownership.requests():bsize()) + (sharded and tonumber(sharded:bsize()) or 0) > fraction * box.cfg.memtx_memory
+    return memory_share() > fraction
+end
+
+-- New writes are refused above 1.
+function outcomes.used_ratio()
+    return memory_share() / HARD_LIMIT
 end
 
 -- True if there is no room for another outcome.
