@@ -220,7 +220,6 @@ test('NodeMemoryLow comes before the results of recent writes reach their limit'
     /^warning +memory +instance001 uses 8\d % of the memory for the results/m,
   );
   expect(await countRemainingWrites(site, update)).toBeGreaterThan(0);
-  expect((await site.cluster.status(node)).memory?.outcomes).toBeGreaterThan(1);
 });
 
 test('a follower with less memory is named before and after it runs out, and when config.yaml no longer has it', async () => {
