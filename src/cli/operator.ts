@@ -15,13 +15,16 @@ import { readCommandConfiguration } from './command-configuration.js';
 import { environmentFileOf, valueOf, type Arguments } from './command.js';
 import { readOrReport } from './run-command.js';
 
-/** What a command has that acts on the nodes. */
-export interface Operator {
+interface Connected {
   readonly configuration: Configuration;
   /** Connected as the user of the gateway. */
   readonly shards: OpenShards;
-  readonly nodes: NodeSteps;
   readonly terminal: Terminal;
+}
+
+/** What a command has that acts on the nodes. */
+export interface Operator extends Connected {
+  readonly nodes: NodeSteps;
 }
 
 /** Healthy nodes respond in milliseconds; a frozen one is detected after a second. */
@@ -29,15 +32,27 @@ const firstViewsMs = 3_000;
 /** A plan reads all rows of the spaces that change. */
 const timeoutMs = 600_000;
 
-/** Connects to the nodes for the time of `run`. Resolves to its exit code, or to 2 for invalid settings. */
-export async function asOperator(
+/** Like `asGateway`, and logs in as an operator for each step. */
+export const asOperator = (
   signal: AbortSignal,
   args: Arguments,
   run: (operator: Operator) => Promise<number>,
+): Promise<number> =>
+  asGateway(signal, args, async (connected) => {
+    const { cluster } = connected.configuration;
+    const login = await readOrReport(() => readOperatorLogin(cluster, args));
+    if (login === null) return 2;
+    return run({ ...connected, nodes: new NodeSteps(connected.shards, evaluateAs(login, cluster), signal) });
+  });
+
+/** Connects to the nodes for the time of `run`. Resolves to its exit code, or to 2 for invalid settings. */
+export async function asGateway(
+  signal: AbortSignal,
+  args: Arguments,
+  run: (connected: Connected) => Promise<number>,
 ): Promise<number> {
-  const given = await readOrReport(() => readSettings(args));
-  if (given === null) return 2;
-  const { configuration, evaluate } = given;
+  const configuration = await readOrReport(() => readSettings(args));
+  if (configuration === null) return 2;
   const { settings, cluster, login } = configuration;
   const shards = new OpenShards({ ...settings, ...login, cluster, clock: systemClock, log: silentLog });
   const terminal = openTerminal(process.stdout, process.env);
@@ -48,7 +63,7 @@ export async function asOperator(
       ({ nodes }) => nodes.every(({ reach }) => reach !== 'unknown'),
       timeoutSignal(firstViewsMs, signal),
     ).catch(() => {});
-    return await run({ configuration, shards, nodes: new NodeSteps(shards, evaluate, signal), terminal });
+    return await run({ configuration, shards, terminal });
   } catch (cause) {
     if (!signal.aborted) throw cause;
     throw new OperatorError('Interrupted', ['the command can be repeated'], { cause });
@@ -57,7 +72,7 @@ export async function asOperator(
   }
 }
 
-async function readSettings(args: Arguments) {
+async function readSettings(args: Arguments): Promise<Configuration> {
   const configuration = await readCommandConfiguration(environmentFileOf(args));
   const { cluster } = configuration;
   if (cluster.isPlain)
@@ -66,7 +81,7 @@ async function readSettings(args: Arguments) {
     ]);
   const [other] = await warnOfOtherProject(cluster);
   if (other !== undefined) throw new OperatorError('These nodes belong to another project', [other]);
-  return { configuration, evaluate: evaluateAs(await readOperatorLogin(cluster, args), cluster) };
+  return configuration;
 }
 
 /** The login for commands that need more rights than a gateway has. Rejects with ConfigError. */

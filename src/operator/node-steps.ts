@@ -49,6 +49,11 @@ export class NodeSteps {
   /** Resolves to undefined if the node is unreachable, or becomes so. */
   async onNode(name: string, step: Step, argument?: unknown): Promise<unknown> {
     if (!this.isReachable(name)) return undefined;
+    // Its status tells, not `require`: a process of version 0.4 would load newer files that have been copied to its host.
+    if (nodesOf(this.shards).some((node) => node.name === name && node.status?.declaration === undefined))
+      throw new OperatorError(`${name} is too old for this command`, [
+        'first restart it with this version of the package: docs/maintenance.md',
+      ]);
     const lost = new AbortController();
     const stopWatching = attachToShards(this.shards, ({ replicaSet }) =>
       replicaSet.onView(() => void (this.isReachable(name) || lost.abort())),

@@ -5,7 +5,7 @@ import type { Shards } from './shards.js';
 
 export type ObservedShards = Shards<ReplicaSetObserver>;
 
-export const viewsOf = ({ all }: ObservedShards): readonly ReplicaSetView[] =>
+export const viewsOf = ({ all }: Pick<ObservedShards, 'all'>): readonly ReplicaSetView[] =>
   all.map(({ replicaSet }) => replicaSet.view);
 
 export const nodesOf = (shards: ObservedShards): readonly NodeView[] =>
@@ -23,7 +23,7 @@ export const countServedBuckets = (shards: ObservedShards): number =>
 
 /** Resolves when each shard has had a view that satisfies `condition`. Rejects with the reason of the signal. */
 export async function waitForViews(
-  { all }: ObservedShards,
+  { all }: Pick<ObservedShards, 'all'>,
   condition: (view: ReplicaSetView) => boolean,
   signal: AbortSignal,
 ): Promise<void> {

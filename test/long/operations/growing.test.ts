@@ -4,8 +4,9 @@ import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Writers } from '../../support/load/writers.js';
+import { operate } from '../../support/processes/commands.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
-import { waitForLinks, waitForReplication } from '../../support/replication.js';
+import { waitForReplication } from '../../support/replication.js';
 
 /* The procedure of docs/maintenance.md: from three nodes to five and back, while clients write. */
 
@@ -29,11 +30,8 @@ async function topology(): Promise<Topology> {
   return Object(answer).data.topology;
 }
 
-const reload = "require('config'):reload()";
-
 /** Adds a node to config.yaml, starts it, and reloads the file on the others. */
 async function grow(name: string): Promise<void> {
-  const others = cluster().names;
   await cluster().addNodes([name]);
   await cluster().restart(name);
   const hasJoined = async () => {
@@ -45,18 +43,17 @@ async function grow(name: string): Promise<void> {
     return (await cluster().status(name)).role === 'follower';
   };
   await waitFor(`${name} has joined`, hasJoined, { timeoutMs: 60_000 });
-  for (const other of others) await cluster().evaluate(other, reload);
-  await waitForLinks(cluster());
+  await operate(cluster(), 'release');
+  await operate(cluster(), 'wait');
 }
 
-/** Stops a follower, removes it from config.yaml and `_cluster`, and reloads the file on the others. */
-async function shrinkBy(name: string): Promise<void> {
-  const id = await cluster().evaluate(name, 'return box.info.id');
+async function shrinkBy(name: string, by: 'name' | 'id'): Promise<void> {
+  const id = Number(await cluster().evaluate(name, 'return box.info.id'));
   await cluster().kill(name, 'SIGTERM');
   await cluster().removeNodes([name]);
-  for (const other of cluster().names) await cluster().evaluate(other, reload);
-  await cluster().evaluate(await cluster().waitForLeader(), 'box.space._cluster:delete(...)', id);
-  await waitForLinks(cluster());
+  expect(await operate(cluster(), `expel ${by === 'id' ? id : name}`)).toContain('Expelled');
+  for (const other of cluster().names)
+    expect(await cluster().evaluate(other, 'return box.space._cluster:count()')).toBe(cluster().names.length);
 }
 
 test('the gateway detects two added nodes without a restart, and no request fails', async () => {
@@ -98,7 +95,7 @@ test('after two nodes are removed, the quorum is two of three: the leader can di
   await writers.waitForProgress();
   for (const left of [4, 3]) {
     const leader = await cluster().waitForLeader();
-    await shrinkBy(cluster().names.find((name) => name !== leader) ?? '');
+    await shrinkBy(cluster().names.find((name) => name !== leader) ?? '', left === 4 ? 'name' : 'id');
     gateway.signal('SIGHUP');
     await writers.waitForProgress();
     await waitFor(`${left} are seen`, async () => (await topology()).nodes.length === left);
@@ -108,6 +105,22 @@ test('after two nodes are removed, the quorum is two of three: the leader can di
   await cluster().kill(last);
   await writers.waitForProgress();
   await cluster().restart(last);
+  await writers.stop();
+  await waitForReplication(cluster());
+  await writers.expectAllThere(cluster().names, gateway.url);
+});
+
+test('a dead leader is replaced by a node of another name, and no request fails', async () => {
+  const writers = new Writers('While a node is replaced', [gateway.url]);
+  const dead = await cluster().waitForLeader();
+  await cluster().kill(dead);
+  expect(await operate(cluster(), `expel ${dead}`, 1)).toContain(`config.yaml has ${dead}`);
+  await cluster().removeNodes([dead]);
+  await operate(cluster(), `expel ${dead}`);
+  expect(await operate(cluster(), `expel ${dead}`)).toContain('nothing was changed');
+  await grow('instance006');
+  await operate(cluster(), 'transfer instance006');
+  await writers.waitForProgress();
   await writers.stop();
   await waitForReplication(cluster());
   await writers.expectAllThere(cluster().names, gateway.url);

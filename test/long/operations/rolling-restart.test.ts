@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { useCluster } from '../../support/cluster.js';
 import { Writers } from '../../support/load/writers.js';
+import { operate } from '../../support/processes/commands.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
-import { waitForLinks, waitForReplication } from '../../support/replication.js';
+import { waitForReplication } from '../../support/replication.js';
 
 /* The zero-downtime changes of docs/maintenance.md, on real processes, while clients write. */
 
@@ -37,37 +37,34 @@ async function expectAllThere(...all: readonly Writers[]): Promise<void> {
   for (const writers of all) await writers.expectAllThere(cluster().names, second.url);
 }
 
-/** Transfers leadership by a mutation, like an operator. */
-async function transferLeadership(to: string): Promise<void> {
-  const client = new GraphQLClient(first.url);
-  const query = 'mutation ($to: String!) { transferLeadership(to: $to) { leader { name } } }';
-  expect(await client.ask({ query, variables: { to } })).toMatchObject({
-    data: { transferLeadership: { leader: { name: to } } },
-  });
-}
-
-async function restartNode(name: string): Promise<void> {
-  await cluster().kill(name, 'SIGTERM');
-  await cluster().restart(name);
-  await waitForLinks(cluster());
-}
-
-test('a rolling restart of all nodes, the leader last and after a transfer, fails no request', async () => {
+test('a rolling restart of all nodes with transfer and wait fails no request', async () => {
   const writers = write('During a rolling restart', first);
   await writers.waitForProgress();
   const before = await Promise.all(cluster().names.map((name) => cluster().status(name)));
-  const leader = await cluster().waitForLeader();
-  const followers = cluster().names.filter((name) => name !== leader);
-  for (const name of followers) {
-    await restartNode(name);
+  for (const name of cluster().names) {
+    await operate(cluster(), `transfer --from ${name}`);
+    expect(await cluster().waitForLeader()).not.toBe(name);
+    await cluster().kill(name, 'SIGTERM');
     await writers.waitForProgress();
+    await cluster().restart(name);
+    await operate(cluster(), 'wait');
   }
-  await transferLeadership(followers[0] ?? '');
-  await restartNode(leader);
-  await writers.waitForProgress();
   await expectAllThere(writers);
   const after = await Promise.all(cluster().names.map((name) => cluster().status(name)));
   expect(after.filter(({ bootId }, index) => bootId === before[index]?.bootId)).toEqual([]);
+});
+
+test('transfer can be repeated; it and wait name a node that is down', async () => {
+  const leader = await cluster().waitForLeader();
+  const [down = '', other = ''] = cluster().names.filter((name) => name !== leader);
+  await cluster().kill(down);
+  expect(await operate(cluster(), 'wait --timeout 0', 1)).toContain(`${down}: unreachable`);
+  expect(await operate(cluster(), `transfer ${down} --timeout 0`, 1)).toContain('Cannot transfer leadership');
+  expect(await operate(cluster(), 'transfer --from typo', 1)).toContain('name one of instance001,');
+  expect(await operate(cluster(), `transfer --from ${leader}`)).toContain(other);
+  expect(await operate(cluster(), `transfer ${other}`)).toContain(`${other} already leads`);
+  await cluster().restart(down);
+  await waitForReplication(cluster());
 });
 
 test('a rolling restart of both gateways loses no write of a client that retries on the other', async () => {
