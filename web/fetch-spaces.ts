@@ -11,6 +11,7 @@ export interface Abilities {
   readonly spaces: readonly SpaceDescription[];
   /** True if the user may transfer leadership, and stop local nodes. */
   readonly canManage: boolean;
+  readonly seesOperations: boolean;
 }
 
 /** Null if the gateway is unreachable or rejects the token. */
@@ -21,7 +22,11 @@ export async function fetchAbilities(): Promise<Abilities | null> {
       signal: AbortSignal.timeout(timeoutMs),
     });
     return response.ok
-      ? { spaces: await response.json(), canManage: response.headers.has('x-can-manage') }
+      ? {
+          spaces: await response.json(),
+          canManage: response.headers.has('x-can-manage'),
+          seesOperations: response.headers.has('x-sees-operations'),
+        }
       : null;
   } catch {
     return null;

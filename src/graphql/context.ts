@@ -105,7 +105,7 @@ export function createContextFactory(
       signal,
       shards,
       spaces,
-      store: openStore(identity, { deadlineAt, signal }),
+      store: openStore(identity, { deadlineAt, signal, observer: tracker }),
       readModes: new Map(),
       leadership,
       idempotencyKeys: new IdempotencyKeys(idempotencyKey),

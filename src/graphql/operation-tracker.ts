@@ -2,7 +2,9 @@ import { OperationTypeNode, type GraphQLFormattedError, type OperationDefinition
 import type { Clock } from '../clock.js';
 import type {
   ObservedOperation,
+  ObservedRead,
   OperationObserver,
+  ReadObserver,
   TraceContext,
 } from '../observability/operation-observer.js';
 import { kindOf } from '../operation-kind.js';
@@ -19,7 +21,7 @@ interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 
 const none: readonly string[] = [];
 
 /** Follows one operation through the pipeline, and tells the observers. */
-export class OperationTracker implements ObservedOperation {
+export class OperationTracker implements ObservedOperation, ReadObserver {
   readonly requestId: string;
   readonly subject: string;
   readonly transport: Transport;
@@ -56,6 +58,15 @@ export class OperationTracker implements ObservedOperation {
   /** An own mutation runs again. */
   reportRepetition(name: string): void {
     for (const observer of this.#observers) observer.repeated?.(name);
+  }
+
+  reportExamined(space: string, rows: number): void {
+    for (const observer of this.#observers) observer.examined?.(space, rows);
+  }
+
+  reportRead(read: ObservedRead, durationMs: number): void {
+    if (read.rowsExamined === 0) return;
+    for (const observer of this.#observers) observer.readEnded?.(this, read, durationMs);
   }
 
   /** One result is ready. Unless more may follow, that is the end. */

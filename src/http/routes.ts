@@ -1,6 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import type { DevelopmentTokens } from '../auth/development-tokens.js';
 import type { PipelineOptions } from '../graphql/pipeline.js';
+import type { ExpensiveOperations } from '../observability/expensive-operations.js';
 import { createApp } from './app.js';
 import { addAuthentication, addRateLimit, hasPermission } from './authentication.js';
 import { addCompression } from './compression.js';
@@ -14,6 +15,7 @@ import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
 import { addHealthRoutes } from './health.js';
 import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
 import { addLocalTokens } from './local-tokens.js';
+import { addOperationsRoute, operationsPath } from './operations-route.js';
 import { addPages, schemaPath, spacesPath } from './pages/pages.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
@@ -25,6 +27,7 @@ const authenticatedPaths = [
   streamPath,
   schemaPath,
   spacesPath,
+  operationsPath,
   exportPath,
   importPath,
   ...localNodePaths,
@@ -36,6 +39,7 @@ interface RoutesOptions
     GraphQLRouteOptions,
     Pick<ExportRouteOptions, 'connections' | 'isStopping'>,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
+  readonly expensiveOperations: ExpensiveOperations;
   readonly localNodes: LocalNodeControl | null;
   readonly developmentTokens?: DevelopmentTokens | null;
 }
@@ -76,6 +80,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   if (localNodes !== null) addLocalNodes(app, localNodes);
   if (options.developmentTokens && options.pages.length > 0)
     addLocalTokens(app, options.developmentTokens, authenticator);
+  addOperationsRoute(app, options.expensiveOperations);
   addExportRoute(app, options);
   addImportRoute(app, options);
   app.route({

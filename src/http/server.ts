@@ -10,6 +10,7 @@ import { RateLimiter } from '../graphql/limits/rate-limiter.js';
 import type { PipelineOptions } from '../graphql/pipeline.js';
 import { ServedApi, type ApiSource } from '../graphql/served-api.js';
 import { TrustedDocuments } from '../graphql/trusted-documents.js';
+import { ExpensiveOperations } from '../observability/expensive-operations.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { PageOrigins } from './cross-origin.js';
 import type { LocalNodeControl } from './local-nodes.js';
@@ -98,15 +99,17 @@ function createTransports(options: HttpServerOptions & Required<HttpSettings>, i
   const { clock, logger, rateLimit, trustedManifest } = options;
   const { authenticator = allowAll, localNodes = null } = options;
   const rateLimiter = rateLimit === 0 ? null : new RateLimiter(rateLimit, clock);
+  const expensiveOperations = new ExpensiveOperations(clock);
   const api = new ServedApi({
     ...options,
+    observers: [...(options.observers ?? []), expensiveOperations],
     authenticator,
     rateLimiter,
     limits: { ...defaultLimits, ...options.limits },
     trustedDocuments: trustedManifest === null ? null : new TrustedDocuments(trustedManifest, logger),
   });
   const connections = new ConnectionLimiter(options.maxConnectionsPerSubject);
-  const shared = { ...options, api, connections, origins: new PageOrigins(options) };
+  const shared = { ...options, api, connections, expensiveOperations, origins: new PageOrigins(options) };
   const sockets = new SocketServer({ ...shared, path: graphqlPath });
   const streams = new EventStreams(shared);
   const app = createRoutes({ ...shared, authenticator, streams, rateLimiter, localNodes, isStopping });

@@ -15,6 +15,10 @@ interface OperationLogOptions {
 
 /** In an outage, thousands of operations fail alike. The metrics count all of them. */
 const maxLinesPerSecond = 20;
+/** A limit of their own: scans can go on all day, and must not suppress failures. */
+const maxReadsPerSecond = 5;
+/** Ten calls of a node for one page, and below the budget at which a filter is refused. */
+const minScannedRows = 5_000;
 /** Clients choose the names of their operations. */
 const maxNameLength = 100;
 
@@ -28,21 +32,32 @@ const serviceErrors: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Logs operations that failed because of the service, and slow ones, up to a number of lines per second; all others at the
+ * Logs operations that failed because of the service, slow ones, and expensive reads, up to a number of lines per second; all others at the
  * level `debug`. Never logs documents or variables: they can contain personal data.
  */
 export function logOperations({ logger, clock, slowMs }: OperationLogOptions): OperationObserver {
-  const limiter = new LogRateLimiter(clock);
   const slowAfterMs = slowMs === 0 ? Infinity : slowMs;
-
-  function write(level: 'info' | 'warn', details: () => object, message: string): void {
-    if (!logger.isLevelEnabled(level)) return;
-    const suppressed = limiter.take();
-    if (suppressed === null) return;
-    logger[level]({ ...details(), ...(suppressed > 0 && withDeprecatedKeys({ suppressed })) }, message);
-  }
+  const limitedTo = (linesPerSecond: number) => {
+    const limiter = new LogRateLimiter(clock, linesPerSecond);
+    return (level: 'info' | 'warn', details: () => object, message: string): void => {
+      if (!logger.isLevelEnabled(level)) return;
+      const suppressed = limiter.take();
+      if (suppressed === null) return;
+      logger[level]({ ...details(), ...(suppressed > 0 && withDeprecatedKeys({ suppressed })) }, message);
+    };
+  };
+  const [write, writeRead] = [limitedTo(maxLinesPerSecond), limitedTo(maxReadsPerSecond)];
 
   return {
+    readEnded(operation, read, durationMs) {
+      if (slowMs === 0 || (durationMs < slowMs && read.rowsExamined < minScannedRows)) return;
+      const details = () => ({
+        ...describeOperation(operation),
+        ...read.describe(),
+        durationMs: Math.round(durationMs),
+      });
+      writeRead('info', details, 'Expensive read');
+    },
     eventSent(operation, codes) {
       if (codes.some((code) => serviceErrors.has(code)))
         write('warn', () => ({ ...describeOperation(operation), codes }), 'Subscription event failed');
@@ -83,11 +98,13 @@ const isSubscription = ({ definition }: ObservedOperation): boolean =>
 /** Limits log lines per second and counts the suppressed ones. */
 class LogRateLimiter {
   readonly #clock: Clock;
+  readonly #max: number;
   #second = 0;
   #written = 0;
   #suppressed = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, max: number) {
+    this.#max = max;
     this.#clock = clock;
   }
 
@@ -98,7 +115,7 @@ class LogRateLimiter {
       this.#second = second;
       this.#written = 0;
     }
-    if (this.#written >= maxLinesPerSecond) {
+    if (this.#written >= this.#max) {
       this.#suppressed++;
       return null;
     }

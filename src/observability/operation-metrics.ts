@@ -2,7 +2,7 @@ import { OperationTypeNode } from 'graphql';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { kindOf } from '../operation-kind.js';
 import type { OperationObserver } from './operation-observer.js';
-import { Children, durationBuckets, prefix } from './prometheus.js';
+import { addCounter, Children, durationBuckets, prefix } from './prometheus.js';
 
 /** `unknown` if the operation was rejected before its type was known. */
 type Kind = OperationTypeNode | 'unknown';
@@ -54,6 +54,16 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     labelNames: ['operation'],
     registers: [registry],
   });
+  const examined = new Map<string, number>();
+  addCounter(
+    registry,
+    {
+      name: 'rows_examined_total',
+      help: 'Rows that the nodes have examined for lists, counts and groups',
+      labelNames: ['space'],
+    },
+    () => [...examined].map(([space, rows]) => [rows, { space }]),
+  );
   const addErrorCodes = (codes: readonly string[]) => {
     for (const code of codes) errors.inc({ code }, 0);
   };
@@ -75,6 +85,7 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
         subscriptions.inc({ transport });
     },
     eventSent: (_operation, codes) => countErrors(codes),
+    examined: (space, rows) => void examined.set(space, (examined.get(space) ?? 0) + rows),
     repeated: (operation) => repetitions.inc({ operation }),
     requestRejected: (code) => errors.inc({ code }),
     completed({ transport, definition, isAdmitted }, { codes, durationMs }) {

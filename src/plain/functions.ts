@@ -62,7 +62,7 @@ async function readPage(scan: Scan, open: OpenReader) {
   const reader = await open(scan);
   const { table, buckets } = reader;
   if (scan.merge) return { ...rowsOf(reader, []), merged: sortKeys(table, scan, scan.merge.flat()) };
-  const rows = rowsOf(reader, await readList(reader, withAccess(scan)));
+  const rows = Object.assign(rowsOf(reader, await readList(reader, withAccess(scan))), reader.work);
   return buckets === null ? rows : { ...rows, is_collated: isCollated(table, scan) };
 }
 
@@ -81,12 +81,13 @@ async function pages(scans: readonly Scan[], open: OpenReader): Promise<Replies[
 async function count(request: CountRequest, open: OpenReader): Promise<Replies['records.count']> {
   const reader = await open(request);
   const { filter } = withAccess(request);
-  if (request.groups === undefined) return { ...coverageOf(reader), count: await countRows(reader, filter) };
+  if (request.groups === undefined)
+    return { ...coverageOf(reader), count: await countRows(reader, filter), ...reader.work };
   const { space } = reader.table;
   const [partOf, Row] = [partialGroupMakerOf(space, request.groups), rowClassOf(space)];
   const groups: PartialGroup[] = [];
   for await (const tuple of matchesOf(reader, filter)) groups.push(partOf(new Row(toRow(space, tuple))));
-  return { ...coverageOf(reader), groups };
+  return { ...coverageOf(reader), groups, ...reader.work };
 }
 
 /** The name of a function, and its arguments. No reply stops early here, so each `after` is a key of this gateway. */

@@ -6,7 +6,7 @@ import type { Reply } from '../tarantool/reply.js';
 import { Coverage } from './coverage.js';
 import { answer, isReadCall } from './functions.js';
 import { NodeCatalog, type Read } from './node-catalog.js';
-import { addRole, type NodeInfo, Refusal, Session, TooLarge } from './session.js';
+import { addRole, type NodeInfo, Refusal, Session } from './session.js';
 import { TableReader } from './table-reader.js';
 import { missingIndexesOf } from './table.js';
 
@@ -75,8 +75,8 @@ class PlainNode extends TarantoolNode {
       };
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      const { code, message } = error;
-      return { status: 'rejected', code, message, ...(error instanceof TooLarge && { max: error.max }) };
+      const { code, message, details } = error;
+      return { status: 'rejected', code, message, ...details };
     }
   }
 

@@ -22,17 +22,22 @@ import {
 /** A request that no retry helps. It becomes a reply with the status `rejected`. */
 export class Refusal extends Error {
   readonly code: string = 'NOT_AVAILABLE';
+  /** Further keys of the reply. */
+  readonly details: object;
+
+  constructor(message: string, details: object = {}) {
+    super(message);
+    this.details = details;
+  }
 }
 
 export class PrivilegeMissing extends Refusal {}
 
 export class TooLarge extends Refusal {
   override readonly code = replyTooLarge;
-  readonly max: number;
 
   constructor(max: number) {
-    super(`The rows have more than ${max} bytes`);
-    this.max = max;
+    super(`The rows have more than ${max} bytes`, { max });
   }
 }
 

@@ -64,6 +64,16 @@ export class TableReader {
     return batchRows.get(this.table) ?? firstBatchRows;
   }
 
+  /** As in a reply of the role. */
+  get work() {
+    const fields = this.#missingIndex.map(({ name }) => name);
+    const index = { space: this.table.space.name, fields, is_order: fields.length > 1 };
+    return {
+      examined: this.#examined,
+      ...(fields.length > 0 && this.#examined > maxBatchRows && { missing_index: index }),
+    };
+  }
+
   /** False for a row of another bucket, such as one that is being moved. */
   covers(tuple: Tuple): boolean {
     const { bucketField } = this.table.space;
@@ -145,6 +155,7 @@ export class TableReader {
         : 'order by the filtered field';
     return new Refusal(
       `This read of ${space.name} examines more than ${max} rows: narrow the filter, ${index}, or ${addRole}`,
+      this.work,
     );
   }
 }

@@ -8,6 +8,7 @@ import { createRuledIdentities } from '../../graphql/context.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
 import { cspHeaders, type CspPolicy } from '../security-headers.js';
+import { seesOperations } from '../operations-route.js';
 import type { PageName } from './page-names.js';
 import { pageScriptHashOf } from './page-script.js';
 
@@ -129,6 +130,7 @@ function addRoutes(app: FastifyInstance, options: PagesOptions): void {
       const { spaces, pipeline } = api.current;
       const { isReadOnly } = options;
       if (!isReadOnly && identity.permissions.has('cluster:manage')) void reply.header('x-can-manage', '1');
+      if (seesOperations(identity)) void reply.header('x-sees-operations', '1');
       const { permissions } = createRuledIdentities(spaces)(identity);
       return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, permissions);
     });

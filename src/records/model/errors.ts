@@ -173,6 +173,10 @@ const wordsAdvice = {
     'its words have no index, as in an existing space or while one is built; select fewer rows by a field with an index',
 } as const;
 
+/** What config.yaml needs: one index over all fields for an order, otherwise one for each. */
+export const declarationOfIndex = (index: { fields: readonly string[]; is_order: boolean }): string =>
+  index.is_order ? `indexes: [[${index.fields.join(', ')}]]` : `index: true for ${index.fields.join(', ')}`;
+
 /** A list or count has spent its budget of rows. Takes `too_expensive` of a node, which has the names of config.yaml. */
 export class FilterTooExpensiveError extends GraphQLError {
   constructor(refusal: {
@@ -184,9 +188,8 @@ export class FilterTooExpensiveError extends GraphQLError {
   }) {
     const { space, fields, can_index: canIndex, is_order: isOrder, words } = refusal;
     const names = fields.join(', ');
-    const index = isOrder ? `indexes: [[${names}]]` : `index: true for ${names}`;
     const advice = canIndex
-      ? `declare ${index} in config.yaml, or narrow the filter`
+      ? `declare ${declarationOfIndex(refusal)} in config.yaml, or narrow the filter`
       : `no index can serve it${names && ` on ${names}`}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
     super(
       `This ${isOrder ? 'order' : 'filter'} examines too many rows of ${space}: ${words ? wordsAdvice[words] : advice}`,

@@ -12,7 +12,14 @@ import { everyRow, needsBudget, type RowFilter } from '../query/filter.js';
 import type { Key } from '../query/order.js';
 import { parsePosition, type Position } from '../query/position.js';
 import type { Assurance, ReadMode } from '../query/read-mode.js';
-import { asPage, type Read, type RepeatableKind, type Results, type SeenRead } from '../query/read.js';
+import {
+  asPage,
+  type Read,
+  type RepeatableKind,
+  type Results,
+  type SeenRead,
+  type Tally,
+} from '../query/read.js';
 import { argumentsOf } from './declaration.js';
 import { groupsRequestOf, partialGroups, type GroupsRequest, type PartialGroup } from './groups.js';
 import { columns, list, parseFields } from './replies.js';
@@ -89,22 +96,28 @@ const bytes = z.number().default(0);
 const digests = z.array(z.string()).optional();
 const stamp = z.object({ first: z.array(z.number()), last: z.array(z.number()) }).optional();
 const rowsFields = z.compile(z.object({ buckets, bytes, columns, digests, stamp, rows: list }));
-const listFields = z.object({
+const index = z.object({
+  space: z.string(),
+  fields: z.array(z.string()).default([]),
+  is_order: z.boolean().default(false),
+});
+/** A rejection can have them, too. */
+const workFields = z.object({
+  /** With a budget, only the rows that are charged to it. */
+  examined: z.number().default(0),
+  /** Of a search: all rows and lookups. Nodes before version 0.5 send neither this nor the next. */
+  steps: z.number().optional(),
+  missing_index: index.optional(),
+  /** In place of the result, if the budget is spent. */
+  too_expensive: index
+    .extend({ can_index: z.boolean().default(false), words: z.enum(['common', 'unindexed']).optional() })
+    .nullish(),
+});
+const listFields = workFields.extend({
   buckets,
   stamp,
-  examined: z.number().default(0),
   /** The key at which the node has stopped. Null if it has reached the end. */
   scanned_to: list.nullable().default(null),
-  /** In place of all other fields, if the budget is spent. */
-  too_expensive: z
-    .object({
-      space: z.string(),
-      fields: z.array(z.string()).default([]),
-      can_index: z.boolean().default(false),
-      is_order: z.boolean().default(false),
-      words: z.enum(['common', 'unindexed']).optional(),
-    })
-    .nullish(),
 });
 const countFields = listFields.extend({ count: z.number().optional(), groups: partialGroups.optional() });
 const pageFields = listFields.extend({
@@ -156,6 +169,7 @@ export interface ReadCall extends WriteOptions {
 export interface Wanted<Request> {
   readonly space: Space;
   readonly request: Request;
+  readonly tally?: Tally | undefined;
 }
 
 /** For a request whose rows the gateway tests itself. */
@@ -252,11 +266,14 @@ export async function getPages(
   wanted: readonly Wanted<PageRequest>[],
   call: ReadCall,
 ): Promise<readonly (PageReply | FilterTooExpensiveError)[]> {
-  const all = { space: wanted[0]?.space, request: wanted.map(({ request }) => request) };
+  // After a rejection, each of several pages is sent again alone.
+  const tally = wanted.length === 1 ? wanted[0]?.tally : undefined;
+  const all = { space: wanted[0]?.space, tally, request: wanted.map(({ request }) => request) };
   const { fields, answeredBy } = await send(replicaSet, ['records.pages', all, pagesFields], call);
   return fields.pages.map((page, at) => {
     const space = wanted[at]?.space;
     if (space === undefined) throw new TypeError('A reply with more pages than its request');
+    addWork(wanted[at]?.tally, space, page);
     if (page.too_expensive != null) return new FilterTooExpensiveError(page.too_expensive);
     const rows = page.merged === undefined ? rowsIn(space, page) : [];
     const { positions: ends } = fields;
@@ -276,10 +293,15 @@ export async function getCount(
   call: ReadCall,
 ): Promise<CountReply & GroupsReply> {
   const { fields, answeredBy } = await send(replicaSet, ['records.count', wanted, countFields], call);
+  addWork(wanted.tally, wanted.space, fields);
   if (fields.too_expensive != null) throw new FilterTooExpensiveError(fields.too_expensive);
   if (fields[wanted.request.groups ? 'groups' : 'count'] === undefined)
     throw new TypeError('A reply without a count');
   return { ...fields, count: fields.count ?? 0, groups: fields.groups ?? [], answeredBy };
+}
+
+function addWork(tally: Tally | undefined, space: Space, work: z.output<typeof workFields>): void {
+  tally?.add(space, work.steps ?? (work.too_expensive ? fullBudget : work.examined), work.missing_index);
 }
 
 function freshnessOf({ assurance: consistency, bookmark, hasDigests, logs }: ReadMode): Freshness {
@@ -291,9 +313,9 @@ function freshnessOf({ assurance: consistency, bookmark, hasDigests, logs }: Rea
 
 async function send<Fields>(
   replicaSet: ReplicaSet,
-  [fn, { space, request }, fields]: readonly [
+  [fn, { space, request, tally }, fields]: readonly [
     keyof Replies,
-    { space: Space | undefined; request: object },
+    { space: Space | undefined; request: object; tally?: Tally | undefined },
     z.ZodType<Fields>,
   ],
   { mode, deadlineAt, signal = null }: ReadCall,
@@ -307,6 +329,7 @@ async function send<Fields>(
     onAnsweredBy,
   });
   if (reply.status === 'ok') return { fields: parseFields(fields, reply, fn), answeredBy };
+  if (space !== undefined) addWork(tally, space, parseFields(workFields, reply, fn));
   if (reply.code === 'BOOKMARK_UNKNOWN')
     throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
   if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);

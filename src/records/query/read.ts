@@ -14,6 +14,20 @@ export interface Selection {
   /** The `Store` sets it for a space with rules. It is no part of the filter: cursors and budgets do not depend on it. */
   readonly rule?: RowFilter | undefined;
   readonly mode: ReadMode;
+  /** The `Reader` sets it. Reads that are made for this one share it. */
+  readonly tally?: Tally | undefined;
+}
+
+/** As a node advises it: read/advice.lua. */
+export interface MissingIndex {
+  readonly space: string;
+  readonly fields: readonly string[];
+  readonly is_order: boolean;
+}
+
+/** Gets the examined rows of each reply. Of equal reads that share a call, only the first does. */
+export interface Tally {
+  add(space: Space, rows: number, missingIndex: MissingIndex | undefined): void;
 }
 
 /** What each kind of read wants of these rows. */

@@ -1,3 +1,4 @@
+import type { ReadObserver } from '../../observability/operation-observer.js';
 import type { WriteOptions } from '../../replicaset/replica-set.js';
 import { BytesExceededError } from '../model/errors.js';
 import type { Stamp } from '../query/position.js';
@@ -7,6 +8,7 @@ import type { ReadLog } from '../query/read.js';
 export interface Operation extends WriteOptions {
   /** Of the large pages and rows that it has read. */
   bytes?: number;
+  readonly observer?: ReadObserver | undefined;
   /** Gets all of its reads, which then go to the leader. */
   readonly log?: ReadLog;
   /** Called for each reply to a read whose mode has `logs`. */

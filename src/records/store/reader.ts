@@ -12,6 +12,7 @@ import { Reach } from './joins/reach.js';
 import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part } from './lists.js';
 import { skipRows } from './offsets.js';
 import type { Operation } from './operation.js';
+import { ReadTally } from './read-tally.js';
 import { compile } from './row-tests.js';
 import { ShardReader, type Found, type ListRead } from './shard-reader.js';
 import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js';
@@ -50,7 +51,19 @@ export class Reader {
     this.#reach = router !== null || isPlain ? new Reach(spaces, { isPlain }) : null;
   }
 
-  read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
+  read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]>;
+  read(read: Read, operation: Operation): Promise<Results[ReadKind]> {
+    const { observer } = operation;
+    if (read.kind === 'row' || observer === undefined || read.tally !== undefined)
+      return this.#read(read, operation);
+    const [tally, startedAt] = [new ReadTally(read, observer), this.#clock.now()];
+    const report = () => observer.reportRead(tally, this.#clock.now() - startedAt);
+    const result = this.#read(Object.assign({ tally }, read), operation);
+    result.then(report, report);
+    return result;
+  }
+
+  #read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
     return this.#readers[read.kind](read, operation);
   }
 
@@ -111,7 +124,7 @@ export class Reader {
       reach,
       operation,
       mode: selection.mode,
-      read: (read, inner) => this.read(read, inner),
+      read: (read, inner) => this.read(Object.assign({ tally: selection.tally }, read), inner),
     });
   }
 

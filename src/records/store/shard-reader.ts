@@ -72,13 +72,13 @@ export class ShardReader {
   }
 
   list<Kind extends keyof Lists>(
-    { kind, space, mode }: ListRead<Kind>,
+    { kind, space, mode, tally }: ListRead<Kind>,
     request: Lists[Kind]['request'],
     operation: Operation,
   ): Promise<Lists[Kind]['reply']> {
     if (this.#wouldStall(operation)) return Promise.reject(this.#noLeader());
     const batchers = request.budget === undefined ? this.#lists : this.#listsWithBudget;
-    const reading = batchers[kind].read(protocol.textOf(request), { space, request }, mode, operation);
+    const reading = batchers[kind].read(protocol.textOf(request), { space, request, tally }, mode, operation);
     return this.#stamped(reading, operation);
   }
 

@@ -129,7 +129,8 @@ export class Store {
 
   /** The store of the same caller for another operation, such as one event of a subscription. */
   during(operation: Operation): Store {
-    return new Store(this.#shared, this.#caller, this.#access, operation);
+    const { observer } = this.#operation;
+    return new Store(this.#shared, this.#caller, this.#access, { observer, ...operation });
   }
 
   /** The store of the same operation, for reads that may take `ms` at most. */
@@ -263,6 +264,7 @@ export class Store {
     const [shared, caller, access] = [this.#shared, this.#caller, this.#access];
     return new LiveQuery(shared.live, {
       ...request,
+      observer: this.#operation.observer,
       execute: (reader, deadlineAt) =>
         execute(new Store({ ...shared, reader }, caller, access, { deadlineAt }), deadlineAt),
     });

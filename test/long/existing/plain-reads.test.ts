@@ -179,6 +179,7 @@ test('requests for a large space name a dropped index, and the printed statement
   const count = '{ events(filter: {kind: {eq: "seen"}}) { totalCount } }';
   const [statement = 'none'] = /box\.space.*\}\)/.exec((await ask(gateway, query)).errors[0].message) ?? [];
   expect((await ask(gateway, count)).errors[0].message).toContain(statement);
+  expect(await (await fetch(`${gateway.url}/operations.json`)).text()).toContain('index: true for kind');
   await onNode(statement);
   expect(await ask(gateway, query)).toEqual({ data: { a: { nodes: [{ id: '1' }] } } });
   expect(await ask(gateway, count)).toEqual({ data: { events: { totalCount: 12_000 } } });

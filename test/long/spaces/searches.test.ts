@@ -178,7 +178,7 @@ describe('of 30,000 rows', () => {
       { fields: ['status', 'note'], can_index: true, is_order: true },
     ],
   ])('%j is refused with %j', async (scan, advice) => {
-    expect(await first({ ...scan, budget: 1_000 })).toEqual({ too_expensive: { space, ...advice } });
+    expect(await first({ ...scan, budget: 1_000 })).toHaveProperty('too_expensive', { space, ...advice });
   });
 
   test('a filter of indexed fields is not refused, and continues in another call', async () => {

@@ -65,6 +65,32 @@ describe('the log of operations', () => {
     expect(JSON.stringify(lines)).not.toContain('987654');
   });
 
+  test('has slow and scanning reads, which suppress only each other', () => {
+    const { run, lines, pass } = observe();
+    const tracker = run(rise);
+    const read = (rowsExamined: number, durationMs: number) => {
+      const description = {
+        space: 'things',
+        read: 'count',
+        filter: [],
+        order: [],
+        rowsExamined,
+        missingIndex: null,
+      };
+      tracker.reportRead({ rowsExamined, describe: () => description }, durationMs);
+    };
+    read(4_999, 999);
+    for (let count = 0; count < 30; count++) read(5_000, 1);
+    run(rise, { codes: ['OVERLOADED'] });
+    pass(1_000);
+    read(1, 1_000);
+    expect(lines.slice(4)).toMatchObject([
+      { msg: 'Expensive read', rowsExamined: 5_000 },
+      { msg: 'Operation failed' },
+      { msg: 'Expensive read', durationMs: 1_000, suppressed: 25 },
+    ]);
+  });
+
   test('has slow queries and mutations, but no subscriptions', () => {
     const { run, lines } = observe({ slowMs: 500 });
     run('query Quick { __typename }', { durationMs: 499 });

@@ -51,7 +51,7 @@ function Console() {
       <Header live={live} address={address} />
       <main>
         {isCluster ? (
-          <ClusterView live={live} canManage={abilities?.canManage === true} onAnnounce={announce} />
+          <ClusterView live={live} abilities={abilities} onAnnounce={announce} />
         ) : space === undefined ? (
           abilities !== null && <p class="panel muted">There is no space that you can read.</p>
         ) : (

@@ -1,5 +1,6 @@
 import type { Space } from '../../model/space.js';
 import { stampedMode } from '../../query/read-mode.js';
+import type { Operation } from '../operation.js';
 import type { Reader } from '../reader.js';
 import { isPause, retryDelayMs, type FollowedSpace, type Listener } from './followed-space.js';
 import type { LiveScope } from './live-scope.js';
@@ -7,7 +8,7 @@ import { maxChanges } from './recent-changes.js';
 import { Run, type Questions } from './run.js';
 import type { Change, Watch } from './watch.js';
 
-export interface LiveRequest<T> {
+export interface LiveRequest<T> extends Pick<Operation, 'observer'> {
   /** Those that it is known to read. Its runs can show more. */
   readonly spaces: readonly Space[];
   readonly subject: string;
@@ -123,7 +124,14 @@ export class LiveQuery<T> implements Listener {
     this.#isWanted = false;
     const deadlineAt = this.#startedAt + this.#request.timeoutMs;
     const run = new Run(
-      { reader, spaces, followed: this.#followed, mode: this.#mode, deadlineAt },
+      {
+        reader,
+        spaces,
+        followed: this.#followed,
+        mode: this.#mode,
+        deadlineAt,
+        observer: this.#request.observer,
+      },
       this.#questions,
     );
     try {

@@ -38,7 +38,7 @@ interface Answer {
   rows: readonly Row[];
 }
 
-export interface RunScope {
+export interface RunScope extends Pick<Operation, 'observer'> {
   readonly reader: Pick<Reader, 'read'>;
   readonly spaces: readonly Space[];
   readonly followed: readonly FollowedSpace[];
@@ -191,7 +191,7 @@ export class Run {
 
   #send(question: Question): Answer {
     const { read } = question;
-    const { reader, deadlineAt, mode } = this.#scope;
+    const { reader, deadlineAt, mode, observer } = this.#scope;
     const stamps: Answer['stamps'][number][] = [];
     const usedFields = new Set<number>();
     const onStamp = (shard: string, stamp: Stamp): void => {
@@ -199,7 +199,7 @@ export class Run {
       if (this.#only === undefined) this.#only = [shard, stamp];
       if (this.#only?.[0] !== shard || !isAt(stamp, this.#only[1].first)) this.#only = null;
     };
-    const operation: Operation = { deadlineAt, onStamp };
+    const operation: Operation = { deadlineAt, onStamp, observer };
     const observe = (row: Row) => Row.observed(read.space, row, usedFields);
     const result = reader
       .read(read.mode === mode ? read : { ...read, mode }, operation)

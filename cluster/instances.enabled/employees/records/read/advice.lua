@@ -111,4 +111,28 @@ function advice.for_order(search)
     return search.depth < #names and {space = search.space.declared_name, fields = names, can_index = true, is_order = true} or nil
 end
 
+-- The fields that must equal a value, and then those of the order. Nil if the index of the scan has all of the former.
+local function for_plan(scan)
+    local is_used, is_named, names, is_served = {}, {}, {}, true
+    for _, column in ipairs(scan.plan.index.columns) do
+        is_used[column.number] = true
+    end
+    for _, one in ipairs(scan.filter.fields) do
+        if one.operands.eq ~= nil and not one.field.type.is_unordered then
+            names[#names + 1], is_named[one.field], is_served = one.field.name, true, is_served and is_used[one.field.number]
+        end
+    end
+    table.sort(names)
+    for _, field in ipairs(scan.order.fields) do
+        names[#names + 1] = not is_named[field] and field.name or nil
+    end
+    return not is_served and {space = scan.space.declared_name, fields = names, is_order = #names > 1} or nil
+end
+
+-- The index that would spare rows of a scan or search, or nil: docs/slow-requests.md.
+function advice.missing_index(scan)
+    local of_filter = advice.for_filter(scan.filter)
+    return of_filter and of_filter.can_index and of_filter or (scan.is_search and advice.for_order or for_plan)(scan)
+end
+
 return advice

@@ -2,6 +2,7 @@
 -- blocks Tarantool's thread for long. It returns the key where it stopped, and the gateway continues from there. A scan does
 -- not yield, so it sees a consistent snapshot; catalog/indexes.lua and read/search.lua have the exceptions.
 -- A linearizable read must fit in one call. docs/decisions/0017 has the costs.
+local advice = require('records.read.advice')
 local clock = require('clock')
 local collectors = require('records.read.collectors')
 local consistency = require('records.read.consistency')
@@ -40,6 +41,8 @@ local BORROWED_ROWS = 5000
 local ROWS_PER_CLOCK_CHECK = 16
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
+-- A reply names a missing index if the call has examined this many rows beyond its page.
+local MIN_ADVISED_ROWS = 100
 
 local GET = validation.set({'space', 'ids', 'buckets', 'access'})
 -- Older gateways send `is_continued`, which is ignored.
@@ -168,17 +171,24 @@ local function feed(scan, result, limits, deadline)
     return feed_from_plan(scan, result, limits.rows, deadline)
 end
 
+local function advised(scan, reply, examined)
+    if (reply.steps or examined) >= MIN_ADVISED_ROWS + (reply.rows and #reply.rows or 0) then
+        reply.missing_index = advice.missing_index(scan)
+    end
+    return reply, examined
+end
+
 -- Returns the reply of the collector, and the number of examined rows.
 local function collect(scan, limits, deadline, is_linearizable)
     scan.examined = 0
     if scan.runs ~= nil then
         return merging.merge(scan), scan.limit
     elseif scan.is_search then
-        return searches.run(scan, is_linearizable and limits or nil)
+        return advised(scan, searches.run(scan, is_linearizable and limits or nil))
     end
     local result = scan.collector.new(scan)
     local last = feed(scan, result, limits, deadline)
-    return scan.collector.finish(result, scan, last and wire.key(scan.order, last), scan.examined), scan.examined
+    return advised(scan, scan.collector.finish(result, scan, last and wire.key(scan.order, last), scan.examined), scan.examined)
 end
 
 -- get(), read_pages() and count() return the reply, the number of examined rows, and the limit that cut the reply short, if any.
@@ -308,7 +318,8 @@ local function stored_function(parse, read)
                 reply, examined, exceeded = coverage.read(read, parsed, limits, is_linearizable)
                 garbage.collect_after(parsed.is_borrowing and 0 or examined)
                 if exceeded ~= nil and is_linearizable then
-                    return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded]}
+                    local index = (reply.pages and reply.pages[1] or reply).missing_index
+                    return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded], examined = examined, missing_index = index}
                 end
                 reply.status, reply.stamp = reply.status or 'ok', logs and {first = first, last = ends_of(logs, hash)} or nil
                 if options ~= nil and options.digests then

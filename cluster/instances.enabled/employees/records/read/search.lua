@@ -187,7 +187,9 @@ function searches.run(search, limits)
     if not done and type(result) ~= 'table' then
         error(result, 0)
     end
-    return done and reply_of(search, result, meter) or result, meter.steps - meter.collected
+    local reply = done and reply_of(search, result, meter) or result
+    reply.steps = meter.steps
+    return reply, meter.steps - meter.collected
 end
 
 return searches
