@@ -1,12 +1,5 @@
 import { environmentOption, operatorOptions, type Commands } from '../command.js';
-
-/** In seconds. A node that starts reads all of its data; the others wait only for elections and connections. */
-export const defaultTimeouts = { transfer: 15, wait: 300, expel: 30 } as const;
-
-const timeoutOption = (seconds: number) =>
-  ({
-    '--timeout': [`Give up after the seconds that follow, instead of ${seconds}`, 'a number of seconds'],
-  }) as const;
+import { timeoutOption } from './timeout.js';
 
 export const nodeCommands = {
   transfer: {
@@ -14,14 +7,14 @@ export const nodeCommands = {
     operands: ['[NODE]'],
     options: {
       '--from': ['Move leadership away from the node that follows, if it leads', 'the name of a node'],
-      ...timeoutOption(defaultTimeouts.transfer),
+      ...timeoutOption('transfer'),
       ...environmentOption,
     },
     run: async ({ signal }, args) => (await import('./nodes.js')).transfer(signal, args),
   },
   wait: {
     summary: 'Wait until there is a leader, and all nodes replicate. Exit code 1: not in time',
-    options: { ...timeoutOption(defaultTimeouts.wait), ...environmentOption },
+    options: { ...timeoutOption('wait'), ...environmentOption },
     run: async ({ signal }, args) => (await import('./nodes.js')).wait(signal, args),
   },
   expel: {
@@ -29,7 +22,7 @@ export const nodeCommands = {
     operands: ['NODE'],
     options: {
       '--shard': ['Look only in the replica set that follows. With shards, an id needs it', 'a name'],
-      ...timeoutOption(defaultTimeouts.expel),
+      ...timeoutOption('expel'),
       ...operatorOptions,
     },
     run: async ({ signal }, args) => (await import('./nodes.js')).expel(signal, args),

@@ -5,7 +5,7 @@ import { waitForReplication } from '../../operator/nodes/wait.js';
 import { firstShard, type Shard, type Shards } from '../../shards/shards.js';
 import { valueOf, type Arguments } from '../command.js';
 import { asGateway, asOperator } from '../operator.js';
-import { defaultTimeouts } from './commands.js';
+import { timeoutMsOf } from './timeout.js';
 
 /** `employee-gateway transfer`. Resolves to the exit code. */
 export const transfer = (signal: AbortSignal, args: Arguments): Promise<number> =>
@@ -74,11 +74,4 @@ function shardOf(node: string | undefined, shards: Shards): Shard {
     node === undefined ? 'There are several shards' : `config.yaml has no node ${node}`,
     [`name one of ${shards.all.flatMap(namesIn).join(', ')}`],
   );
-}
-
-/** @throws OperatorError */
-function timeoutMsOf(args: Arguments, command: keyof typeof defaultTimeouts): number {
-  const seconds = valueOf(args, '--timeout') ?? String(defaultTimeouts[command]);
-  if (/^\d{1,5}$/.test(seconds)) return Number(seconds) * 1000;
-  throw new OperatorError('Invalid --timeout', ['give whole seconds from 0 to 99999']);
 }

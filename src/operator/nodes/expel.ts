@@ -31,6 +31,7 @@ export async function expelFrom(nodes: NodeSteps, shard: Shard, expulsion: Expul
   if (found.length === 0 && !isPeer) return false;
   const obstacles = [...obstaclesIn(shard, node, found), ...obstaclesToReload(nodes.shards, expulsion.hash)];
   if (obstacles.length > 0) throw new OperatorError(`Cannot expel ${node}`, obstacles);
+  // Without a leader, the nodes must not load a file with a smaller quorum.
   await nodes.onLeader(shard, 'members.list');
 
   // The nodes of other shards connect to it, too.

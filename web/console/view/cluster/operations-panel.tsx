@@ -70,7 +70,7 @@ function LargestRead({
   return (
     <>
       <p class="muted">
-        Largest read: {formatCount(rowsExamined)} examined in {space}
+        Largest read: {space}; rows examined: {formatCount(rowsExamined)}
         {filter.length > 0 && `; filter: ${filter.join(', ')}`}
         {order.length > 0 && `; order: ${order.join(', ')}`}
       </p>
