@@ -60,7 +60,7 @@ function Console() {
       <main>
         <UnsavedSpaces spaces={abilities?.spaces ?? []} address={address} />
         {isCluster ? (
-          <ClusterView live={live} canManage={abilities?.canManage === true} onAnnounce={announce} />
+          <ClusterView live={live} abilities={abilities} onAnnounce={announce} />
         ) : space === undefined ? (
           abilities !== null && <p class="panel muted">There is no space that you can read.</p>
         ) : (
