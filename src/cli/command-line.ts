@@ -35,8 +35,8 @@ export const commands = {
   },
   start: {
     summary: 'Run the nodes and the gateway on this machine, for development',
-    options: {},
-    run: async (shutdown) => (await import('./start.js')).start(shutdown),
+    options: { '--from': ['Begin with the data of the backup that follows. DATA_DIR must have none', 'the folder of a backup'] },
+    run: async (shutdown, args) => (await import('./start.js')).start(shutdown, args),
   },
   token: {
     summary: 'Print a token that start accepts in this project, and serve never',

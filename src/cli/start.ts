@@ -6,6 +6,7 @@ import type { Space } from '../records/model/space.js';
 import { problemsOfRequest } from '../replicaset/declaration-problems.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import { type ObservedShards, statusOfLeader, viewsOf, waitForViews } from '../shards/observed-shards.js';
+import { type Arguments, valueOf } from './command.js';
 import type { Shutdown } from './run-command.js';
 
 /** The gateway, in this process. Its code takes half a second to load, so it is loaded while the nodes start. */
@@ -97,4 +98,4 @@ export async function waitForFirstResponse(
 const hasSchema = (view: ReplicaSetView): boolean => statusOfLeader(view)?.schemaVersion != null;
 
 /** `employee-gateway start`: the nodes and the gateway, on this machine. Resolves to the exit code. */
-export const start = (shutdown: Shutdown): Promise<number> => launch(shutdown, gatewayFactory);
+export const start = (shutdown: Shutdown, args: Arguments): Promise<number> => launch(shutdown, gatewayFactory, { backup: valueOf(args, '--from') });

@@ -23,12 +23,18 @@ export interface Configuration {
   readonly warnings: readonly string[];
 }
 
-/** Reads the environment and the files that it names. Rejects with ConfigError, also when settings and files conflict. */
-export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise<Configuration> {
+/** The settings alone, and the project that was found from the working directory. Rejects with ConfigError. */
+export async function readSettings(environment: NodeJS.ProcessEnv) {
   const cwd = process.cwd();
   const project =
     bareValueOf(environment['CLUSTER_CONFIG'] ?? '') === '' ? await findNearestProject(cwd) : null;
   const settings = parseSettings(environment, { cwd, packageRoot, projectConfig: project?.path });
+  return { cwd, project, settings };
+}
+
+/** Reads the environment and the files that it names. Rejects with ConfigError, also when settings and files conflict. */
+export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise<Configuration> {
+  const { cwd, project, settings } = await readSettings(environment);
   const cluster = await readClusterConfig(settings.clusterConfig);
   // The config.yaml of `adopt` has one user.
   const isUserImplied = cluster.isPlain && cluster.users.size === 1 && !environment['TARANTOOL_USER']?.trim();

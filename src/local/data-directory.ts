@@ -72,7 +72,7 @@ export async function findObstacle(directory: string, { engine, version }: Engin
 }
 
 /** The version of Tarantool in the header of a snapshot; null without one. */
-async function readWriter(path: string): Promise<string | null> {
+export async function readWriter(path: string): Promise<string | null> {
   const file = await open(path);
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(512), 0, 512, 0);

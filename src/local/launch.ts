@@ -12,6 +12,8 @@ import { writeSpaceTypes } from '../operations/space-types.js';
 import { type ObservedShards, viewsOf, waitForViews } from '../shards/observed-shards.js';
 import { type Terminal, openTerminal } from '../terminal.js';
 import { timeoutSignal } from '../clock.js';
+import { planRestoration } from './backup/restore-nodes.js';
+import { checkIsolation } from './backup/targets.js';
 import { installTarantoolPackage } from './debian-package.js';
 import type { ExitedNode, LocalNodes } from './local-nodes.js';
 import { describeFailedNode, describeNodeExit, hasFailed, renderSummary } from './messages.js';
@@ -67,19 +69,21 @@ interface Launch {
   readonly terminal: Terminal;
   readonly shutdown: Shutdown;
   readonly releases: DisposeStack;
+  /** The folder from which the nodes get their data. */
+  readonly backup: string | undefined;
 }
 
 /**
  * Starts the nodes of the configuration on this machine, and a service for them; prints a summary; then runs until shutdown.
  * Stops in this order: the service, the followers, the leaders. Resolves to the exit code.
  */
-export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory): Promise<number> {
+export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory, { backup }: { backup?: string | undefined } = {}): Promise<number> {
   // Into the environment of the process, which operations and nodes read, too.
   const dotEnvWarnings = await loadDotEnv(process.env);
   const terminal = openTerminal(process.stdout, process.env);
   for (const warning of dotEnvWarnings) terminal.say(terminal.paint('yellow', warning));
   const configuration = await readConfiguration(process.env);
-  checkOwnership(configuration);
+  checkOwnership(configuration, backup);
   checkLogin(configuration);
   const plan = { configuration, gateway: factory.listensOn(configuration.settings) };
   const isServer = plan.gateway !== null;
@@ -95,7 +99,7 @@ export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory)
   });
   const releases = new DisposeStack();
   try {
-    await run({ configuration, plan, factory, tarantool, terminal, shutdown, releases });
+    await run({ configuration, plan, factory, tarantool, terminal, shutdown, releases, backup });
     return 0;
   } finally {
     const released = releases.releaseAll();
@@ -109,7 +113,9 @@ export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory)
 
 async function run(context: Launch): Promise<void> {
   const { configuration, plan, factory, tarantool, terminal, shutdown, releases } = context;
+  const restore = await planBackup(context);
   const nodes = await prepareNodes(plan, { tarantool, terminal, releases });
+  await restore?.();
   shutdown.signal.throwIfAborted();
   let shards: ObservedShards | null = null;
   releases.push(() => nodes.stop({ last: shards === null ? [] : lastLeaders(shards) }));
@@ -139,6 +145,14 @@ async function run(context: Launch): Promise<void> {
   releases.push(superviseNodes(nodes, context));
   stopFailing();
   await runUntilShutdown(service, context);
+}
+
+async function planBackup({ backup: folder, configuration, tarantool, terminal, shutdown: { signal } }: Launch) {
+  if (folder === undefined) return null;
+  const { cluster, settings } = configuration;
+  await checkIsolation(cluster);
+  const names = cluster.nodes.map(({ name }) => name);
+  return planRestoration(names, { folder, cluster, dataDir: settings.dataDir, tarantool, terminal, signal });
 }
 
 async function runUntilShutdown(

@@ -71,7 +71,7 @@ function luaPathOf(project: string, { LUA_PATH: others = ';' }: NodeJS.ProcessEn
 }
 
 /** TT_ variables would override the configuration of all nodes. The password of the gateway is not for them. */
-function forNodes(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+export function forNodes(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(environment).filter(
       ([name]) => !name.startsWith('TT_') && !name.startsWith('TARANTOOL_PASSWORD'),

@@ -5,6 +5,7 @@ import { packageRoot } from '../../src/package-root.js';
 
 /** From the top down: each folder requires only itself and what stands below it. */
 const order = [
+  'backup',
   'tarantool2',
   'internal/config',
   'roles',

@@ -1,3 +1,19 @@
-import type { Commands } from '../command.js';
+import { environmentOption, operatorOptions, type Commands } from '../command.js';
 
-export const backupCommands = {} satisfies Commands;
+export const backupCommands = {
+  backup: {
+    summary: 'Copy the data of the running cluster into a new folder, and verify it',
+    operands: ['FOLDER'],
+    options: {
+      '--verify': 'Verify an existing backup instead, and show what it holds. Needs no cluster',
+      ...operatorOptions,
+    },
+    run: async ({ signal }, args) => (await import('./backup.js')).backup(signal, args),
+  },
+  restore: {
+    summary: 'Write the data of these nodes, or of all, from a backup into DATA_DIR. Overwrites nothing',
+    operands: ['BACKUP', '[NODE...]'],
+    options: environmentOption,
+    run: async ({ signal }, args) => (await import('./restore.js')).restore(signal, args),
+  },
+} satisfies Commands;

@@ -1,117 +1,190 @@
-import { copyFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { measureFile, readManifest, writeManifest } from '../../../src/operator/backup/manifest.js';
 import type { List } from '../../../tools/testkit/check-changes.js';
+import { type Adjust, sectionOf } from '../../../tools/testkit/private-config.js';
+import { groupByShard } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { commandFor, delaySnapshots, expectExit } from '../../support/backups.js';
 import { employees, follow, waitForList } from '../../support/changes.js';
 import { TestCluster, useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { Writers } from '../../support/load/writers.js';
 import { employeesOn, waitForReplication } from '../../support/replication.js';
 
-/* The procedure of docs/backup.md: a backup of one node, made while clients write, becomes a new cluster. */
+/* docs/backup.md. With FULL_SIZE=1, the space `filler` has a million rows, and the commands print their durations. */
 
-const cluster = useCluster();
-let restored: TestCluster | null = null;
-let gateways: TestGateway[] = [];
-afterAll(async () => {
-  for (const gateway of gateways) await gateway.stop();
-  await restored?.stop();
-});
+const isFullSize = process.env['FULL_SIZE'] === '1';
+const fillerRows = isFullSize ? 1_000_000 : 10_000;
 
-/** Uses a fixed idempotency key, to repeat the mutation later. */
-async function hireOnce(gateway: TestGateway): Promise<unknown> {
-  const input = { name: 'Hired once', position: 'Worker', salary: 1, idempotencyKey: 'kept-by-the-client' };
-  return gateway.ask(
-    'mutation ($input: AddEmployeeInput!) { addEmployee(input: $input) { employee { id } } }',
-    {
-      input,
-    },
-  );
+const spacesOf = (config: Parameters<Adjust>[0]) => sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
+const withSearch: Adjust = (config) => void (sectionOf(spacesOf(config), 'employees')['search'] = ['name']);
+const cluster = useCluster({ adjust: withSearch });
+const folder = () => join(cluster().directory, 'backups/first');
+const run = (...args: string[]) => commandFor(cluster(), args);
+
+let gateway: TestGateway;
+afterAll(() => gateway?.stop());
+
+const hireOnce = () =>
+  gateway.ask(`mutation {
+    addEmployee(input: { name: "Hired once", position: "Worker", salary: 1, idempotencyKey: "kept" }) { employee { id } }
+  }`);
+
+async function timed<T>(what: string, work: Promise<T>): Promise<T> {
+  const began = performance.now();
+  const result = await work;
+  if (isFullSize) process.stdout.write(`${what}: ${((performance.now() - began) / 1000).toFixed(1)} s\n`);
+  return result;
+}
+
+async function addOtherSpaces(leader: string): Promise<void> {
+  const create = `
+    for name, engine in pairs({filler = 'memtx', notes = 'vinyl'}) do
+        local format = {{'id', 'unsigned'}, {'text', 'string'}}
+        local space = require('records.storage.internal_spaces').create(name, {engine = engine, format = format})
+        space:create_index('id')
+        space:create_index('text', {parts = {'text'}})
+    end
+    box.space.notes:insert({1, 'On disk'})`;
+  const fill = `box.begin() for id = ..., ... + 4999 do box.space.filler:insert({id, require('uuid').str()}) end box.commit()`;
+  await cluster().evaluate(leader, create);
+  for (let id = 0; id < fillerRows; id += 5_000) await cluster().evaluate(leader, fill, id);
 }
 
 let hired: unknown;
+let acknowledged: readonly string[];
 let listBeforeBackup: List;
 let listAfterBackup: List;
 
-async function open(of: TestCluster): Promise<TestGateway> {
-  const gateway = await startGateway(of);
-  gateways.push(gateway);
-  return gateway;
-}
-
-/** Resolves to the path of the snapshot. */
-async function beginBackup(node: string): Promise<string> {
-  const files = await cluster().evaluate(node, 'box.snapshot() return box.backup.start()');
-  const [snapshot, ...others] = Array.isArray(files) ? files.map(String) : [];
-  expect(others).toEqual([]);
-  return snapshot ?? '';
-}
-
-test('a cluster restored from a follower’s backup has every employee that the follower had', async () => {
-  const gateway = await open(cluster());
-  hired = await hireOnce(gateway);
-  const { url } = gateway;
-  listBeforeBackup = await waitForList(url, employees);
-  const writers = new Writers('Before and after', [url]);
+test('a backup is made while clients write, survives the death of the leader, and says what it holds', async () => {
+  gateway = await startGateway(cluster());
+  hired = await hireOnce();
+  await addOtherSpaces(await cluster().waitForLeader());
+  listBeforeBackup = await waitForList(gateway.url, employees);
+  const writers = new Writers('Before and after', [gateway.url]);
+  onTestFinished(() => writers.stop());
   await writers.waitForProgress();
+  if (isFullSize) process.stdout.write(await timed('backup', expectExit(run('backup', `${folder()}-timed`), 0)));
+  acknowledged = writers.adds.filter(({ outcome }) => outcome.kind === 'ok').map(({ name }) => name);
   const leader = await cluster().waitForLeader();
-  const [source = '', ...others] = cluster().names.filter((name) => name !== leader);
-  const before = writers.adds.filter(({ outcome }) => outcome.kind === 'ok').map(({ name }) => name);
-  // An acknowledged write is on a majority, which may not include this node yet.
-  await waitFor(`${source} has it`, async () => {
-    const there = new Set((await employeesOn(cluster(), source)).map(({ name }) => name));
-    return before.every((name) => there.has(name));
-  });
-  const snapshot = await beginBackup(source);
+  await cluster().evaluate(leader, delaySnapshots);
+  const backup = run('backup', folder());
+  await waitFor('the backup has begun', async () => (await cluster().evaluate(leader, 'return snapshot_gate')) === 'reached', { timeoutMs: 30_000 });
+  await cluster().kill(leader);
+  const output = await expectExit(backup, 0);
+  expect(output).toMatch(/replicaset001 +\d{4}-\S+Z +from instance/);
+  expect(output).toMatch(/Rows\n +employees +[\d,]+\n +filler +[01,]+\n +notes +1\nVerified/);
   await writers.waitForProgress();
-  restored = await TestCluster.prepare();
-  await copyFile(snapshot, join(restored.dataDirectory(source), basename(snapshot)));
-  await cluster().evaluate(source, 'box.backup.stop()');
   await writers.stop();
-  listAfterBackup = await waitForList(url, employees);
+  expect(writers.acknowledged).toBe(writers.adds.length);
+  listAfterBackup = await waitForList(gateway.url, employees);
+}, 300_000);
 
-  // The other nodes have no data yet, so there is no majority.
-  restored.setEnvironment(source, { TT_REPLICATION_SYNCHRO_QUORUM: '1' });
-  await restored.restart(source);
-  const alone = restored;
-  await waitFor(`${source} leads`, async () => (await alone.status(source)).writable, { timeoutMs: 30_000 });
-  const expected = await employeesOn(restored, source);
-  await restored.restart(leader, ...others);
-  await waitForReplication(restored);
-  restored.setEnvironment(source, {});
-  await restored.kill(source, 'SIGTERM');
-  await restored.restart(source);
-  await waitForReplication(restored);
-
-  for (const name of restored.names) expect(await employeesOn(restored, name)).toEqual(expected);
-  const names = expected.map(({ name }) => name);
-  expect(names).toEqual(expect.arrayContaining(before));
-  expect(names.length).toBe(new Set(names).size);
-  expect(names.length).toBeLessThan(writers.acknowledged);
+test('no command overwrites a backup or the data of a node', async () => {
+  expect(await expectExit(run('backup', folder()), 1)).toContain('exists: name a new folder');
+  expect(await expectExit(run('restore', folder()), 1)).toContain('has data');
+  expect(await expectExit(run('start', '--from', folder()), 1)).toContain('has data');
 });
 
-test('the restored cluster survives the loss of its leader and keeps idempotency records from before the backup', async () => {
-  if (restored === null) throw new Error('Nothing was restored');
-  const gateway = await open(restored);
-  expect(await hireOnce(gateway)).toEqual(hired);
-  const { url } = gateway;
-  const writers = new Writers('After the restoration', [url]);
+test.each(['.snap', '.run'])('damage in a %s file is found, even if it is older than the checksum', async (ending) => {
+  const copy = folder() + ending;
+  await cp(folder(), copy, { recursive: true });
+  const manifest = await readManifest(copy);
+  const file = manifest.shards[0]?.files.findLast(({ name }) => name.endsWith(ending)) ?? expect.unreachable();
+  const path = join(copy, 'replicaset001', file.name);
+  await writeFile(path, (await readFile(path)).fill(7, file.bytes - 20, file.bytes - 10));
+  const elsewhere = { DATA_DIR: `${copy}-data` };
+  expect(await expectExit(commandFor(cluster(), ['restore', copy], elsewhere), 1)).toContain(`${path} is damaged`);
+  expect(await readdir(join(elsewhere.DATA_DIR, 'instance001'))).toEqual([]);
+  Object.assign(file, await measureFile(path));
+  await writeManifest(copy, manifest);
+  expect(await expectExit(run('backup', '--verify', copy), 1)).toContain('Tarantool cannot open the backup');
+});
+
+test('start --from opens it with other names, users and passwords, and rows return by export and import', async () => {
+  const adjust: Adjust = (config) => {
+    groupByShard(config);
+    const { admin, gateway: user, replicator } = sectionOf(config, 'credentials', 'users');
+    const own = (given: unknown) => Object.assign({}, given, { password: 'laptop' });
+    config['credentials'] = { users: { admin: own(admin), gateway: own(user), peer: own(replicator) } };
+    sectionOf(config, 'iproto', 'advertise')['peer'] = { login: 'peer' };
+    const fields = [{ name: 'id', type: 'unsigned' }, { name: 'text', type: 'string' }];
+    spacesOf(config)['notes'] = { existing: true, fields };
+  };
+  const laptop = await TestCluster.prepare({ names: ['l1', 'l2'], adjust });
+  const started = commandFor(laptop, ['start', '--from', folder()]);
+  onTestFinished(async () => {
+    started.signal('SIGTERM');
+    await started.exit();
+    await laptop.stop();
+  });
+  await timed('start --from', started.waitForOutput(/http:/, 90_000));
+  expect(await expectExit(commandFor(laptop, ['export', 'notes']), 0)).toContain('1,On disk');
+  expect(await laptop.evaluate('l2', 'return box.space._cluster:count()')).toBe(2);
+
+  await gateway.ask('mutation { removeEmployee(input: { id: 2 }) { __typename } }');
+  const file = join(laptop.directory, 'rows.jsonl');
+  await expectExit(commandFor(laptop, ['export', 'employees', '--filter', '{"position":{"eq":"Developer"}}', '--output', file]), 0);
+  await expectExit(run('import', 'employees', file, '--upsert'), 0);
+  expect(await gateway.ask('{ employee(id: 2) { name } }')).toEqual({ employee: { name: 'Jane Smith' } });
+}, 120_000);
+
+test('start --from refuses a config.yaml that leads to other nodes', async () => {
+  const uri = `127.0.0.1:${cluster().definition.nodes[0]?.port}`;
+  const adjust: Adjust = (config) => void (sectionOf(config, 'iproto', 'advertise', 'peer')['uri'] = uri);
+  const laptop = await TestCluster.prepare({ names: ['l1'], adjust });
+  onTestFinished(() => laptop.stop());
+  expect(await expectExit(commandFor(laptop, ['start', '--from', folder()]), 1)).toContain('remove iproto.advertise.peer.uri of l1');
+});
+
+test('a destroyed cluster is restored host by host, with all that was acknowledged before the backup', async () => {
+  await gateway.stop();
+  await cluster().killAll();
+  // As in deploy/: a password comes from the environment. It is a new one.
+  await cluster().reconfigure((config) => {
+    withSearch(config);
+    config['config'] = { context: { secret: { from: 'env', env: 'SECRET' } } };
+    sectionOf(config, 'credentials', 'users', 'replicator')['password'] = '{{ context.secret }}';
+  });
+  const environment = join(cluster().directory, 'node.env');
+  await writeFile(environment, 'SECRET=changed');
+  for (const name of cluster().names) {
+    await cluster().wipe(name);
+    cluster().setEnvironment(name, { SECRET: 'changed' });
+    await timed(`restore ${name}`, expectExit(run('restore', folder(), name, '--environment-file', environment), 0));
+  }
+  await cluster().restart(...cluster().names);
+  await timed('first leader', cluster().waitForLeader());
+  await waitForReplication(cluster());
+  const { shards } = await readManifest(folder());
+  for (const node of cluster().names) {
+    const names = (await employeesOn(cluster(), node)).map(({ name }) => name);
+    expect(names).toEqual(expect.arrayContaining([...acknowledged]));
+    expect(names.length).toBe(shards[0]?.rows['employees']);
+    expect(await cluster().evaluate(node, 'return {box.space.filler:len(), box.space.notes:count()}')).toEqual([fillerRows, 1]);
+  }
+}, 300_000);
+
+test('the restored cluster finds words, knows earlier idempotency keys, and survives the loss of its leader', async () => {
+  gateway = await startGateway(cluster());
+  expect(await hireOnce()).toEqual(hired);
+  expect(await gateway.ask('{ employees(filter: { search: "hired" }) { totalCount } }')).toEqual({ employees: { totalCount: 1 } });
+  const writers = new Writers('After the restoration', [gateway.url]);
   await writers.waitForProgress();
-  const leader = await restored.waitForLeader();
-  await restored.kill(leader);
+  const leader = await cluster().waitForLeader();
+  await cluster().kill(leader);
   await writers.waitForProgress();
-  await restored.restart(leader);
+  await cluster().restart(leader);
   await writers.stop();
-  await waitForReplication(restored);
-  await writers.expectAllThere(restored.names, url);
+  await waitForReplication(cluster());
+  await writers.expectAllThere(cluster().names, gateway.url);
 });
 
 test('a cursor of changes is valid only if the backup has its change, even when its number is used again', async () => {
-  if (restored === null) throw new Error('Nothing was restored');
-  const gateway = await open(restored);
   const raise = `box.begin() for _ = 1, ... do box.space.employees:update(1, {{'+', 4, 1}}) end box.commit()`;
-  await restored.evaluate(await restored.waitForLeader(), raise, listAfterBackup.rows.length);
+  await cluster().evaluate(await cluster().waitForLeader(), raise, listAfterBackup.rows.length);
   await (await follow([gateway], employees, listAfterBackup)).expectFailure('CURSOR_EXPIRED');
   await (await follow([gateway], employees, listBeforeBackup)).expectComplete();
 });

@@ -71,7 +71,7 @@ local function scope_of(document, wanted)
     error(('No instance is named %s: use a name under `groups` in the configuration'):format(wanted), 0)
 end
 
--- Derived from names, so that all nodes know the UUIDs of all members.
+-- Derived from names, so that all nodes know the UUIDs of all members. Also in src/local/backup/targets.ts.
 local function uuid_of(...)
     local hex = digest.md5_hex(table.concat({...}, '/'))
     return ('%s-%s-4%s-a%s-%s'):format(hex:sub(1, 8), hex:sub(9, 12), hex:sub(14, 16), hex:sub(18, 20), hex:sub(21, 32))
@@ -188,7 +188,7 @@ function config.load(path, name)
         sharding = is_storage(scope) and sharding_of(document, scope) or nil,
         -- {uuid -> name}
         names = names_of(members),
-        -- The variable is set to 1 to restore a backup: docs/backup.md.
+        -- The variable is set to 1 after a majority has lost its data: docs/backup.md.
         quorum = tonumber(os.getenv('TT_REPLICATION_SYNCHRO_QUORUM')) or math.floor(#members / 2) + 1,
         users = users,
         login = login,

@@ -170,9 +170,9 @@ function vshard.locate_leader(name)
     end
 end
 
--- While one leader is paused, the rebalancer plans no move in the whole cluster.
+-- While one leader is paused, the rebalancer plans no move in the whole cluster. One that an operator has disabled stays so.
 function vshard.pause_rebalancer()
-    if not is_paused then
+    if not is_paused and storage.internal.is_rebalancer_active ~= false then
         storage.rebalancer_disable()
         is_paused = true
     end

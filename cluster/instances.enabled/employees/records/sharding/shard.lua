@@ -28,6 +28,7 @@ local schema, stop_tending
 local cached = {}
 -- The set of the buckets that have arrived since the last tend().
 local arrived = {}
+local is_held = false
 
 local function find_unprepared_space()
     for _, name in ipairs(entries.sorted_keys(spaces.declared())) do
@@ -107,6 +108,7 @@ local function guard(old, new)
     local is_leaving = old ~= nil and old[2] == 'active' and (new[2] == 'readonly' or new[2] == 'sending')
     local is_arriving = old == nil and new[3] ~= nil
     local obstacle = (is_leaving or is_arriving) and preparing()
+        or is_leaving and is_held and 'a backup is running'
         or is_leaving and followers.departure_obstacle() or is_arriving and followers.arrival_obstacle()
     if obstacle then
         error(('Bucket %d cannot move now: %s'):format(new[1], obstacle), 0)
@@ -156,7 +158,7 @@ local function tend()
     end
     followers.ask_versions()
     if preparing() == nil then
-        return vshard.resume_rebalancer()
+        return (is_held and vshard.pause_rebalancer or vshard.resume_rebalancer)()
     end
     vshard.pause_rebalancer()
     if is_empty and not buckets.is_undivided() then
@@ -196,6 +198,17 @@ function shard.join()
     awaited = obstacle
     founding.pin_home()
     return obstacle == nil
+end
+
+-- For a backup: no bucket begins to leave this node until release_buckets(). Moves in progress are completed.
+function shard.hold_buckets()
+    is_held = true
+end
+
+function shard.release_buckets()
+    is_held = false
+    -- tend() does so only on a leader.
+    vshard.resume_rebalancer()
 end
 
 function shard.is_prepared()

@@ -1,0 +1,27 @@
+import { readClusterConfig } from '../../config/cluster-config.js';
+import { DisposeStack } from '../../dispose-stack.js';
+import { OperatorError } from '../../errors.js';
+import { planRestoration } from '../../local/backup/restore-nodes.js';
+import { createNodeDirectories } from '../../local/data-directory.js';
+import { lockDirectory } from '../../local/locks.js';
+import type { Arguments } from '../command.js';
+import { withLocalFiles } from './local-files.js';
+
+/** `employee-gateway restore`. Resolves to the exit code. */
+export const restore = (signal: AbortSignal, args: Arguments): Promise<number> =>
+  withLocalFiles(signal, args, async (local) => {
+    const { clusterConfig, dataDir } = local.settings;
+    const cluster = await readClusterConfig(clusterConfig);
+    const all = cluster.nodes.map(({ name }) => name);
+    const names = args.operands.length > 1 ? args.operands.slice(1) : all;
+    const unknown = names.find((name) => !all.includes(name));
+    if (unknown !== undefined)
+      throw new OperatorError(`${cluster.path} has no node ${JSON.stringify(unknown)}`, [`use ${all.join(', ')}`]);
+    const write = await planRestoration(names, { ...local, cluster, dataDir });
+    await createNodeDirectories(dataDir, names);
+    const releases = new DisposeStack();
+    await lockDirectory(dataDir, { cluster, releases }).then(write).finally(() => releases.releaseAll());
+    local.terminal.say(`Restored ${names.join(', ')} of ${cluster.path} in ${dataDir}`);
+    local.terminal.say('When every host has its data, start the nodes, and run check');
+    return 0;
+  });
