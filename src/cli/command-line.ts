@@ -35,7 +35,12 @@ export const commands = {
   },
   start: {
     summary: 'Run the nodes and the gateway on this machine, for development',
-    options: { '--from': ['Begin with the data of the backup that follows. DATA_DIR must have none', 'the folder of a backup'] },
+    options: {
+      '--from': [
+        'Begin with the data of the backup that follows. DATA_DIR must have none',
+        'the folder of a backup',
+      ],
+    },
     run: async (shutdown, args) => (await import('./start.js')).start(shutdown, args),
   },
   token: {

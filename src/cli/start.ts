@@ -98,4 +98,5 @@ export async function waitForFirstResponse(
 const hasSchema = (view: ReplicaSetView): boolean => statusOfLeader(view)?.schemaVersion != null;
 
 /** `employee-gateway start`: the nodes and the gateway, on this machine. Resolves to the exit code. */
-export const start = (shutdown: Shutdown, args: Arguments): Promise<number> => launch(shutdown, gatewayFactory, { backup: valueOf(args, '--from') });
+export const start = (shutdown: Shutdown, args: Arguments): Promise<number> =>
+  launch(shutdown, gatewayFactory, { backup: valueOf(args, '--from') });

@@ -77,7 +77,11 @@ interface Launch {
  * Starts the nodes of the configuration on this machine, and a service for them; prints a summary; then runs until shutdown.
  * Stops in this order: the service, the followers, the leaders. Resolves to the exit code.
  */
-export async function launch(shutdown: Shutdown, factory: ClusterServiceFactory, { backup }: { backup?: string | undefined } = {}): Promise<number> {
+export async function launch(
+  shutdown: Shutdown,
+  factory: ClusterServiceFactory,
+  { backup }: { backup?: string | undefined } = {},
+): Promise<number> {
   // Into the environment of the process, which operations and nodes read, too.
   const dotEnvWarnings = await loadDotEnv(process.env);
   const terminal = openTerminal(process.stdout, process.env);
@@ -147,7 +151,13 @@ async function run(context: Launch): Promise<void> {
   await runUntilShutdown(service, context);
 }
 
-async function planBackup({ backup: folder, configuration, tarantool, terminal, shutdown: { signal } }: Launch) {
+async function planBackup({
+  backup: folder,
+  configuration,
+  tarantool,
+  terminal,
+  shutdown: { signal },
+}: Launch) {
   if (folder === undefined) return null;
   const { cluster, settings } = configuration;
   await checkIsolation(cluster);

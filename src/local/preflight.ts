@@ -15,8 +15,12 @@ import type { TarantoolBinary } from './tarantool-binary.js';
  * New, empty nodes would take the addresses of nodes that are down, or join their replica set.
  * @throws ConfigError if the configuration describes the cluster of another application
  */
-export function checkOwnership({ cluster: { isPlain, spaces, nodes, path }, settings }: Configuration, backup?: string): void {
-  const hasData = backup !== undefined || nodes.some(({ name }) => existsSync(nodeDirectory(settings.dataDir, name)));
+export function checkOwnership(
+  { cluster: { isPlain, spaces, nodes, path }, settings }: Configuration,
+  backup?: string,
+): void {
+  const hasData =
+    backup !== undefined || nodes.some(({ name }) => existsSync(nodeDirectory(settings.dataDir, name)));
   const isAdopted = spaces.some(({ isExisting }) => isExisting) && !hasData;
   if (!isPlain && !isAdopted) return;
   const reason = isPlain

@@ -4,7 +4,11 @@ import type { TestCluster } from './cluster.js';
 import { Launched } from './processes/launched.js';
 
 /** Runs `employee-gateway` with the configuration and the data directory of a cluster. */
-export const commandFor = ({ definition, directory, tarantool }: TestCluster, args: readonly string[], changes = {}): Launched =>
+export const commandFor = (
+  { definition, directory, tarantool }: TestCluster,
+  args: readonly string[],
+  changes = {},
+): Launched =>
   new Launched([process.execPath, 'dist/src/cli/employee-gateway.js', ...args], {
     ...process.env,
     ...vshardEnvironment(tarantool),

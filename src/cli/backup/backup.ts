@@ -5,7 +5,14 @@ import { OperatorError } from '../../errors.js';
 import { checkEngine, openShard, withScratch } from '../../local/backup/scratch-copy.js';
 import { describeBackup } from '../../operator/backup/backup-text.js';
 import { type CopiedShard, copySnapshots } from '../../operator/backup/copy-snapshots.js';
-import { findBucketProblems, type Manifest, measureFile, readManifest, type ShardBackup, writeManifest } from '../../operator/backup/manifest.js';
+import {
+  findBucketProblems,
+  type Manifest,
+  measureFile,
+  readManifest,
+  type ShardBackup,
+  writeManifest,
+} from '../../operator/backup/manifest.js';
 import { BucketSet } from '../../shards/bucket-set.js';
 import { nodesOf } from '../../shards/observed-shards.js';
 import type { Arguments } from '../command.js';
@@ -29,7 +36,9 @@ async function create({ nodes, configuration: { cluster } }: Operator, local: Fi
   const statuses = nodesOf(nodes.shards).flatMap(({ status }) => status ?? []);
   const older = statuses.find(({ writable, declaration }) => writable && declaration === undefined);
   if (older !== undefined)
-    throw new OperatorError(`${older.name} runs an older version of the package`, ['see "By hand" in docs/backup.md']);
+    throw new OperatorError(`${older.name} runs an older version of the package`, [
+      'see "By hand" in docs/backup.md',
+    ]);
   const tarantool = statuses[0]?.version.split('-')[0] ?? local.tarantool.version;
   checkEngine(local.tarantool, tarantool);
   await mkdir(dirname(folder), { recursive: true });
@@ -40,7 +49,13 @@ async function create({ nodes, configuration: { cluster } }: Operator, local: Fi
     const shards = [];
     for (const copied of await terminal.during('Copying snapshots', copySnapshots(nodes, folder)))
       shards.push(await terminal.during(`Verifying ${copied.name}`, inspect(copied, local)));
-    const manifest: Manifest = { format: 1, id: randomUUID(), tarantool, bucketCount: cluster.bucketCount, shards };
+    const manifest: Manifest = {
+      format: 1,
+      id: randomUUID(),
+      tarantool,
+      bucketCount: cluster.bucketCount,
+      shards,
+    };
     await writeManifest(folder, manifest);
     return report(manifest, local);
   } catch (error) {
@@ -51,7 +66,8 @@ async function create({ nodes, configuration: { cluster } }: Operator, local: Fi
 
 async function inspect({ shardIndex, ...shard }: CopiedShard, local: Files): Promise<ShardBackup> {
   const files = [];
-  for (const name of shard.files) files.push({ name, ...(await measureFile(join(local.folder, shard.name, name))) });
+  for (const name of shard.files)
+    files.push({ name, ...(await measureFile(join(local.folder, shard.name, name))) });
   const { rows, buckets } = await openShard({ ...shard, files, shardIndex }, local);
   return { ...shard, files, rows, buckets: String(BucketSet.of(buckets)) };
 }
@@ -59,7 +75,8 @@ async function inspect({ shardIndex, ...shard }: CopiedShard, local: Files): Pro
 async function verify(local: Files): Promise<number> {
   const manifest = await readManifest(local.folder);
   checkEngine(local.tarantool, manifest.tarantool);
-  for (const shard of manifest.shards) await local.terminal.during(`Verifying ${shard.name}`, openShard(shard, local));
+  for (const shard of manifest.shards)
+    await local.terminal.during(`Verifying ${shard.name}`, openShard(shard, local));
   return report(manifest, local);
 }
 
@@ -67,6 +84,8 @@ async function verify(local: Files): Promise<number> {
 function report(manifest: Manifest, { folder, terminal }: Files): number {
   const isWhole = findBucketProblems(manifest).length === 0;
   terminal.say(describeBackup(manifest));
-  terminal.say(isWhole ? `Verified ${folder}` : `${folder} can be read, but a restored cluster would have these faults`);
+  terminal.say(
+    isWhole ? `Verified ${folder}` : `${folder} can be read, but a restored cluster would have these faults`,
+  );
   return isWhole ? 0 : 1;
 }

@@ -22,13 +22,19 @@ export async function withLocalFiles(
 ): Promise<number> {
   const local = await readOrReport(async () => {
     // The environment file of a node has only its passwords.
-    const { settings } = await readSettings(Object.assign(process.env, await readEnvironment(environmentFileOf(args))));
+    const { settings } = await readSettings(
+      Object.assign(process.env, await readEnvironment(environmentFileOf(args))),
+    );
     const search = { wanted: settings.tarantool, searchPath: process.env['PATH'] ?? '' };
     return { settings, tarantool: await findTarantool({ ...search, install: async () => false }) };
   });
   if (local === null) return 2;
   const terminal = openTerminal(process.stdout, process.env);
-  return run({ ...local, folder: resolve(args.operands[0] ?? ''), terminal, signal }).catch((cause: unknown) => {
-    throw signal.aborted ? new OperatorError('Interrupted', ['the command can be repeated'], { cause }) : cause;
-  });
+  return run({ ...local, folder: resolve(args.operands[0] ?? ''), terminal, signal }).catch(
+    (cause: unknown) => {
+      throw signal.aborted
+        ? new OperatorError('Interrupted', ['the command can be repeated'], { cause })
+        : cause;
+    },
+  );
 }

@@ -16,11 +16,15 @@ export const restore = (signal: AbortSignal, args: Arguments): Promise<number> =
     const names = args.operands.length > 1 ? args.operands.slice(1) : all;
     const unknown = names.find((name) => !all.includes(name));
     if (unknown !== undefined)
-      throw new OperatorError(`${cluster.path} has no node ${JSON.stringify(unknown)}`, [`use ${all.join(', ')}`]);
+      throw new OperatorError(`${cluster.path} has no node ${JSON.stringify(unknown)}`, [
+        `use ${all.join(', ')}`,
+      ]);
     const write = await planRestoration(names, { ...local, cluster, dataDir });
     await createNodeDirectories(dataDir, names);
     const releases = new DisposeStack();
-    await lockDirectory(dataDir, { cluster, releases }).then(write).finally(() => releases.releaseAll());
+    await lockDirectory(dataDir, { cluster, releases })
+      .then(write)
+      .finally(() => releases.releaseAll());
     local.terminal.say(`Restored ${names.join(', ')} of ${cluster.path} in ${dataDir}`);
     local.terminal.say('When every host has its data, start the nodes, and run check');
     return 0;

@@ -7,7 +7,15 @@ import { type Manifest, measureFile, readManifest } from '../../operator/backup/
 import type { Terminal } from '../../terminal.js';
 import { readWriter } from '../data-directory.js';
 import { nodeDirectory } from '../node-command.js';
-import { checkEngine, copyDataFile, explainFileError, isBareSnapshot, type Opening, openShard, withScratch } from './scratch-copy.js';
+import {
+  checkEngine,
+  copyDataFile,
+  explainFileError,
+  isBareSnapshot,
+  type Opening,
+  openShard,
+  withScratch,
+} from './scratch-copy.js';
 import { findTargets } from './targets.js';
 
 interface Restoration extends Opening {
@@ -20,9 +28,14 @@ interface Restoration extends Opening {
  * Checks that these nodes can be restored, and changes nothing. Resolves to a function that writes their data, for which the
  * caller locks `dataDir`. Both reject with OperatorError.
  */
-export async function planRestoration(names: readonly string[], restoration: Restoration): Promise<() => Promise<void>> {
+export async function planRestoration(
+  names: readonly string[],
+  restoration: Restoration,
+): Promise<() => Promise<void>> {
   const { folder, cluster, dataDir, tarantool, terminal } = restoration;
-  const manifest = await (isBareSnapshot(folder) ? manifestOf(folder).catch(explainFileError) : readManifest(folder));
+  const manifest = await (isBareSnapshot(folder)
+    ? manifestOf(folder).catch(explainFileError)
+    : readManifest(folder));
   checkEngine(tarantool, manifest.tarantool);
   const targets = await findTargets(manifest, cluster);
   for (const name of names) await checkEmpty(nodeDirectory(dataDir, name));
@@ -34,14 +47,22 @@ export async function planRestoration(names: readonly string[], restoration: Res
       if (members.length === 0) continue;
       const { files, buckets } = await openShard(shard, { ...restoration, scratch, target });
       if (buckets.length > 0 && manifest.bucketCount === null)
-        throw new OperatorError(`${folder} has only one shard of a cluster`, ['see "By hand" in docs/backup.md']);
+        throw new OperatorError(`${folder} has only one shard of a cluster`, [
+          'see "By hand" in docs/backup.md',
+        ]);
       for (const { name, uuid } of members)
         for (const file of files)
-          copies.push({ from: join(scratch, shard.name, file), to: join(nodeDirectory(dataDir, name), file), uuid });
+          copies.push({
+            from: join(scratch, shard.name, file),
+            to: join(nodeDirectory(dataDir, name), file),
+            uuid,
+          });
     }
-    // No node must start with a part of its files.
+    // Again, because loading takes time.
+    for (const name of names) await checkEmpty(nodeDirectory(dataDir, name));
+    // No node must start with a part of its files. Tarantool lists the snapshot first.
     for (const { from, to, uuid } of copies) await copyDataFile(from, { to: `${to}.inprogress`, uuid });
-    for (const { to } of copies) await rename(`${to}.inprogress`, to);
+    for (const { to } of copies.toReversed()) await rename(`${to}.inprogress`, to);
   };
   return async () => {
     if (!isBareSnapshot(folder)) terminal.say(describeBackup(manifest));
@@ -59,7 +80,7 @@ async function manifestOf(snapshot: string): Promise<Manifest> {
 
 async function checkEmpty(directory: string): Promise<void> {
   const files = await readdir(directory).catch(() => []);
-  if (files.some((name) => /^\d|^election\.json$/.test(name)))
+  if (files.some((name) => /\.(snap|xlog|vylog)$|^election\.json$/.test(name)))
     throw new OperatorError(`${directory} has data, which a backup never replaces`, [
       'set DATA_DIR to another directory, or stop the nodes and move theirs away',
     ]);

@@ -42,7 +42,9 @@ export function checkEngine({ path, version }: TarantoolBinary, writer: string):
 /** Runs `use` with a temporary directory. Failures of the file system become an OperatorError. */
 export async function withScratch<T>(use: (scratch: string) => Promise<T>): Promise<T> {
   const scratch = await mkdtemp(join(tmpdir(), 'backup-')).catch(explainFileError);
-  return use(scratch).catch(explainFileError).finally(() => rm(scratch, { recursive: true, force: true }));
+  return use(scratch)
+    .catch(explainFileError)
+    .finally(() => rm(scratch, { recursive: true, force: true }));
 }
 
 export function explainFileError(cause: unknown): never {
@@ -63,14 +65,31 @@ export async function openShard(
   for (const { name, sha256 } of shard.files) {
     const path = isBareSnapshot(folder) ? folder : join(folder, shard.name, name);
     if ((await measureFile(path)).sha256 !== sha256)
-      throw new OperatorError(`${path} is damaged`, ['its checksum has changed. Use another copy, or another backup']);
+      throw new OperatorError(`${path} is damaged`, [
+        'its checksum has changed. Use another copy, or another backup',
+      ]);
     const writer = await copyDataFile(path, { to: join(cwd, name), uuid: target?.members[0]?.uuid });
     if (name.endsWith('.snap')) source = writer;
   }
-  const options = { cwd, env: forNodes(process.env), signal, timeout: timeoutMs, killSignal: 9, maxBuffer: 2 ** 26 };
-  const running = promisify(execFile)(resolve(tarantool.path), [join(ownApplication, 'backup/open.lua')], options);
+  const options = {
+    cwd,
+    env: forNodes(process.env),
+    signal,
+    timeout: timeoutMs,
+    killSignal: 9,
+    maxBuffer: 2 ** 26,
+  };
+  const running = promisify(execFile)(
+    resolve(tarantool.path),
+    [join(ownApplication, 'backup/open.lua')],
+    options,
+  );
   // Tarantool only reserves this memory.
-  const request = { memory: Math.floor(totalmem() * 0.9), shardIndex: shard.shardIndex, target: target && { ...target, source } };
+  const request = {
+    memory: Math.floor(totalmem() * 0.9),
+    shardIndex: shard.shardIndex,
+    target: target && { ...target, source },
+  };
   running.child.stdin?.on('error', () => {}).end(JSON.stringify(request));
   const { stdout } = await running.catch((cause: Error & { stderr?: string }) => {
     signal.throwIfAborted();
@@ -86,7 +105,7 @@ export async function copyDataFile(
   { to, uuid }: { to: string; uuid: string | undefined },
 ): Promise<string | undefined> {
   await mkdir(dirname(to), { recursive: true });
-  await writeFile(to, createReadStream(from), { flag: 'wx', mode: 0o600 });
+  await writeFile(to, createReadStream(from), { mode: 0o600 });
   const file = await open(to, 'r+');
   try {
     const { buffer } = await file.read(Buffer.alloc(512), 0, 512, 0);

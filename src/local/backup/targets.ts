@@ -43,7 +43,9 @@ export async function findTargets(
     // Hosts that restore different things must not form a replica set. On 2.6, tarantool2/config.lua expects UUIDs of names only.
     const seed = [manifest.id, shard.name, namesOf(instances), ...Object.keys(logins.users)];
     const uuidOf = (configured: unknown, ...names: string[]) =>
-      manifest.tarantool.startsWith('2.') ? deriveUuid(names) : asText(configured) || deriveUuid([...seed, ...names]);
+      manifest.tarantool.startsWith('2.')
+        ? deriveUuid(names)
+        : asText(configured) || deriveUuid([...seed, ...names]);
     const members = instances.map((node) => ({
       name: node.name,
       uuid: uuidOf(valueAt(node.options, 'database', 'instance_uuid'), name, node.name),
@@ -54,7 +56,9 @@ export async function findTargets(
 }
 
 const describeSharding = (shards: number, bucketCount: number | null): string =>
-  bucketCount === null ? 'no sharding' : `${bucketCount} buckets in ${shards} shard${shards === 1 ? '' : 's'}`;
+  bucketCount === null
+    ? 'no sharding'
+    : `${bucketCount} buckets in ${shards} shard${shards === 1 ? '' : 's'}`;
 
 const readReplicaSets = async ({ path, replicaSets }: ClusterDefinition) =>
   findReplicaSets(asMap(parseTarantoolYaml(await readConfigText(path)).value)).filter((set) =>
@@ -62,7 +66,10 @@ const readReplicaSets = async ({ path, replicaSets }: ClusterDefinition) =>
   );
 
 const deriveUuid = (words: readonly string[]): string =>
-  createHash('md5').update(words.join('/')).digest('hex').replace(/(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-a$4-');
+  createHash('md5')
+    .update(words.join('/'))
+    .digest('hex')
+    .replace(/(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-a$4-');
 
 /** Lua fills in the passwords of `config.context`, in another working directory. */
 function loginsOf(options: ConfigMap) {
@@ -85,10 +92,18 @@ export async function checkIsolation(cluster: ClusterDefinition): Promise<void> 
     return typeof address !== 'string' && isLoopbackHost(address.host) && ports.has(address.port);
   };
   const problemsOf = ({ name, options }: Instance) =>
-    ['iproto.advertise.client', 'iproto.advertise.peer.uri', 'iproto.advertise.sharding.uri', 'replication.peers']
+    [
+      'iproto.advertise.client',
+      'iproto.advertise.peer.uri',
+      'iproto.advertise.sharding.uri',
+      'replication.peers',
+    ]
       .filter((option) => ![valueAt(options, ...option.split('.')) ?? []].flat().every(isOwn))
       .map((option) => `remove ${option} of ${name}`);
   const problems = (await readReplicaSets(cluster)).flatMap(({ instances }) => instances.flatMap(problemsOf));
   if (problems.length > 0)
-    throw new OperatorError(`With ${cluster.path}, the copy could contact the nodes of another cluster`, problems);
+    throw new OperatorError(
+      `With ${cluster.path}, the copy could contact the nodes of another cluster`,
+      problems,
+    );
 }

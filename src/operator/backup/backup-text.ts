@@ -15,6 +15,15 @@ export function describeBackup(manifest: Manifest): string {
     ...(bucketCount === null ? [] : [`${BucketSet.parse(buckets).size} of ${bucketCount} buckets`]),
   ]);
   const spaces = [...new Set(shards.flatMap(({ rows }) => Object.keys(rows)))].toSorted();
-  const counts = spaces.map((space) => [`  ${space}`, sum(shards.map(({ rows }) => rows[space] ?? 0)).toLocaleString('en')]);
-  return [`Snapshots of Tarantool ${tarantool}`, ...alignColumns(sources), 'Rows', ...alignColumns(counts), ...findBucketProblems(manifest)].join('\n');
+  const counts = spaces.map((space) => [
+    `  ${space}`,
+    sum(shards.map(({ rows }) => rows[space] ?? 0)).toLocaleString('en'),
+  ]);
+  return [
+    `Snapshots of Tarantool ${tarantool}`,
+    ...alignColumns(sources),
+    'Rows',
+    ...alignColumns(counts),
+    ...findBucketProblems(manifest),
+  ].join('\n');
 }

@@ -14,7 +14,11 @@ const renewalMs = 1_000;
 /** Enough for a rolling restart that moves the leadership twice. */
 const maxAttempts = 3;
 
-const snapshotReply = z.object({ time: z.number().transform((seconds) => new Date(seconds * 1000).toISOString()), files: z.array(fileName), shardIndex: z.union([z.string(), z.number()]) });
+const snapshotReply = z.object({
+  time: z.number().transform((seconds) => new Date(seconds * 1000).toISOString()),
+  files: z.array(fileName),
+  shardIndex: z.union([z.string(), z.number()]),
+});
 
 class LostLeaderError extends OperatorError {}
 
@@ -55,7 +59,7 @@ async function copyLeased(leases: readonly Lease[], folder: string): Promise<rea
 }
 
 async function* chunksOf({ run }: Lease, name: string): AsyncGenerator<Buffer> {
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const chunk = Buffer.from(z.string().parse(await run('read', { name, offset })), 'base64url');
     if (chunk.length === 0) return;
     offset += chunk.length;

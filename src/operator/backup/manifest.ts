@@ -47,7 +47,9 @@ export async function readManifest(folder: string): Promise<Manifest> {
   });
   const { data } = manifest.safeParse(parseJson(text));
   if (data !== undefined) return data;
-  throw new OperatorError(`${path} is damaged, or from a later version`, ['use another backup, or that version']);
+  throw new OperatorError(`${path} is damaged, or from a later version`, [
+    'use another backup, or that version',
+  ]);
 }
 
 export async function measureFile(path: string): Promise<{ bytes: number; sha256: string }> {
@@ -65,7 +67,9 @@ export function findBucketProblems({ bucketCount, shards }: Manifest): readonly 
     const own = BucketSet.parse(buckets);
     const repeated = own.difference(missing);
     if (!repeated.isEmpty)
-      problems.push(`Buckets ${String(repeated)} of ${name} are also in another shard: see BucketsDuplicated in docs/runbook.md`);
+      problems.push(
+        `Buckets ${String(repeated)} of ${name} are also in another shard: see BucketsDuplicated in docs/runbook.md`,
+      );
     missing = missing.difference(own);
   }
   if (!missing.isEmpty)

@@ -7,14 +7,19 @@ import { commandFor, delaySnapshots, expectExit } from '../../support/backups.js
 import { startGateway } from '../../support/gateway.js';
 import { ShardedCluster, useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 
-const fields = [{ name: 'id', type: 'unsigned' }, { name: 'text', type: 'string' }];
+const fields = [
+  { name: 'id', type: 'unsigned' },
+  { name: 'text', type: 'string' },
+];
 const spaces = { notes: { sharding_key: ['id'], fields } };
 const cluster = useShardedCluster({ spaces });
 const gateway = useShardedGateway(cluster);
 const folder = (name = 'backup') => join(cluster().nodes.directory, name);
 const run = (...args: string[]) => commandFor(cluster().nodes, args);
 const waitUntil = (shard: string, condition: string) =>
-  waitFor(condition, async () => (await cluster().evaluate(shard, `return ${condition}`)) === true, { timeoutMs: 30_000 });
+  waitFor(condition, async () => (await cluster().evaluate(shard, `return ${condition}`)) === true, {
+    timeoutMs: 30_000,
+  });
 const hasLease = `require('fun').any(function(_, each) return each.name == 'backup' end, require('fiber').info({bt = false}))`;
 
 test('buckets stay during a backup, and move again after the command is killed', async () => {
@@ -26,26 +31,36 @@ test('buckets stay during a backup, and move again after the command is killed',
   expect(await expectExit(run('backup', folder()), 1)).toContain('another backup is running');
   crashing.signal('SIGKILL');
   await cluster().evaluate('shard-a', 'snapshot_gate = false');
-  expect(await expectExit(run('backup', '--verify', folder('crashed')), 1)).toContain('not the folder of a complete backup');
+  expect(await expectExit(run('backup', '--verify', folder('crashed')), 1)).toContain(
+    'not the folder of a complete backup',
+  );
   for (const shard of cluster().shards) await waitUntil(shard, `not ${hasLease}`);
   await cluster().moveBucket(30, 'shard-a');
   await waitUntil('shard-b', 'vshard.storage.internal.is_rebalancer_active ~= false');
 });
 
 test('a backup waits for a move in progress, and counts the rows of the moved bucket once', async () => {
-  for (let count = 0; count < 50; count++) await gateway().ask('mutation { addNote(input: { text: "a" }) { __typename } }');
-  const bucket = Number(await cluster().evaluate('shard-a', 'return box.space.notes.index.bucket_id:max().bucket_id'));
+  for (let count = 0; count < 50; count++)
+    await gateway().ask('mutation { addNote(input: { text: "a" }) { __typename } }');
+  const bucket = Number(
+    await cluster().evaluate('shard-a', 'return box.space.notes.index.bucket_id:max().bucket_id'),
+  );
   await cluster().pauseMove(bucket, 'shard-b', 'sending');
   const backup = run('backup', folder());
   await waitUntil('shard-b', hasLease);
-  await cluster().evaluate('shard-a', 'local pauses = vshard.storage.internal.errinj pauses.ERRINJ_BUCKET_GC_PAUSE, pauses.ERRINJ_LAST_SEND_DELAY = true, false');
+  await cluster().evaluate(
+    'shard-a',
+    'local pauses = vshard.storage.internal.errinj pauses.ERRINJ_BUCKET_GC_PAUSE, pauses.ERRINJ_LAST_SEND_DELAY = true, false',
+  );
   expect(await expectExit(backup, 0)).toMatch(/15 of 30 buckets\n.*15 of 30 buckets\nRows\n +notes +50\n/);
 });
 
 test('buckets that are in no snapshot or in two are named', async () => {
   const manifest = await readManifest(folder());
   for (const shard of manifest.shards) shard.buckets = '1-20';
-  expect(findBucketProblems(manifest).join()).toMatch(/1-20 of shard-b are also in another.*21-30 are in no shard/);
+  expect(findBucketProblems(manifest).join()).toMatch(
+    /1-20 of shard-b are also in another.*21-30 are in no shard/,
+  );
 });
 
 test('shards are restored under other names, and then move buckets among themselves', async () => {
@@ -64,5 +79,7 @@ test('shards are restored under other names, and then move buckets among themsel
 test('a project with another number of shards is told what it needs', async () => {
   const { nodes } = await ShardedCluster.prepare({ spaces, shards: ['shard-a'] });
   onTestFinished(() => nodes.stop());
-  expect(await expectExit(commandFor(nodes, ['start', '--from', folder()]), 1)).toContain('The backup has 30 buckets in 2 shards');
+  expect(await expectExit(commandFor(nodes, ['start', '--from', folder()]), 1)).toContain(
+    'The backup has 30 buckets in 2 shards',
+  );
 });

@@ -66,12 +66,17 @@ test('a backup is made while clients write, survives the death of the leader, an
   const writers = new Writers('Before and after', [gateway.url]);
   onTestFinished(() => writers.stop());
   await writers.waitForProgress();
-  if (isFullSize) process.stdout.write(await timed('backup', expectExit(run('backup', `${folder()}-timed`), 0)));
+  if (isFullSize)
+    process.stdout.write(await timed('backup', expectExit(run('backup', `${folder()}-timed`), 0)));
   acknowledged = writers.adds.filter(({ outcome }) => outcome.kind === 'ok').map(({ name }) => name);
   const leader = await cluster().waitForLeader();
   await cluster().evaluate(leader, delaySnapshots);
   const backup = run('backup', folder());
-  await waitFor('the backup has begun', async () => (await cluster().evaluate(leader, 'return snapshot_gate')) === 'reached', { timeoutMs: 30_000 });
+  await waitFor(
+    'the backup has begun',
+    async () => (await cluster().evaluate(leader, 'return snapshot_gate')) === 'reached',
+    { timeoutMs: 30_000 },
+  );
   await cluster().kill(leader);
   const output = await expectExit(backup, 0);
   expect(output).toMatch(/replicaset001 +\d{4}-\S+Z +from instance/);
@@ -80,7 +85,14 @@ test('a backup is made while clients write, survives the death of the leader, an
   await writers.stop();
   expect(writers.acknowledged).toBe(writers.adds.length);
   listAfterBackup = await waitForList(gateway.url, employees);
-}, 300_000);
+});
+
+test('the snapshot of a backup is accepted by itself only if it needs no other file', async () => {
+  const { shards } = await readManifest(folder());
+  const snapshot = join(folder(), 'replicaset001', shards[0]?.files[0]?.name ?? '');
+  const restore = commandFor(cluster(), ['restore', snapshot], { DATA_DIR: `${folder()}-data` });
+  expect(await expectExit(restore, 1)).toContain('Tarantool cannot open the backup');
+});
 
 test('no command overwrites a backup or the data of a node', async () => {
   expect(await expectExit(run('backup', folder()), 1)).toContain('exists: name a new folder');
@@ -88,20 +100,28 @@ test('no command overwrites a backup or the data of a node', async () => {
   expect(await expectExit(run('start', '--from', folder()), 1)).toContain('has data');
 });
 
-test.each(['.snap', '.run'])('damage in a %s file is found, even if it is older than the checksum', async (ending) => {
-  const copy = folder() + ending;
-  await cp(folder(), copy, { recursive: true });
-  const manifest = await readManifest(copy);
-  const file = manifest.shards[0]?.files.findLast(({ name }) => name.endsWith(ending)) ?? expect.unreachable();
-  const path = join(copy, 'replicaset001', file.name);
-  await writeFile(path, (await readFile(path)).fill(7, file.bytes - 20, file.bytes - 10));
-  const elsewhere = { DATA_DIR: `${copy}-data` };
-  expect(await expectExit(commandFor(cluster(), ['restore', copy], elsewhere), 1)).toContain(`${path} is damaged`);
-  expect(await readdir(join(elsewhere.DATA_DIR, 'instance001'))).toEqual([]);
-  Object.assign(file, await measureFile(path));
-  await writeManifest(copy, manifest);
-  expect(await expectExit(run('backup', '--verify', copy), 1)).toContain('Tarantool cannot open the backup');
-});
+test.each(['.snap', '.run'])(
+  'damage in a %s file is found, even if it is older than the checksum',
+  async (ending) => {
+    const copy = folder() + ending;
+    await cp(folder(), copy, { recursive: true });
+    const manifest = await readManifest(copy);
+    const file =
+      manifest.shards[0]?.files.findLast(({ name }) => name.endsWith(ending)) ?? expect.unreachable();
+    const path = join(copy, 'replicaset001', file.name);
+    await writeFile(path, (await readFile(path)).fill(7, file.bytes - 20, file.bytes - 10));
+    const elsewhere = { DATA_DIR: `${copy}-data` };
+    expect(await expectExit(commandFor(cluster(), ['restore', copy], elsewhere), 1)).toContain(
+      `${path} is damaged`,
+    );
+    expect(await readdir(join(elsewhere.DATA_DIR, 'instance001'))).toEqual([]);
+    Object.assign(file, await measureFile(path));
+    await writeManifest(copy, manifest);
+    expect(await expectExit(run('backup', '--verify', copy), 1)).toContain(
+      'Tarantool cannot open the backup',
+    );
+  },
+);
 
 test('start --from opens it with other names, users and passwords, and rows return by export and import', async () => {
   const adjust: Adjust = (config) => {
@@ -110,7 +130,10 @@ test('start --from opens it with other names, users and passwords, and rows retu
     const own = (given: unknown) => Object.assign({}, given, { password: 'laptop' });
     config['credentials'] = { users: { admin: own(admin), gateway: own(user), peer: own(replicator) } };
     sectionOf(config, 'iproto', 'advertise')['peer'] = { login: 'peer' };
-    const fields = [{ name: 'id', type: 'unsigned' }, { name: 'text', type: 'string' }];
+    const fields = [
+      { name: 'id', type: 'unsigned' },
+      { name: 'text', type: 'string' },
+    ];
     spacesOf(config)['notes'] = { existing: true, fields };
   };
   const laptop = await TestCluster.prepare({ names: ['l1', 'l2'], adjust });
@@ -126,17 +149,29 @@ test('start --from opens it with other names, users and passwords, and rows retu
 
   await gateway.ask('mutation { removeEmployee(input: { id: 2 }) { __typename } }');
   const file = join(laptop.directory, 'rows.jsonl');
-  await expectExit(commandFor(laptop, ['export', 'employees', '--filter', '{"position":{"eq":"Developer"}}', '--output', file]), 0);
+  await expectExit(
+    commandFor(laptop, [
+      'export',
+      'employees',
+      '--filter',
+      '{"position":{"eq":"Developer"}}',
+      '--output',
+      file,
+    ]),
+    0,
+  );
   await expectExit(run('import', 'employees', file, '--upsert'), 0);
   expect(await gateway.ask('{ employee(id: 2) { name } }')).toEqual({ employee: { name: 'Jane Smith' } });
-}, 120_000);
+});
 
 test('start --from refuses a config.yaml that leads to other nodes', async () => {
   const uri = `127.0.0.1:${cluster().definition.nodes[0]?.port}`;
   const adjust: Adjust = (config) => void (sectionOf(config, 'iproto', 'advertise', 'peer')['uri'] = uri);
   const laptop = await TestCluster.prepare({ names: ['l1'], adjust });
   onTestFinished(() => laptop.stop());
-  expect(await expectExit(commandFor(laptop, ['start', '--from', folder()]), 1)).toContain('remove iproto.advertise.peer.uri of l1');
+  expect(await expectExit(commandFor(laptop, ['start', '--from', folder()]), 1)).toContain(
+    'remove iproto.advertise.peer.uri of l1',
+  );
 });
 
 test('a destroyed cluster is restored host by host, with all that was acknowledged before the backup', async () => {
@@ -153,7 +188,10 @@ test('a destroyed cluster is restored host by host, with all that was acknowledg
   for (const name of cluster().names) {
     await cluster().wipe(name);
     cluster().setEnvironment(name, { SECRET: 'changed' });
-    await timed(`restore ${name}`, expectExit(run('restore', folder(), name, '--environment-file', environment), 0));
+    await timed(
+      `restore ${name}`,
+      expectExit(run('restore', folder(), name, '--environment-file', environment), 0),
+    );
   }
   await cluster().restart(...cluster().names);
   await timed('first leader', cluster().waitForLeader());
@@ -163,14 +201,18 @@ test('a destroyed cluster is restored host by host, with all that was acknowledg
     const names = (await employeesOn(cluster(), node)).map(({ name }) => name);
     expect(names).toEqual(expect.arrayContaining([...acknowledged]));
     expect(names.length).toBe(shards[0]?.rows['employees']);
-    expect(await cluster().evaluate(node, 'return {box.space.filler:len(), box.space.notes:count()}')).toEqual([fillerRows, 1]);
+    expect(
+      await cluster().evaluate(node, 'return {box.space.filler:len(), box.space.notes:count()}'),
+    ).toEqual([fillerRows, 1]);
   }
-}, 300_000);
+});
 
 test('the restored cluster finds words, knows earlier idempotency keys, and survives the loss of its leader', async () => {
   gateway = await startGateway(cluster());
   expect(await hireOnce()).toEqual(hired);
-  expect(await gateway.ask('{ employees(filter: { search: "hired" }) { totalCount } }')).toEqual({ employees: { totalCount: 1 } });
+  expect(await gateway.ask('{ employees(filter: { search: "hired" }) { totalCount } }')).toEqual({
+    employees: { totalCount: 1 },
+  });
   const writers = new Writers('After the restoration', [gateway.url]);
   await writers.waitForProgress();
   const leader = await cluster().waitForLeader();
