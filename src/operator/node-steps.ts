@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { OperatorError } from '../errors.js';
+import { explainNotWritable } from '../replicaset/view.js';
 import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 
@@ -88,7 +89,10 @@ export class NodeSteps {
         if (node !== shard.replicaSet.view.leader) giveUpAt = performance.now() + leaderTimeoutMs;
       }
       if (performance.now() > giveUpAt)
-        throw new OperatorError(`${shard.name} has no leader`, ['see NoLeader in docs/runbook.md']);
+        throw new OperatorError(`${shard.name} has no leader`, [
+          explainNotWritable(shard.replicaSet.view) ?? 'it does not accept writes',
+          'see NoLeader in docs/runbook.md',
+        ]);
       await this.pause();
     }
   }

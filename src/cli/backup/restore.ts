@@ -22,9 +22,12 @@ export const restore = (signal: AbortSignal, args: Arguments): Promise<number> =
     const write = await planRestoration(names, { ...local, cluster, dataDir });
     await createNodeDirectories(dataDir, names);
     const releases = new DisposeStack();
-    await lockDirectory(dataDir, { cluster, releases })
-      .then(write)
-      .finally(() => releases.releaseAll());
+    try {
+      await lockDirectory(dataDir, { cluster, releases });
+      await write();
+    } finally {
+      await releases.releaseAll();
+    }
     local.terminal.say(`Restored ${names.join(', ')} of ${cluster.path} in ${dataDir}`);
     local.terminal.say('When every host has its data, start the nodes, and run check');
     return 0;

@@ -2,6 +2,7 @@ import { changedFields, valueIn } from '../../operator/history/selection.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import type { Author } from '../../records/query/history.js';
+import type { PastChange } from '../../records/store/changes/history.js';
 
 const maxValueLength = 60;
 
@@ -17,6 +18,9 @@ export const word = (text: string): string => (/^[\p{L}\p{N}_.:@|/+-]+$/u.test(t
 
 export const authorText = (author: Author | null): string =>
   author === null ? 'a direct write' : `${word(author.subject)} (${word(author.operation)})`;
+
+export const transactionText = ({ at, author, transaction }: PastChange): string =>
+  `${at.toISOString()}  ${authorText(author)}  transaction ${transaction}`;
 
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 

@@ -2,8 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { OperatorError } from '../../errors.js';
 import type { Transfer } from '../../files/transfer.js';
+import { readChanges, unlessUnrecorded, valueIn } from '../../operator/history/selection.js';
 import type { Step } from '../../operator/node-steps.js';
 import { formatId, parseId, type Id } from '../../records/model/ids.js';
+import { findSpace } from '../../records/model/space.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { rowById } from '../../records/query/read.js';
 import type { Arguments } from '../command.js';
@@ -36,6 +38,10 @@ export const erase = (signal: AbortSignal, args: Arguments): Promise<number> =>
       terminal.say(
         `Erased ${counted(total('changes'), 'change')} and ${counted(total('results'), 'stored result')}`,
       );
+      if (total('changes') + total('results') === 0)
+        terminal.say('There was no copy. Unless you repeat the command, check the space and the id');
+      for (const line of await findRemovedReferrers(ids, source))
+        terminal.say(terminal.paint('yellow', line));
       terminal.say('The files of the nodes and backups keep their copies for longer: docs/erasure.md');
       return 0;
     }),
@@ -48,4 +54,22 @@ async function assertRemoved(ids: readonly Id[], source: Transfer): Promise<void
     .filter((_, place) => rows[place] !== null)
     .map((id) => `${source.space.name} ${word(formatId(id))} exists: remove it first`);
   if (problems.length > 0) throw new OperatorError('Nothing was erased', problems);
+}
+
+/** Such as the rows of a cascade. Only the operator knows whether they must be erased, too. */
+async function findRemovedReferrers(ids: readonly Id[], source: Transfer): Promise<readonly string[]> {
+  const [erased, lines] = [new Set(ids.map(formatId)), new Set<string>()];
+  for (const { space: name, field } of source.space.referrers) {
+    const space = findSpace(name, source.context.spaces);
+    if (space.renamedTo !== null) continue;
+    const log = await readChanges(source, { space, filter: {}, kind: 'REMOVED' }).catch(unlessUnrecorded);
+    const found = new Set(
+      log?.changes
+        .filter(({ previous }) => erased.has(formatId(valueIn(previous, field))))
+        .map(({ id }) => word(id)),
+    );
+    if (found.size > 0)
+      lines.add(`These removed ${name} referred to it, and need their own erase: ${[...found].join(' ')}`);
+  }
+  return [...lines];
 }

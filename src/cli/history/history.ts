@@ -4,7 +4,7 @@ import type { Space } from '../../records/model/space.js';
 import type { PastChange } from '../../records/store/changes/history.js';
 import type { Arguments } from '../command.js';
 import { withTransfer } from '../files/transfer.js';
-import { authorText, counted, differenceText, toJson, word } from './change-text.js';
+import { counted, differenceText, toJson, transactionText, word } from './change-text.js';
 import { parseLimit, parseSelection } from './options.js';
 
 /** `employee-gateway history`. Resolves to the exit code. */
@@ -24,15 +24,9 @@ export const history = (signal: AbortSignal, args: Arguments): Promise<number> =
   });
 
 /** A transaction has one heading. */
-function asText(
-  space: Space,
-  { at, author, transaction, kind, id, previous, row }: PastChange,
-  above?: PastChange,
-): string {
-  const line = `  ${kind.toLowerCase()} ${word(id)}  ${differenceText(space, previous, row)}`;
-  return above?.transaction === transaction
-    ? line
-    : `${at.toISOString()}  ${authorText(author)}  transaction ${transaction}\n${line}`;
+function asText(space: Space, change: PastChange, above?: PastChange): string {
+  const line = `  ${change.kind.toLowerCase()} ${word(change.id)}  ${differenceText(space, change.previous, change.row)}`;
+  return above?.transaction === change.transaction ? line : `${transactionText(change)}\n${line}`;
 }
 
 function asJson({ fields }: Space, { at, author, transaction, kind, id, previous, row }: PastChange): string {

@@ -4,8 +4,11 @@ import { applyUndo } from '../../operator/history/undo.js';
 import type { Arguments } from '../command.js';
 import { withTransfer } from '../files/transfer.js';
 import { asOperator } from '../operator.js';
-import { authorText, counted, differenceText, word } from './change-text.js';
+import { authorText, counted, differenceText, transactionText, word } from './change-text.js';
 import { parseLimit, parseSelection } from './options.js';
+
+/** The rows matter more. */
+const maxTransactions = 10;
 
 /** `employee-gateway undo`. Resolves to the exit code. */
 export const undo = (signal: AbortSignal, args: Arguments): Promise<number> =>
@@ -32,8 +35,13 @@ export const undo = (signal: AbortSignal, args: Arguments): Promise<number> =>
           limit,
           ([{ space, last }, reason]) => `${space.name} ${word(last.id)} stays: ${reason}`,
         );
-        terminal.say([...reasons, `Put back ${counted(reversals.length - refused.size, 'row')}`].join('\n'));
         stayed += refused.size;
+        terminal.say(
+          [
+            ...reasons,
+            `Put back ${counted(reversals.length - refused.size, 'row')}, and left ${stayed} alone`,
+          ].join('\n'),
+        );
       } else {
         const [since, until] = [selected.at(-1), selected[0]].map((change) => change?.at.toISOString());
         terminal.say(
@@ -45,7 +53,7 @@ export const undo = (signal: AbortSignal, args: Arguments): Promise<number> =>
   );
 
 function renderPlan({ selected, reversals, overtaken, unknown }: UndoPlan, limit: number): readonly string[] {
-  const transactions = new Set(selected.map(({ transaction }) => transaction));
+  const transactions = new Map(selected.map((change) => [change.transaction, change]));
   const groups = [...new Set(reversals.map(actionOf))].flatMap((action) => {
     const rows = reversals.filter((each) => actionOf(each) === action);
     return [`${action} ${counted(rows.length, 'row')}`].concat(
@@ -57,11 +65,12 @@ function renderPlan({ selected, reversals, overtaken, unknown }: UndoPlan, limit
     );
   });
   return [
-    `Selected: ${counted(selected.length, 'change')} in ${counted(transactions.size, 'transaction')}`,
+    `Selected: ${counted(selected.length, 'change')} in ${counted(transactions.size, 'transaction')}, with all other rows of these`,
+    ...list([...transactions.values()], Math.min(limit, maxTransactions), transactionText),
     ...groups,
     ...(overtaken.length > 0
       ? [
-          `Changed since, and left alone: ${counted(overtaken.length, 'row')}. The rest of their transactions is put back`,
+          `Changed since, and left alone: ${counted(overtaken.length, 'row')}. Correct them by hand: history SPACE ID has their former values`,
         ]
       : []),
     ...list(
@@ -81,5 +90,5 @@ const actionOf = ({ space, first, last }: Reversal): string =>
 
 const list = <T>(items: readonly T[], limit: number, render: (item: T) => string): readonly string[] => [
   ...items.slice(0, limit).map((item) => `  ${render(item)}`),
-  ...(items.length > limit ? [`  and ${items.length - limit} more; --limit lists them`] : []),
+  ...(items.length > limit ? [`  and ${items.length - limit} more`] : []),
 ];

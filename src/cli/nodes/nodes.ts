@@ -1,7 +1,8 @@
 import { OperatorError } from '../../errors.js';
-import { expelFrom, listNameless } from '../../operator/nodes/expel.js';
+import { expelFrom } from '../../operator/nodes/expel.js';
 import { transferToAny } from '../../operator/nodes/transfer.js';
 import { waitForReplication } from '../../operator/nodes/wait.js';
+import { unlistedMembersOf } from '../../replicaset/members.js';
 import { firstShard, type Shard, type Shards } from '../../shards/shards.js';
 import { valueOf, type Arguments } from '../command.js';
 import { asGateway, asOperator } from '../operator.js';
@@ -53,12 +54,13 @@ export const expel = (signal: AbortSignal, args: Arguments): Promise<number> =>
       terminal.say(`Expelled ${node} from ${shard.name}. Empty its data directory before it starts again`);
       return 0;
     }
-    for (const shard of isId ? [] : shards) {
-      const hints = (await listNameless(nodes, shard)).map(
-        (id) => `if it is the member without a name, run expel ${id} --shard ${shard.name}`,
-      );
-      if (hints.length > 0) throw new OperatorError(`No member is known as ${node}`, hints);
-    }
+    // The name can be mistyped; and Tarantool 2.6 knows only the names of its config.yaml.
+    const hints = shards.flatMap(({ name: shard, replicaSet }) =>
+      unlistedMembersOf(replicaSet.view).map(
+        ({ id, name }) => `for ${name ?? 'the member without a name'}, run expel ${id} --shard ${shard}`,
+      ),
+    );
+    if (hints.length > 0) throw new OperatorError(`No member is known as ${node}`, hints);
     terminal.say(`${node} is not a member: nothing was changed`);
     return 0;
   });

@@ -42,9 +42,11 @@ export function checkEngine({ path, version }: TarantoolBinary, writer: string):
 /** Runs `use` with a temporary directory. Failures of the file system become an OperatorError. */
 export async function withScratch<T>(use: (scratch: string) => Promise<T>): Promise<T> {
   const scratch = await mkdtemp(join(tmpdir(), 'backup-')).catch(explainFileError);
-  return use(scratch)
-    .catch(explainFileError)
-    .finally(() => rm(scratch, { recursive: true, force: true }));
+  try {
+    return await use(scratch).catch(explainFileError);
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
 }
 
 export function explainFileError(cause: unknown): never {

@@ -36,7 +36,11 @@ export type ShardBackup = z.infer<typeof shard>;
 export async function writeManifest(folder: string, content: Manifest): Promise<void> {
   await writeFile(join(folder, 'backup.json'), `${JSON.stringify(content, null, 2)}\n`, { flush: true });
   const directory = await open(folder);
-  await directory.sync().finally(() => directory.close());
+  try {
+    await directory.sync();
+  } finally {
+    await directory.close();
+  }
 }
 
 /** Rejects with OperatorError. */

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { formatFailure } from '../../files/failure.js';
 import type { Transfer } from '../../files/transfer.js';
 import { Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
@@ -32,6 +33,13 @@ export async function readChanges(
     if (after === null || changes.length >= limit)
       return { changes: changes.slice(0, limit), reach: page.reach };
   }
+}
+
+/** For `catch`: null if a space has no log. */
+export function unlessUnrecorded(error: unknown): null {
+  if (['CHANGES_NOT_RECORDED', 'NOT_AVAILABLE'].includes(String(formatFailure(error).extensions?.['code'])))
+    return null;
+  throw error;
 }
 
 /** A missing row has null in all fields. */

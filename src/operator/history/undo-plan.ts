@@ -1,10 +1,9 @@
 import { OperatorError } from '../../errors.js';
-import { formatFailure } from '../../files/failure.js';
 import type { Transfer } from '../../files/transfer.js';
 import type { Row } from '../../records/model/row.js';
 import { declaredOf, type Space } from '../../records/model/space.js';
 import type { PastChange } from '../../records/store/changes/history.js';
-import { changedFields, readChanges, type Selection } from './selection.js';
+import { changedFields, readChanges, unlessUnrecorded, type Selection } from './selection.js';
 
 /** Takes one row from what `last` has left back to what `first` has found. */
 export interface Reversal {
@@ -114,12 +113,6 @@ async function readAll(source: Transfer, selection: Selection) {
   throw new OperatorError(`${selection.space.name} has more than ${maxChanges} changes since then`, [
     backupAdvice,
   ]);
-}
-
-function unlessUnrecorded(error: unknown): null {
-  if (['CHANGES_NOT_RECORDED', 'NOT_AVAILABLE'].includes(String(formatFailure(error).extensions?.['code'])))
-    return null;
-  throw error;
 }
 
 const expired = ({ name }: Space, at: Date): OperatorError =>

@@ -88,7 +88,7 @@ function reasonOf({ code, field, message }: Rejection): string {
     CHANGED: 'it has just been changed',
     EXPIRED: `its change has just left the log; ${backupAdvice}`,
     MOVED: `its bucket has moved to another shard; write the values that history shows, or ${backupAdvice}`,
-    _EXISTS: 'another row has one of its unique values',
+    _EXISTS: `another row has the same ${field || 'unique value'}`,
     _NOT_FOUND: `its ${field} would refer to no row`,
     _IN_USE: 'other rows refer to it',
   };

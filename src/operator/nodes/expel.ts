@@ -48,13 +48,6 @@ export async function expelFrom(nodes: NodeSteps, shard: Shard, expulsion: Expul
   return true;
 }
 
-/** The ids of the members whose names no node knows. */
-export async function listNameless(nodes: NodeSteps, shard: Shard): Promise<readonly number[]> {
-  const members = await listMembers(nodes, shard);
-  const ids = new Set(members.map(({ id }) => id));
-  return [...ids].filter((id) => members.every((member) => member.id !== id || member.name == null));
-}
-
 /** Each member once for each reachable node that knows it. */
 async function listMembers(nodes: NodeSteps, { name: shard, replicaSet }: Shard): Promise<readonly Member[]> {
   const lists = await Promise.all(

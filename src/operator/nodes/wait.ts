@@ -38,7 +38,7 @@ function problemsOfNode(node: NodeView, { nodes }: ReplicaSetView): readonly str
   const loaded = [name, ...status.replication.map(({ peer }) => peer)].toSorted();
   if (loaded.length !== nodes.length || nodes.some((each) => !loaded.includes(each.name)))
     return [
-      `${name} has loaded a config.yaml with other nodes (${loaded.join(', ')}): copy this one to its host, and run release or expel`,
+      `${name} has loaded a config.yaml with other nodes (${loaded.join(', ')}): copy this one to its host, and run release or expel. Under start, first restart that`,
     ];
   // An upstream stays in `sync` until it has all rows that the peer had when they connected.
   return status.replication.flatMap(({ peer, upstream, downstream }) => {

@@ -13,7 +13,8 @@ const spaces = {
   ),
   pins: { fields: fieldsOf('id:unsigned post_id:unsigned', { post_id: { references: 'posts' } }) },
 };
-const cluster = useCluster({ adjust: withSettings({ spaces }) });
+// The sweeper can meet the failures that two tests put into a trigger.
+const cluster = useCluster({ adjust: withSettings({ spaces }), expectedErrors: /the (leader|copy) fails/ });
 let leader: string;
 const { add, call, run, write } = callsTo(cluster, () => leader);
 const newPost = () => writeRequest('add', { rows: [[null, 1, 0]] }, { space: 'posts' });

@@ -155,7 +155,7 @@ describe('undo', () => {
 
     const { code, output } = await command('undo customers --since 1h --subject dan --apply');
     expect(output).toMatch(/customers 21 {2}updated at .* by ann \(updateCustomer\)/);
-    expect(output).toContain('customers 22 stays: another row has one of its unique values');
+    expect(output).toContain('customers 22 stays: another row has the same name');
     expect(output).toContain('orders 22 stays: its customer_id would refer to no row');
     expect(output).toContain('customers 23 stays: other rows refer to it');
     expect([code, ...(await Promise.all([20, 21, 22, 23].map(customer)))]).toMatchObject([
@@ -221,13 +221,16 @@ test('erase leaves no copy in a space of any node: a retry adds nothing, and onl
     code: 1,
     output: expect.stringContaining('remove it first'),
   });
+  await write('ann', 'addOrder', 'id: 39, customerId: 30');
   await send('ann', 'mutation @transaction { removeCustomer(input: { id: 30 }) { bookmark } }');
   await write('ann', 'addFile', 'id: "Forget", text: "Forget me"');
   await write('ann', 'removeFile', 'id: "Forget"');
   expect(await caller.codesOf(mutation('removeFile', 'id: "Forget"'))).toEqual(['FILE_NOT_FOUND']);
   await waitFor('the subscriber is current', () => current.events.length === 3, patience);
 
-  expect((await command('erase customers 30')).output).toContain('Erased 3 changes and 2 stored results');
+  expect((await command('erase customers 30')).output).toMatch(
+    /Erased 3 changes and 2 stored results\nThese removed orders .*: 39\n/,
+  );
   expect((await command('erase files Forget')).output).toContain('Erased 0 changes and 3 stored results');
   const isClean = `return box.space._space:pairs(512, 'GE'):all(function(space)
     return not require('msgpack').encode(box.space[space.id]:pairs():totable()):find('Forget') end)`;

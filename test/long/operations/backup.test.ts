@@ -123,20 +123,24 @@ test.each(['.snap', '.run'])(
   },
 );
 
-test('start --from opens it with other names, users and passwords, and rows return by export and import', async () => {
-  const adjust: Adjust = (config) => {
-    groupByShard(config);
-    const { admin, gateway: user, replicator } = sectionOf(config, 'credentials', 'users');
-    const own = (given: unknown) => Object.assign({}, given, { password: 'laptop' });
-    config['credentials'] = { users: { admin: own(admin), gateway: own(user), peer: own(replicator) } };
-    sectionOf(config, 'iproto', 'advertise')['peer'] = { login: 'peer' };
-    const fields = [
-      { name: 'id', type: 'unsigned' },
-      { name: 'text', type: 'string' },
-    ];
-    spacesOf(config)['notes'] = { existing: true, fields };
+const withPassword = (given: unknwithPassword) => Object.assign({}, given, { password: 'laptop' });
+
+const forLaptop: Adjust = (config) => {
+  groupByShard(config);
+  const { admin, gateway: user, replicator } = sectionOf(config, 'credentials', 'users');
+  config['credentials'] = {
+    users: { admin: withPassword(admin), gateway: withPassword(user), peer: withPassword(replicator) },
   };
-  const laptop = await TestCluster.prepare({ names: ['l1', 'l2'], adjust });
+  sectionOf(config, 'iproto', 'advertise')['peer'] = { login: 'peer' };
+  const fields = [
+    { name: 'id', type: 'unsigned' },
+    { name: 'text', type: 'string' },
+  ];
+  spacesOf(config)['notes'] = { existing: true, fields };
+};
+
+test('start --from opens it with other names, users and passwords, and rows return by export and import', async () => {
+  const laptop = await TestCluster.prepare({ names: ['l1', 'l2'], adjust: forLaptop });
   const started = commandFor(laptop, ['start', '--from', folder()]);
   onTestFinished(async () => {
     started.signal('SIGTERM');

@@ -60,6 +60,7 @@ export interface PastChange {
   readonly at: string;
   readonly subject: string | null;
   readonly operation: string | null;
+  readonly transaction: string;
   readonly before: Row | null;
   readonly after: Row | null;
 }
@@ -74,5 +75,5 @@ export const historyOperation = (
   space: SpaceDescription,
 ): Operation<{ readonly page: History }, { readonly id: string; readonly after: string | null }> => ({
   name: 'History',
-  text: `query History($id: ID, $after: String) { page: ${space.history}(id: $id, after: $after) { nodes { kind at subject operation before { ${selectionOf(space)} } after { ${selectionOf(space)} } } nextCursor reachesBackTo } }`,
+  text: `query History($id: ID, $after: String) { page: ${space.history}(id: $id, after: $after) { nodes { kind at subject operation transaction before { ${selectionOf(space)} } after { ${selectionOf(space)} } } nextCursor reachesBackTo } }`,
 });

@@ -53,7 +53,7 @@ export function RowHistory(props: Props) {
 }
 
 function Change({ space, address, change }: ListRequest & { readonly change: PastChange }) {
-  const { kind, at, subject, operation, before, after } = change;
+  const { kind, at, subject, operation, transaction, before, after } = change;
   const fields = space.fields.filter(
     (field) =>
       field.name !== 'id' &&
@@ -63,7 +63,9 @@ function Change({ space, address, change }: ListRequest & { readonly change: Pas
     <li>
       <p>
         <Time at={at} /> {verbs[kind]} by <strong>{subject ?? 'a direct write'}</strong>{' '}
-        <span class="muted">{operation}</span>
+        <span class="muted">
+          {operation} · transaction {transaction}
+        </span>
       </p>
       <ul>
         {fields.map((field) => (

@@ -96,7 +96,13 @@ local function put_back(space, item)
         return box.space[space.name]:delete(space.key_definition:extract_key(stored))
     end
     local row = stored and spaces.change(stored, differences(space, stored, item.wanted)) or item.wanted
-    item.written = box.space[space.name]:replace(as_of_today(space, spaces.change(row, stamps.advance(space, row, {}))))
+    row = as_of_today(space, spaces.change(row, stamps.advance(space, row, {})))
+    for _, unique in ipairs(space.unique_keys) do
+        if constraints.find_duplicate(space, unique, row, stored) ~= nil then
+            return nil, rejections.of_row(space, '_EXISTS', {field = indexes.names_of(unique.fields, ' and ')})
+        end
+    end
+    item.written = box.space[space.name]:replace(row)
     return item.written
 end
 

@@ -8,7 +8,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { Launched } from '../../support/processes/launched.js';
-import { csvOf, holdReplies } from './imports.js';
+import { csvOf, holdReplies } from '../../cluster/files/imports.js';
 
 const space = { fields: fieldsOf('id:unsigned text:string') };
 const cluster = useCluster({
