@@ -253,11 +253,10 @@ test('erase leaves no copy in a space of any node: a retry adds nothing, and onl
 test('two fibers that begin the recording of a space make one reset', async () => {
   const resets = await lua(`
     local log, recorder = require('records.changes.log'), require('records.changes.recorder')
-    local before = log.last('spares').number
-    log.index():delete({'spares', before})
+    log.index():delete({'spares', log.last('spares').number})
     require('fiber').create(recorder.mark_spaces)
     recorder.mark_spaces()
     box.space.spares:insert({1, 'x'})
-    return log.last('spares').number - before - 1`);
+    return log.index():pairs('spares'):filter(function(entry) return entry.kind == 'reset' end):length()`);
   expect(resets).toBe(1);
 });
