@@ -1,4 +1,4 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { asObject, isObject } from '../../src/json.js';
@@ -47,7 +47,9 @@ export async function writePrivateConfig(
     group001: { replicasets: { replicaset001: { instances: Object.fromEntries(instances) } } },
   };
   adjust?.(config);
-  await writeFile(path, stringify(config));
+  // A node that is starting must not find an empty file.
+  await writeFile(`${path}~`, stringify(config));
+  await rename(`${path}~`, path);
 }
 
 /** Puts own operations beside a configuration, for the gateways that start later. */
