@@ -21,6 +21,15 @@ const waitUntil = (shard: string, condition: string) =>
     timeoutMs: 30_000,
   });
 const hasLease = `require('fun').any(function(_, each) return each.name == 'backup' end, require('fiber').info({bt = false}))`;
+/** On Tarantool 2.6, a lookup uses the buffer that `pread` would take by default. */
+const workDuringReads = `local steps, fiber = require('records.operator.backup'), require('fiber')
+  local read = steps.read
+  steps.read = function(argument)
+    local other = fiber.new(function() while true do box.space._schema:get('version') fiber.yield() end end)
+    local chunk = read(argument)
+    other:cancel()
+    return chunk
+  end`;
 
 test('buckets stay during a backup, and move again after the command is killed', async () => {
   await cluster().evaluate('shard-a', delaySnapshots);
@@ -45,6 +54,7 @@ test('a backup waits for a move in progress, and counts the rows of the moved bu
   const bucket = Number(
     await cluster().evaluate('shard-a', 'return box.space.notes.index.bucket_id:max().bucket_id'),
   );
+  await cluster().evaluate('shard-b', workDuringReads);
   await cluster().pauseMove(bucket, 'shard-b', 'sending');
   const backup = run('backup', folder());
   await waitUntil('shard-b', hasLease);

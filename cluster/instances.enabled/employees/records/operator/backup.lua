@@ -1,6 +1,7 @@
 -- The steps of `employee-gateway backup` (src/operator/backup) on a leader. Each takes the `id` of the backup.
 -- Buckets and files are held by a lease, so a command that crashes leaves nothing behind.
 local digest = require('digest')
+local ffi = require('ffi')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local fio = require('fio')
@@ -116,9 +117,11 @@ end)
 -- Returns a part of a file in Base64: '' at its end.
 steps.read = leased(function(own, argument)
     local file = assert(fio.open(own.paths[argument.name], {'O_RDONLY'}))
-    local bytes, err = file:pread(CHUNK, argument.offset)
+    -- Without a buffer of its own, Tarantool 2.6 reads into one that other fibers write meanwhile.
+    local buffer = ffi.new('char[?]', CHUNK)
+    local size, err = file:pread(ffi.cast('char *', buffer), CHUNK, argument.offset)
     file:close()
-    return digest.base64_encode(assert(bytes, err), {nowrap = true, urlsafe = true})
+    return digest.base64_encode(ffi.string(buffer, (assert(size, err))), {nowrap = true, urlsafe = true})
 end)
 
 return steps
