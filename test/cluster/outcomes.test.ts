@@ -1,11 +1,10 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, useCluster, withSettings } from '../support/cluster.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
-import { write, writeRequest } from '../support/writes.js';
+import { countOutcomes, write, writeRequest } from '../support/writes.js';
 
 /** Replaces the default of ten minutes. */
 const keepForSeconds = 2;
-const countOutcomes = `return box.space.requests:pairs():filter(function(row) return row.fingerprint ~= '' end):length()`;
 const addition = (index: number, deadline: number) =>
   writeRequest('add', { rows: [[null, `Worker ${index}`, 'Worker', 1]] }, { deadline });
 

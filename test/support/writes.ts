@@ -55,3 +55,6 @@ export async function remove(cluster: TestCluster, leader: string, id: number): 
 function assertOk(reply: Reply): void {
   if (reply.status !== 'ok') throw new Error(`The write was rejected: ${JSON.stringify(reply)}`);
 }
+
+/** Lua. The row with their ages has no fingerprint. */
+export const countOutcomes = `return box.space.requests:pairs():filter(function(row) return row.fingerprint ~= '' end):length()`;

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { employees, follow, waitForList } from '../../support/changes.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { countOutcomes } from '../../support/writes.js';
 
 const name = 'instance001';
 const cluster = useCluster({
@@ -28,7 +29,7 @@ async function add(idempotencyKey: string = randomUUID()): Promise<unknown> {
   );
 }
 
-const kept = async () => Number(await cluster().evaluate(name, 'return box.space.requests:len()'));
+const kept = async () => Number(await cluster().evaluate(name, countOutcomes));
 
 const refusal = { extensions: { code: 'OVERLOADED', retryable: true } };
 
@@ -66,18 +67,27 @@ test('above the maximum number, the oldest idempotency records expire early: a m
     await delay(1_500);
   }
   expect(await kept()).toBeLessThan(before);
-  expect(await kept()).toBeGreaterThanOrEqual(1);
+  expect(await cluster().evaluate(name, 'return box.space.requests:len()')).toBeGreaterThanOrEqual(1);
   await add();
 });
 
 test('a write for which the node has no memory is rejected as OVERLOADED', async () => {
   await cluster().evaluate(
     name,
-    `local id = 1e6
+    `local id, spare = 1e6, box.schema.space.create('spare', {temporary = true})
+     spare:create_index('id')
+     rawset(_G, 'held', {spare:replace({1})})
      for _, size in ipairs({900000, 90000, 9000, 900, 90, 9, 1}) do
          repeat
              id = id + 1
              local done = pcall(box.space.employees.insert, box.space.employees, {id, ('x'):rep(size), 'Filler', 1})
+         until not done
+     end
+     -- Each size of small rows has slabs of its own.
+     for size = 0, 300 do
+         repeat
+             local done, row = pcall(spare.replace, spare, {1, ('x'):rep(size)})
+             table.insert(held, row)
          until not done
      end`,
   );
@@ -90,6 +100,7 @@ test('a write for which the node has no memory is rejected as OVERLOADED', async
          if row.position ~= 'Filler' then break end
          box.space.employees:delete(row.id)
      end
+     held = nil
      collectgarbage()`,
   );
   // The log had no memory for these removals.
