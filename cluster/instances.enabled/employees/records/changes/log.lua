@@ -32,6 +32,8 @@ local grown_bytes = 0
 -- {space -> its last number}, valid in one term. Not read from the log each time: a transaction with the isolation
 -- `read-confirmed` does not see the entries before its own.
 local numbers, numbers_term = {}, nil
+-- The term is read once for each transaction: that is a quarter of the cost of an entry.
+local last_transaction
 
 local RESET_PREFIX = 'records_changes_of_'
 local ERASURES = 'records_erasures'
@@ -80,7 +82,8 @@ end
 
 -- Adds an entry in the open transaction, which must commit without a yield. Returns its number.
 local function append(name, kind, first, second, transaction, author)
-    local term = leadership.term()
+    local term = transaction ~= nil and transaction == last_transaction and numbers_term or leadership.term()
+    last_transaction = transaction
     if term ~= numbers_term then
         numbers, numbers_term = {}, term
     end
