@@ -36,7 +36,7 @@ interface Viewer {
 }
 
 /** A page ends early at these. The calls cover a full log of the default size twice. */
-const limits = { calls: 200, entries: 10_000, bytes: 8 * 2 ** 20 };
+const limits = { calls: 400, entries: 10_000, bytes: 8 * 2 ** 20 };
 /** Rules can hide most entries, so a call asks for no fewer. */
 const minEntries = 100;
 

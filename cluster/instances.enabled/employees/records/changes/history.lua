@@ -1,5 +1,7 @@
 -- Searches the change log of a space, from its newest entry backwards.
+local garbage = require('records.storage.garbage')
 local log = require('records.changes.log')
+local msgpack = require('msgpack')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
 local wire = require('records.values.wire')
@@ -10,7 +12,7 @@ local history = {
 }
 
 -- Of one call: a few milliseconds of Tarantool's thread.
-local MAX_EXAMINED, MAX_BYTES = 2000, 2 ^ 20
+local MAX_EXAMINED, MAX_BYTES = 1000, 2 ^ 20
 
 -- What values.key_of() returns for the row with this id; nil if no row can have it.
 function history.key_of_id(space, id)
@@ -35,24 +37,27 @@ end
 -- Returns the matching changes, their bytes, and `before` for the next call, or nil at `oldest`, the number where the log begins.
 function history.search(space, query, oldest)
     local key = query.id ~= nil and history.key_of_id(space, query.id)
-    local found, examined, bytes, found_bytes = {}, 0, 0, 0
+    local found, bytes, found_bytes, number = {}, 0, 0, nil
     local from = query.before ~= nil and {space.name, math.max(0, query.before - 1)} or space.name
-    for _, entry in log.index():pairs(from, {iterator = 'LE'}) do
-        if entry[1] ~= space.name or entry[2] < oldest then
-            break
-        elseif #found >= query.limit or examined >= MAX_EXAMINED or bytes >= MAX_BYTES then
-            return found, found_bytes, entry[2] + 1
-        end
-        local change, size
-        if is_wanted(entry, query) then
-            change, size = log.joined(entry)
+    for _, tuple in ipairs(log.index():select(from, {iterator = 'LE', limit = MAX_EXAMINED})) do
+        -- Several times faster than a look at single fields.
+        local text = msgpack.encode(tuple)
+        local entry, size = msgpack.decode(text), #text
+        number = entry[1] == space.name and entry[2] >= oldest and entry[2] or nil
+        local change = number ~= nil and is_wanted(entry, query) and entry or nil
+        if change ~= nil and log.is_in_parts(change) then
+            change, size = log.joined(tuple)
         end
         if change ~= nil and (query.id == nil or history.key_of_change(space, change) == key) then
-            found[#found + 1], found_bytes = change, found_bytes + size
+            found[#found + 1], found_bytes = log.is_in_parts(entry) and change or tuple, found_bytes + size
         end
-        examined, bytes = examined + 1, bytes + (size or 0)
+        bytes = bytes + (size or 0)
+        if number == nil or #found >= query.limit or bytes >= MAX_BYTES then
+            break
+        end
     end
-    return found, found_bytes, nil
+    garbage.collect_after(MAX_EXAMINED)
+    return found, found_bytes, number ~= oldest and number or nil
 end
 
 return history

@@ -149,13 +149,13 @@ local function parts_of(entry)
     return parts, nil
 end
 
-local function is_in_parts(change)
+function log.is_in_parts(change)
     return change[6] == nil and change[5] == nil
 end
 
 -- Returns a change with its rows, and its bytes; nil if it has lost parts.
 function log.joined(change)
-    if not is_in_parts(change) then
+    if not log.is_in_parts(change) then
         return change, change:bsize()
     end
     local text, joined = select(2, parts_of(change)), change:totable()
@@ -189,7 +189,7 @@ function log.exact_rows(name, number)
         return nil
     end
     -- A short list, whose header is one byte.
-    local text = is_in_parts(change) and select(2, parts_of(change)) or msgpack.encode(change:transform(1, 4))
+    local text = log.is_in_parts(change) and select(2, parts_of(change)) or msgpack.encode(change:transform(1, 4))
     local rows, from = {}, 2
     for _, side in ipairs({'previous', 'row'}) do
         local value, to = msgpack.decode(text, from)
