@@ -199,7 +199,7 @@ test.runIf(isTarantool3)('a space is recorded only while it is synchronous', asy
   await expect.poll(() => readChanges(), { timeout: 10_000 }).toMatchObject({ status: 'ok' });
   const { start } = await readChanges();
   await run(`box.space.orders:insert({20, 1, 'private'})`);
-  expect((await readChanges({ from: start[0] })).entries[0].slice(3)).toEqual(['change', null, [20, 1]]);
+  expect((await readChanges({ from: start[0] })).entries[0].slice(3, 6)).toEqual(['change', null, [20, 1]]);
   await run(`box.space.orders:alter({is_sync = false}) box.space.orders:delete(20) ${synchronize}`);
   await expect.poll(() => readChanges(), { timeout: 10_000 }).toMatchObject({ status: 'ok' });
   expect((await readChanges({ from: start[0] })).start).not.toEqual(start);

@@ -83,8 +83,8 @@ test('a write for which the node has no memory is rejected as OVERLOADED', async
              local done = pcall(box.space.employees.insert, box.space.employees, {id, ('x'):rep(size), 'Filler', 1})
          until not done
      end
-     -- Each size of small rows has slabs of its own.
-     for size = 0, 300 do
+     -- Each size has slabs of its own. The last are about that of an outcome.
+     for _, size in ipairs({9000, 3000, 900, 300, 112, 104, 96, 88, 80}) do
          repeat
              local done, row = pcall(spare.replace, spare, {1, ('x'):rep(size)})
              table.insert(held, row)
