@@ -123,7 +123,7 @@ test.each(['.snap', '.run'])(
   },
 );
 
-const withPassword = (given: unknwithPassword) => Object.assign({}, given, { password: 'laptop' });
+const withPassword = (given: unknown) => Object.assign({}, given, { password: 'laptop' });
 
 const forLaptop: Adjust = (config) => {
   groupByShard(config);
