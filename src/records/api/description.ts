@@ -20,7 +20,6 @@ import type { FieldType } from '../values/field-type.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { findMember } from './feature.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
-import { historyNameOf } from './history.js';
 
 /* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
 
@@ -197,7 +196,7 @@ function describeSpace(space: Space, view: View): SpaceDescription {
     groups: describeGroups(space, view.allows),
     history: Object.values(view.schema.getQueryType()?.getFields() ?? {}).find(
       ({ name, extensions }) =>
-        extensions.wantedName === historyNameOf(space) && view.allows(`Query.${name}`),
+        extensions.wantedName === `${names.one}History` && view.allows(`Query.${name}`),
     )?.name,
     filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
     ...(space.search.length > 0 && view.allows(`${names.type}Filter.${search.key}`) && { search }),

@@ -22,7 +22,7 @@ interface HistoryArgs {
 
 const pageSize = { otherwise: 20, max: 200 };
 
-export const historyNameOf = ({ names }: Space): string => `${names.one}History`;
+const historyNameOf = ({ names }: Space): string => `${names.one}History`;
 
 /** `employeeHistory`. */
 export const history: Feature = (space, { names }) => {
