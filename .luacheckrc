@@ -6,6 +6,6 @@ read_globals = {
     os = {fields = {'environ', 'setenv'}},
     package = {fields = {'search', 'searchroot', 'setsearchroot'}},
     string = {fields = {'endswith', 'fromhex', 'hex', 'split', 'startswith', 'strip'}},
-    table = {fields = {'copy', 'deepcopy'}},
+    table = {fields = {'copy', 'deepcopy', 'new'}},
 }
 max_line_length = 140

@@ -17,8 +17,9 @@ const wordsPerRow = 10;
 
 const search = ['title', 'body'];
 const drafts = { fields };
+const articles = { fields: [...fields, { name: 'score', type: 'unsigned', index: true }], search };
 const adjust: Adjust = (config) => {
-  withSettings({ spaces: { articles: { fields, search }, drafts } })(config);
+  withSettings({ spaces: { articles, drafts } })(config);
   config['memtx'] = { memory: 2 ** 30 };
 };
 const cluster = useCluster({ names: ['a1'], adjust });
@@ -47,7 +48,7 @@ const insert = `local name, first, rare, step = ...
               if id % 100 == 1 then title[1], title[2] = 'new', 'york' end
               title[4] = id % step == 0 and rare or 'usual'
               local body = ('a%d b%d c%d d%d e%d f%d'):format(id % 97, id % 997, id % 9973, id % 49999, id % 99991, id)
-              box.space[name]:insert({id, table.concat(title, ' '), body})
+              box.space[name]:insert({id, table.concat(title, ' '), body, id * 7919 % 10007})
           end
       end)
   end`;
@@ -65,8 +66,8 @@ async function fill(name: string, size: number): Promise<void> {
 }
 
 /** Resolves to the number of rows of a page, or the code of the error. Unlike `ask`, it keeps its connection, as clients do. */
-async function find(text: string, direction: string): Promise<unknown> {
-  const query = `{ articles(filter: { search: "${text}" }, first: 20, orderBy: { field: ID, direction: ${direction} }) { nodes { id title } } }`;
+async function find(text: string, direction: string, field = 'ID'): Promise<unknown> {
+  const query = `{ articles(filter: { search: "${text}" }, first: 20, orderBy: { field: ${field}, direction: ${direction} }) { nodes { id title } } }`;
   const sent = request(`${gateway.url}/graphql`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
@@ -76,12 +77,12 @@ async function find(text: string, direction: string): Promise<unknown> {
   return errors?.[0].extensions.code ?? data.articles.nodes.length;
 }
 
-async function measure(text: string, direction = 'ASC'): Promise<unknown> {
+async function measure(text: string, direction = 'ASC', field = 'ID'): Promise<unknown> {
   const [times, cpuBefore] = [new Array<number>(), await cpuMs()];
   let result: unknown;
   while (times.length < runs) {
     const startedAt = performance.now();
-    result = await find(text, direction);
+    result = await find(text, direction, field);
     times.push(performance.now() - startedAt);
   }
   const [median = 0, cpu] = [
@@ -89,7 +90,7 @@ async function measure(text: string, direction = 'ASC'): Promise<unknown> {
     ((await cpuMs()) - cpuBefore) / runs,
   ];
   report(
-    `  "${text}" ${direction}: ${String(result)} in ${median.toFixed(1)} ms; the node's CPU time is ${cpu.toFixed(1)} ms`,
+    `  "${text}" ${field} ${direction}: ${String(result)} in ${median.toFixed(1)} ms; the node's CPU time is ${cpu.toFixed(1)} ms`,
   );
   return result;
 }
@@ -105,6 +106,7 @@ test.for(sizes)(
     expect(await measure(`rare${size}x usual`)).toBe(0);
     expect(await measure(`even rare${size}x`)).toBe(20);
     expect(await measure(`even rare${size}x`, 'DESC')).toBe(20);
+    expect(await measure(`even rare${size}x`, 'DESC', 'SCORE')).toBe(20);
     expect(await measure('odd even')).toBe(size > 1_000 ? 'FILTER_TOO_EXPENSIVE' : 0);
   },
 );

@@ -5,9 +5,11 @@
 -- It also has `is_vinyl`, `equal` from equal_of() below, and `has_time_hints` from catalog/time_hints.lua.
 -- A column is {field, number, is_nullable, collation, compare(a, b)}.
 local binary = require('records.values.binary')
+local buffer = require('buffer')
 local ffi = require('ffi')
 local fiber = require('fiber')
 local key_def = require('key_def')
+local msgpack = require('msgpack')
 local time_hints = require('records.catalog.time_hints')
 
 local indexes = {
@@ -68,19 +70,33 @@ end
 
 -- The iterator type that finds all rows with a key. In vinyl, EQ asks bloom filters, which hash the bytes; REQ does not.
 function indexes.equal_of(handle)
-    for _, part in ipairs(box.space[handle.space_id].engine == 'vinyl' and handle.parts or {}) do
-        if not HAS_ONE_FORM[normal(part.type)] then
+    for i = 1, box.space[handle.space_id].engine == 'vinyl' and #handle.parts or 0 do
+        if not HAS_ONE_FORM[normal(handle.parts[i].type)] then
             return 'REQ'
         end
     end
     return 'EQ'
 end
 
+-- Like handle:get(), but in C. In memtx, that one uses the FFI, and takes five times as long wherever LuaJIT has not compiled it, which
+-- varies from one start to the next. The same holds for row[number] against box.tuple.slice().
+function indexes.lookup(handle, key)
+    return ((handle.get_luac or handle.get)(handle, key))
+end
+
+-- Spares the finalizer of the row, which costs more than finding it. Not in a tree, whose counts look at all recent transactions.
+function indexes.has(handle, key)
+    if handle.type ~= 'HASH' then
+        return indexes.lookup(handle, key) ~= nil
+    end
+    return (handle.count_luac or handle.count)(handle, key) > 0
+end
+
 -- The row of a space with this primary key, or nil.
 function indexes.get(name, key)
     local primary = box.space[name].index[0]
     if indexes.equal_of(primary) == 'EQ' then
-        return primary:get(key)
+        return indexes.lookup(primary, key)
     end
     return primary:select(key, {iterator = 'REQ', limit = 1})[1]
 end
@@ -199,13 +215,31 @@ function indexes.borrowing(index)
     return setmetatable({is_borrowing = true}, {__index = index})
 end
 
-local next_tuple, tuple_type = ffi.new('box_tuple_t *[1]'), ffi.typeof('box_tuple_t &')
+local next_tuple, tuple_type, encoded_key = ffi.new('box_tuple_t *[1]'), ffi.typeof('box_tuple_t &'), buffer.ibuf()
 
 local function borrow_next(iterator)
     if ffi.C.box_iterator_next(iterator, next_tuple) ~= 0 then
         box.error()
     end
     return next_tuple[0] ~= nil and ffi.cast(tuple_type, next_tuple[0]) or nil
+end
+
+-- The values of some fields in the row of memtx that has a key, which is one value or a tuple. Nil if there is no such row. It
+-- only borrows the row.
+function indexes.peek(handle, key, fields)
+    encoded_key.wpos = encoded_key.rpos
+    msgpack.encode(type(key) == 'cdata' and box.tuple.is(key) and key or {key}, encoded_key)
+    if ffi.C.box_index_get(handle.space_id, handle.id, encoded_key.rpos, encoded_key.wpos, next_tuple) ~= 0 then
+        box.error()
+    elseif next_tuple[0] == nil then
+        return nil
+    end
+    local row, values = ffi.cast(tuple_type, next_tuple[0]), table.new(#fields, 0)
+    local length = #row
+    for i, field in ipairs(fields) do
+        values[i] = field.number > length and box.NULL or box.tuple.slice(row, field.number - 1, field.number)
+    end
+    return values
 end
 
 -- Returns a function that returns the next row, or nil at the end. In vinyl, it yields.

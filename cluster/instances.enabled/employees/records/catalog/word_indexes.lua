@@ -6,7 +6,7 @@
 -- keeps all stored indexes current (storage/word_entries.lua), whatever its config.yaml says. An older version does not, so each
 -- leader stores its term (schema/word_schema.lua): after a leader that has not, no index is valid.
 --
--- An index is {name, definition, space, key_definition, key_number}, with what read/iterators.lua needs of one in catalog/indexes.lua.
+-- An index is {name, definition, space, key_definition, key_number, handle, width, by_entry}. indexes.open() borrows its entries.
 local binding = require('records.catalog.binding')
 local digest = require('digest')
 local fun = require('fun')
@@ -25,8 +25,6 @@ local word_indexes = {
     -- Types of primary keys that Lua does not change, and whose equal values have equal hashes.
     IS_PLAIN = {unsigned = true, integer = true, string = true, uuid = true},
 }
-
-local WORD_COLUMN = {number = 1, compare = function(a, b) return a == b and 0 or a < b and -1 or 1 end}
 
 local function truncations_of(space_id)
     return (box.space._truncate:get(space_id) or {})[2] or 0
@@ -63,14 +61,14 @@ local function describe(name)
     return primary and {
         name = name, definition = definition, space = space, key_definition = indexes.definition_of(primary),
         key_number = #primary.parts == 1 and word_indexes.IS_PLAIN[primary.parts[1].type] and primary.parts[1].fieldno,
-        handle = space.index[0], is_tree = true, width = #space.index[0].parts, columns = {WORD_COLUMN}, equal = 'EQ',
-        by_entry = space.index[1] or space.index[0],
+        handle = space.index[0], width = #space.index[0].parts, by_entry = space.index[1] or space.index[0],
+        is_borrowing = indexes.CAN_BORROW,
     }
 end
 
 -- A hash index is four times as fast at this: the entries of a common word are scattered over the memory.
 function word_indexes.has(index, word, key)
-    return index.by_entry:get(word_indexes.entry_of(index, word, key)) ~= nil
+    return indexes.has(index.by_entry, word_indexes.entry_of(index, word, key))
 end
 
 -- For these three, a primary key is one plain value, or else a tuple: Lua would change other types, but tuples take three times as long.
@@ -78,8 +76,10 @@ function word_indexes.key_of_row(index, row)
     return index.key_number and row[index.key_number] or index.key_definition:extract_key(row)
 end
 
+-- Also returns the word.
 function word_indexes.key_of_entry(index, entry)
-    return index.key_number and entry[2] or (#entry > index.width and entry:transform(-1, 1) or entry):transform(1, 1)
+    local word, first = box.tuple.slice(entry, 0, 2)
+    return index.key_number and first or (#entry > index.width and entry:transform(-1, 1) or entry):transform(1, 1), word
 end
 
 function word_indexes.entry_of(index, word, key)

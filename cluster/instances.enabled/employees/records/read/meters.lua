@@ -25,7 +25,7 @@ Meter.__index = Meter
 -- With `limits`, {rows, seconds}, the search never yields, and so sees one snapshot.
 function meters.new(search, limits)
     return setmetatable({
-        search = search, limits = limits, steps = 0, collected = 0, charged = 0, slices = 0, caches = {},
+        search = search, limits = limits, steps = 0, garbage = 0, charged = 0, slices = 0, caches = {},
         deadline = limits and clock.thread() + limits.seconds,
         yield_at = clock.monotonic() + SLICE,
     }, Meter)
@@ -60,7 +60,7 @@ end
 -- The iterator of a dropped index ends without an error, and a former leader can have read rows that are not confirmed.
 local function yield(meter)
     local version, was_read_only = binding.schema_version(), box.info.ro
-    garbage.collect_after(meter.steps - meter.collected)
+    garbage.collect_after(meter.garbage)
     meter.slices = meter.slices + 1
     if meter.slices == SHORT_SLICES then
         wait_for_turn(meter)
@@ -69,7 +69,7 @@ local function yield(meter)
     if box.info.ro ~= was_read_only or binding.schema_version() ~= version then
         try_again('The leader or the schema has changed during the read')
     end
-    meter.collected, meter.yield_at = meter.steps, clock.monotonic() + SLICE
+    meter.garbage, meter.yield_at = 0, clock.monotonic() + SLICE
 end
 
 -- Lets other requests run if they have waited long enough.
@@ -85,8 +85,9 @@ function Meter:check()
     end
 end
 
-function Meter:step()
-    self.steps = self.steps + 1
+-- `rows` is the number of those that the step leaves as garbage, if not one.
+function Meter:step(rows)
+    self.steps, self.garbage = self.steps + 1, self.garbage + (rows or 1)
     if self.steps % STEPS_PER_CLOCK_CHECK == 0 then
         self:check()
     end

@@ -6,11 +6,13 @@
 local advice = require('records.read.advice')
 local candidates = require('records.read.candidates')
 local filter = require('records.read.filter')
+local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
 local meters = require('records.read.meters')
 local rules = require('records.read.rules')
 local sorting = require('records.read.sorting')
 local wire = require('records.values.wire')
+local word_walks = require('records.storage.word_walks')
 
 local searches = {}
 
@@ -101,29 +103,39 @@ end
 
 local function from_candidates(search, found, meter)
     local result, needs_key = new_result(search), search.limit ~= nil or search.after ~= nil
+    local function is_too_late(id)
+        local last = end_of(search, result)
+        local key = last and indexes.peek(search.space.indexes[1].handle, id, search.order)
+        return key and not iterators.is_before(search, key, last)
+    end
     candidates.each(search.space, found, meter, function(row)
         offer(search, result, row, meter, needs_key and iterators.key_of(search.order, row))
-    end)
+    end, is_too_late)
     return result
 end
 
 -- For a page by id. Nil if it needs more than `max` entries.
 local function from_walk(search, walk, max, meter)
-    local result = new_result(search)
-    local is_complete = candidates.walk(search, walk, max, meter, function(row)
+    local result, options = new_result(search), {descending = search.descending, after = search.after, last_step = meter.steps + max}
+    local is_complete = word_walks.run(walk, options, meter, candidates.once(search.space, function(row)
         local key, last = iterators.key_of(search.order, row), end_of(search, result)
         offer(search, result, row, meter, key)
         return last ~= nil and not iterators.is_before(search, key, last)
-    end)
+    end))
     return is_complete and result or nil
 end
 
 -- Nil unless a word of the filter is rare, or its words often meet. Then the number of their rows does not matter.
 local function from_words(search, meter)
-    local walks, is_page_by_id = candidates.walks_of(search.filter), search.limit ~= nil and #search.order.fields == 0
+    local walks, is_page_by_id = {}, search.limit ~= nil and #search.order.fields == 0
+    for _, clause in ipairs(search.filter.clauses or {}) do
+        local of_clause = clause.kind == 'words' and word_walks.of(search.space, clause) or {}
+        table.move(of_clause, 1, #of_clause, #walks + 1, walks)
+    end
     local found = #walks > 0 and find_candidates(search, RARE, meter)
     if found then
-        return found.walk and is_page_by_id and from_walk(search, found.walk, math.huge, meter) or from_candidates(search, found, meter)
+        local is_walk = #found == 1 and found[1].lookup ~= nil
+        return is_walk and is_page_by_id and from_walk(search, found[1], math.huge, meter) or from_candidates(search, found, meter)
     end
     for i = 1, is_page_by_id and math.min(#walks, MAX_WALKS) or 0 do
         local result = from_walk(search, walks[i], math.min(ENTRIES_PER_MATCH * search.limit, ROUNDS[2]), meter)
@@ -189,7 +201,7 @@ function searches.run(search, limits)
     end
     local reply = done and reply_of(search, result, meter) or result
     reply.steps = meter.steps
-    return reply, meter.steps - meter.collected
+    return reply, meter.garbage
 end
 
 return searches
