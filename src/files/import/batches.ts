@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import type { FileRow, RowFile } from '../read/row-file.js';
 
 /** One transaction. Other clients wait while the leader applies it. */
@@ -21,6 +22,8 @@ export function batchesOf(
         for (const value of row.values) if (typeof value === 'string') characters += value.length;
         if (batch.push(row) < maxRows && characters < maxCharacters) continue;
         yield batch;
+        // Other requests, and the one for this batch, go first.
+        await setImmediate();
         [batch, characters] = [[], 0];
       }
     }

@@ -1,7 +1,8 @@
 import type { FileHandle } from 'node:fs/promises';
 import type { Source } from '../read/row-file.js';
 
-const chunkBytes = 2 ** 16;
+/** About one batch, which is parsed while the nodes work on the one before. */
+const chunkBytes = 2 ** 14;
 
 /** Reads by position: a stream of the handle would close it at the end of the first pass. */
 export const sourceOf = (handle: FileHandle): Source =>

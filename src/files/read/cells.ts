@@ -235,7 +235,8 @@ export function toValue(input: unknown, field: SpaceField): StoredValue | Mistak
 const nothing = /^(null|none|n\/?a|\\N|)$/i;
 
 /** The full-width digits and signs of East Asian keyboards. */
-const toAscii = (text: string): string => text.replace(/[\uFF01-\uFF5E]+/g, (wide) => wide.normalize('NFKC'));
+const toAscii = (text: string): string =>
+  /^[ -~]*$/.test(text) ? text : text.replace(/[\uFF01-\uFF5E]+/g, (wide) => wide.normalize('NFKC'));
 
 /** For a text that is no value of its field: null if it stands for none, or the most helpful reason. */
 function explain(text: string, mistake: Mistake, field: SpaceField): Mistake | null {

@@ -101,10 +101,25 @@ function withoutPresets(write: Write): { readonly given: Operation } | null {
   return { given: encodeGiven({ ...write, steps }) };
 }
 
-const itemOfUpsert = ({ values, changes }: Step<'upsert'>) => ({
-  row: withoutTrailingNulls(values),
-  changes,
-});
+/** A change has the value of its row, or null. So only that choice is sent, and only where it is not that of the row before. */
+function encodeUpserts(steps: readonly Step<'upsert'>[]): object {
+  const runs: { count: number; readonly changes: Readonly<Record<string, boolean>> }[] = [];
+  for (const { changes } of steps) {
+    const [last, names] = [runs.at(-1), Object.keys(changes)];
+    const isSame = (name: string) => last?.changes[name] === (changes[name] !== null);
+    if (last && Object.keys(last.changes).length === names.length && names.every(isSame)) last.count += 1;
+    else
+      runs.push({
+        count: 1,
+        changes: Object.fromEntries(names.map((name) => [name, changes[name] !== null])),
+      });
+  }
+  return {
+    by: steps[0]?.by.map(({ name }) => name),
+    rows: steps.map(({ values }) => withoutTrailingNulls(values)),
+    items: runs,
+  };
+}
 
 const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
   add: ({ values }) => ({ rows: [withoutTrailingNulls(values)] }),
@@ -112,7 +127,7 @@ const stepArguments: { readonly [Kind in StepKind]: (step: Step<Kind>) => object
     increment ? { id, changes, increment, expected } : { id, changes, expected },
   // Older nodes refuse `expected`, even an empty one.
   remove: ({ id, expected }) => (Object.keys(expected).length > 0 ? { id, expected } : { id }),
-  upsert: (step) => ({ by: step.by.map(({ name }) => name), items: [itemOfUpsert(step)] }),
+  upsert: (step) => encodeUpserts([step]),
 };
 
 const operationOf = <Kind extends StepKind>(step: Step<Kind>): Operation => ({
@@ -139,11 +154,9 @@ function encodeList(steps: readonly Step[], place: number): Operation {
     withParent({ space: first.space.name, operation, arguments: args }, first, place);
   if (first.kind === 'add')
     return named('add', { rows: steps.map((step) => withoutTrailingNulls(newRowOf(step) ?? [])) });
-  const items = steps.map((step) =>
-    step.kind === 'upsert' ? itemOfUpsert(step) : operationOf(step).arguments,
-  );
-  if (first.kind === 'upsert') return named('upsert', { ...operationOf(first).arguments, items });
-  return named(`${first.kind}_many`, { items });
+  if (first.kind === 'upsert')
+    return named('upsert', encodeUpserts(steps.filter((step) => step.kind === 'upsert')));
+  return named(`${first.kind}_many`, { items: steps.map((step) => operationOf(step).arguments) });
 }
 
 function encodeGiven({ origin, steps }: Write): Operation {

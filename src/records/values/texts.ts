@@ -60,8 +60,9 @@ export const problemWithSearchText = (text: string): string | null =>
 
 /** Returns why a text cannot be stored, or null. */
 export function problemWithText(given: string, { min, max, isMultiline, keepsEnds }: Limits): string | null {
-  if (loneSurrogate.test(given)) return surrogateRule;
   const [shortest, longest] = [min ?? 0, max ?? Infinity];
+  if (given.length >= shortest && given.length <= longest && isPlain.test(given)) return null;
+  if (loneSurrogate.test(given)) return surrogateRule;
   const text = keepsEnds ? untrimmedText(given) : normalText(given);
   if (text === '' && given !== '' && shortest > 0) return 'must not be blank';
   // A character has two UTF-16 units at most.

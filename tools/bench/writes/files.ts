@@ -20,10 +20,13 @@ export const fileSpaces = {
 };
 
 const header = 'id,name,email,visits,since\n';
-const lineOf = (id: number) =>
-  `${id},Customer ${id},c${id}@example.com,${id % 97},2025-03-${10 + (id % 19)}\n`;
+/** Each version has other values in the last two columns. */
+const lineOf = (id: number, version: number) =>
+  `${id},Customer ${id},c${id}@example.com,${version + (id % 97)},2025-0${version}-${10 + (id % 19)}\n`;
 /** Between the requests of the other client. */
 const pauseMs = 10;
+/** Reading the memory of a process takes more CPU time than a request. */
+const requestsPerSample = 10;
 const timeoutMs = 30 * 60_000;
 
 /** Imports and exports `rows` through a gateway that also serves another client. Resolves to the report. */
@@ -33,13 +36,14 @@ export async function measureFiles(
   { terminal, signal }: Output,
 ): Promise<string> {
   const gateway = await startGateway(options);
-  const body = Buffer.from(header + Array.from({ length: rows }, (_, at) => lineOf(at + 1)).join(''));
+  const fileOf = (version: number) =>
+    Buffer.from(header + Array.from({ length: rows }, (_, at) => lineOf(at + 1, version)).join(''));
   const request = (path: string, init: RequestInit = {}) =>
     fetch(`${gateway.url}/${path}`, {
       ...init,
       signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
     });
-  const upload = (search: string, count: 'added' | 'updated') => async () => {
+  const upload = (body: Buffer<ArrayBuffer>, search: string, count: 'added' | 'updated') => async () => {
     const headers = { 'content-type': 'text/csv', accept: 'application/x-ndjson' };
     const response = await request(`import/customers.csv?${search}`, { method: 'POST', headers, body });
     const last = (await response.text()).trimEnd().split('\n').at(-1) ?? '';
@@ -51,9 +55,9 @@ export async function measureFiles(
   }
   const parts = {
     'no transfer': () => delay(2_000),
-    import: upload('', 'added'),
+    import: upload(fileOf(1), '', 'added'),
     export: download,
-    upsert: upload('upsert', 'updated'),
+    upsert: upload(fileOf(2), 'upsert', 'updated'),
   };
   const table = [
     [
@@ -80,7 +84,8 @@ async function observe(run: () => Promise<void>, { pid, url }: BenchTarget, { cl
   async function sample(): Promise<void> {
     while (state.isRunning) {
       latencies.push(await timeQuery(url));
-      state.peakBytes = Math.max(state.peakBytes, (await readUsage(pid)).residentBytes);
+      if (latencies.length % requestsPerSample === 1)
+        state.peakBytes = Math.max(state.peakBytes, (await readUsage(pid)).residentBytes);
       await delay(pauseMs);
     }
   }

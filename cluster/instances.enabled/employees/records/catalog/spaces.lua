@@ -1,5 +1,6 @@
 -- The catalogs of this node (catalog/catalog.lua): that of its config.yaml, and those of the gateways that call it. The database
 -- decides what is served: a declaration can be older or newer than the spaces that the leader has created (schema/schema.lua).
+local binary = require('records.values.binary')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
@@ -109,16 +110,17 @@ end
 
 -- Returns a tuple with the changes, {field number -> value}. Pads a short row: before Tarantool 2.8.1, an update cannot skip fields.
 function spaces.change(row, changes)
-    local operations, length = {}, #row
-    for number = 1, table.maxn(changes) do
+    local length, last, adjacent = #row, table.maxn(changes), nil
+    for number = 1, last + 1 do
         local value = changes[number]
-        if type(value) ~= 'nil' or number > length then
-            table.insert(operations, {'=', number, value == nil and box.NULL or value})
+        if type(value) ~= 'nil' or (number > length and number < last) then
+            adjacent = adjacent or table.new(last - number + 1, 0)
+            adjacent[#adjacent + 1] = value == nil and box.NULL or value
+        elseif adjacent ~= nil then
+            row, adjacent = binary.overwrite(row, number - 1 - #adjacent, adjacent), nil
         end
     end
-    -- A tuple keeps the format that it was stored with, which can be stricter than that of its space. A copy has none.
-    local fits, changed = pcall(row.update, row, operations)
-    return fits and changed or box.tuple.new(row):update(operations)
+    return row
 end
 
 return spaces

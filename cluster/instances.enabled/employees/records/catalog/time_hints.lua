@@ -75,6 +75,9 @@ end
 
 -- Why a row must not be written, or nil.
 function time_hints.obstacle(space, row)
+    if not space.is_vinyl then
+        return nil
+    end
     for _, field in fragile_indexes(space) do
         if is_misplaced(row[field.number]) then
             return ('%s: use another %s'):format(UNSEARCHABLE, field.name)

@@ -89,7 +89,7 @@ local function append(name, kind, first, second, transaction, author)
     end
     numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
     local entry = {name, numbers[name], math.floor(1e6 * fiber.time()), kind, first, second, transaction, author and author[1], author and author[2]}
-    grown_bytes = grown_bytes + box.space[log.NAME]:insert(entry):bsize()
+    grown_bytes = grown_bytes + box.tuple.bsize(box.space[log.NAME]:insert(entry))
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0
         log.has_grown:signal()

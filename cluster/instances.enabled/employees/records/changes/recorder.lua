@@ -63,10 +63,10 @@ local function record(name, append, previous, row)
     end
     local transaction = triggers.transaction_id()
     local number = append(name, previous, row, transaction, transaction == own.id and own.author or nil)
-    if transaction == own.id then
-        own[#own + 1] = wanted[name].changed
-    else
+    if transaction ~= own.id then
         wake_readers_on_commit(name, number, transaction)
+    elseif not rawequal(own[#own], wanted[name].changed) then
+        own[#own + 1] = wanted[name].changed
     end
 end
 

@@ -1,6 +1,7 @@
 -- Limits the change log by age, rows and bytes: the leader removes the oldest entries. An entry is the position from which
 -- the next one is read, so it has the age of the next one, and the newest entry of a space stays.
 local fiber = require('fiber')
+local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local recorder = require('records.changes.recorder')
@@ -30,34 +31,23 @@ function retention.configure(given)
     }
 end
 
--- Adds the next entries of a space to its list, twice as many each time.
-local function read_more(queue)
-    local last = queue[#queue]
-    local options = {iterator = 'GT', limit = math.min(MIN_BATCH, #queue + 2)}
-    for _, entry in ipairs(log.index():select({queue.name, last and last.number or 0}, options)) do
-        -- Several times faster than entry[1] where LuaJIT does not compile the code.
-        local name, number, at = box.tuple.slice(entry, 0, 3)
-        if name == queue.name then
-            queue[#queue + 1] = {number = number, at = tonumber(at), bytes = box.tuple.bsize(entry)}
-        end
-    end
-end
-
--- Moves to the next entry of a space. `at` is the time of the one after it.
+-- Moves to the next entry of a space, which has `number` and `bytes`. `at` is the time of the one after it.
 local function advance(queue)
-    queue.first = queue.first + 1
-    if queue[queue.first + 1] == nil then
-        read_more(queue)
+    queue.number, queue.bytes, queue.at = queue.next_number, queue.next_bytes, math.huge
+    local entry = queue.next_entry()
+    if entry then
+        local number, at = box.tuple.slice(entry, 1, 3)
+        queue.next_number, queue.next_bytes, queue.at = number, box.tuple.bsize(entry), tonumber(at)
     end
-    queue.at = queue[queue.first + 1] and queue[queue.first + 1].at or math.huge
     return queue
 end
 
 -- The keys of the oldest entries of all spaces that are beyond a limit.
 local function expired()
     local space, queues, found = box.space[log.NAME], {}, {}
+    local index = {handle = log.index(), is_borrowing = indexes.CAN_BORROW}
     for name in log.names() do
-        table.insert(queues, advance({name = name, first = 0}))
+        table.insert(queues, advance(advance({name = name, next_entry = indexes.open(index, {name})})))
     end
     -- Above the limits.
     local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
@@ -70,8 +60,8 @@ local function expired()
         if oldest.at == math.huge or (rows <= 0 and bytes <= 0 and (oldest.at > expired_at or #found >= MIN_BATCH)) then
             break
         end
-        table.insert(found, {oldest.name, oldest[oldest.first].number})
-        rows, bytes = rows - 1, bytes - oldest[oldest.first].bytes
+        table.insert(found, {oldest.name, oldest.number})
+        rows, bytes = rows - 1, bytes - oldest.bytes
         advance(oldest)
     end
     return found

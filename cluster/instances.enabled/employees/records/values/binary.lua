@@ -47,17 +47,30 @@ function binary.from_base64(text)
     return is_valid and varbinary.new(digest.base64_decode(text)) or nil
 end
 
--- Returns a row or a key in a form that every function of `box` takes.
-function binary.pack(list)
+-- Returns a list without the values that only tuple:update() can encode, and its operations for them or nil.
+local function split(list, offset)
     local plain, changes
     for i = 1, (is_native or type(list) ~= 'table') and 0 or #list do
         if type(list[i]) == 'cdata' and varbinary.is(list[i]) then
             plain, changes = plain or table.copy(list), changes or {}
             plain[i] = box.NULL
-            table.insert(changes, {'=', i, list[i]})
+            table.insert(changes, {'=', offset + i, list[i]})
         end
     end
+    return plain or list, changes
+end
+
+-- Returns a row or a key in a form that every function of `box` takes.
+function binary.pack(list)
+    local plain, changes = split(list, 0)
     return changes and box.tuple.new(plain):update(changes) or list
+end
+
+-- A copy of a tuple, without a format, that has these values after its first `offset` fields. tuple:update() takes five times as long.
+function binary.overwrite(tuple, offset, list)
+    local plain, changes = split(list, offset)
+    local copy = box.tuple.transform(tuple, offset + 1, #plain, unpack(plain))
+    return changes and copy:update(changes) or copy
 end
 
 return binary

@@ -197,6 +197,8 @@ local function is_plain(text)
     return true
 end
 
+texts.is_plain = is_plain
+
 -- Returns the text as it is stored; '' if it has no visible character.
 function texts.normal(text)
     if is_plain(text) then

@@ -14,6 +14,7 @@ local TIME = '^([+-]?)0*(%d%d%d%d+)(%-%d%d%-%d%dT%d%d:%d%d:%d%d%.?%d*)([Z+-][%d:
 local DAY = '^(%d%d%d%d)%-(%d%d)%-(%d%d)$'
 local STORED_TIME = '^%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d:%d%d%.%d%d%d%d%d%d%d%d%dZ$'
 local FIRST_TIME, LAST_TIME = '0000-01-01T00:00:00.000000000Z', '9999-12-31T23:59:59.999999999Z'
+local DAYS_OF_MONTH = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}
 local SECONDS_PER_DAY = 86400
 
 local function less(a, b)
@@ -62,8 +63,8 @@ local function midnight(year, month, day)
     local years, months = month > 2 and year or year - 1, (month + 9) % 12
     local leap_days = math.floor(years / 4) - math.floor(years / 100) + math.floor(years / 400)
     local seconds = (365 * years + leap_days + math.floor((153 * months + 2) / 5) + day - 719469) * SECONDS_PER_DAY
-    local date = os.date('!*t', seconds)
-    return date.month == month and date.day == day and seconds or nil
+    local is_leap = year % 4 == 0 and (year % 100 ~= 0 or year % 400 == 0)
+    return day >= 1 and day <= (month == 2 and is_leap and 29 or DAYS_OF_MONTH[month] or 0) and seconds or nil
 end
 
 -- Returns the seconds since 1970, and the nine digits behind them; or nil.

@@ -98,7 +98,12 @@ types.string = {
     has = is_text,
     less = less,
     key = texts.normal,
-    check = function(field, given) return check_text(field, given, texts.normal(given)) end,
+    check = function(field, given)
+        if #given >= field.min and #given <= field.max and texts.is_plain(given) then
+            return nil, given
+        end
+        return check_text(field, given, texts.normal(given))
+    end,
     forms = function(value)
         local forms, normal = texts.forms(value)
         -- Version 0.3 did not trim texts.

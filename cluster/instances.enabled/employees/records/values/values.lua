@@ -50,7 +50,7 @@ end
 -- Returns the row to store, and the problems of its values by field number.
 function values.parse_row(fields, given, check)
     check = check or values.check
-    local row, problems = {}, {}
+    local row, problems = table.new(#fields, 0), {}
     for number, field in ipairs(fields) do
         local stored = field.default
         if given[number] ~= nil and field.is_hidden then

@@ -68,8 +68,7 @@ function wire.rows(space, tuples)
 end
 
 function wire.id(fields, row)
-    local key = wire.key(fields, row)
-    return #key > 1 and key or key[1]
+    return #fields > 1 and wire.key(fields, row) or convert(fields[1].type, row[fields[1].number])
 end
 
 -- Returns the key for the primary index, or nil if no row can have this id; then also the field and the value that do not fit.

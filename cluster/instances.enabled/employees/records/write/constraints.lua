@@ -17,7 +17,12 @@ local constraints = {
     MAX_ROWS = 100,
 }
 
+local NONE = {}
+
 local function is_new(fields, row, previous)
+    if previous and #fields == 1 and rawequal(row[fields[1].number], previous[fields[1].number]) then
+        return false
+    end
     local key = values.key_of(fields, row)
     return key ~= nil and (previous == nil or values.key_of(fields, previous) ~= key)
 end
@@ -31,7 +36,7 @@ local function keys_of(fields, row)
         count = math.max(count, #forms[i])
     end
     for form = 1, count do
-        local key = {}
+        local key = table.new(#fields, 0)
         for i = 1, #fields do
             key[i] = forms[i][form] or forms[i][1]
         end
@@ -51,13 +56,19 @@ end
 
 -- Another row with the same values in a unique key, or nil.
 function constraints.find_duplicate(space, unique, row, previous)
+    local handle = unique.handle
     local keys = unique.definition and extracted_keys(unique.definition, row)
-        or is_new(unique.fields, row, previous) and keys_of(unique.fields, row) or {}
+        or is_new(unique.fields, row, previous) and keys_of(unique.fields, row) or NONE
     for _, key in ipairs(keys) do
-        for _, other in ipairs(unique.handle:select(key, {iterator = indexes.equal_of(unique.handle), limit = 2})) do
-            if previous == nil or space.key_definition:compare(other, previous) ~= 0 then
-                return other
-            end
+        local first, second
+        if handle.unique and #handle.parts == #key and not space.is_vinyl then
+            first = indexes.lookup(handle, key)
+        else
+            first, second = unpack(handle:select(key, {iterator = indexes.equal_of(handle), limit = 2}))
+        end
+        local other = first and (previous == nil or space.key_definition:compare(first, previous) ~= 0) and first or second
+        if other then
+            return other
         end
     end
     return nil

@@ -62,7 +62,8 @@ local function rows_of(all, targets)
     end
     for _, target in ipairs(targets) do
         add(target.space.name, target.values)
-        add(target.space.name, target.key and indexes.get(target.space.name, target.key) or target.write.find and target.write.find())
+        local find = target.write.find
+        add(target.space.name, target.key and indexes.get(target.space.name, target.key) or find and find(target.values))
         for _, field in ipairs(references_of(target)) do
             if all.read[field.references] ~= nil and (target.write.known or {})[field] == nil then
                 add(field.references, constraints.find_target(field, target.values))

@@ -96,7 +96,7 @@ local function add_row(space, write)
     if space.add_obstacle then
         return nil, rejections.invalid(space.add_obstacle)
     end
-    local row = stamps.complete(table.copy(write.row), space.timed_fields)
+    local row = stamps.complete({unpack(write.row)}, space.timed_fields)
     local rejection = write.guard and write.guard:check(space, row)
         or rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write.known, write.guard))
     if rejection ~= nil then
@@ -164,7 +164,7 @@ function add.targets(space, writes, list)
     end
 end
 
-function add.apply(space, writes)
+function add.apply(space, writes, progress)
     local added = {}
     for i, write in ipairs(writes) do
         local row, rejection = rejections.catch(add_row, space, write)
@@ -173,7 +173,7 @@ function add.apply(space, writes)
         end
         added[i] = row
     end
-    return {status = 'ok', rows = wire.rows(space, added)}
+    return {status = 'ok', rows = progress.omits_rows and added or wire.rows(space, added)}
 end
 
 return {add = add, add_row = add_row, find_same = find_same}

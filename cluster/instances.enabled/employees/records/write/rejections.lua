@@ -84,13 +84,13 @@ function rejections.catch(change, space, write)
 end
 
 -- Returns the reply for several rows. Continues after a rejection, to report all of them. The caller then rolls back.
-function rejections.change_all(change, space, writes)
+function rejections.change_all(change, space, writes, progress)
     local rows, first = {}, nil
     for i, write in ipairs(writes) do
         local row, rejection = rejections.catch(change, space, write)
         rows[i], first = row, rejections.join(first, rejection, i - 1)
     end
-    return first or {status = 'ok', rows = wire.rows(space, rows)}
+    return first or {status = 'ok', rows = progress.omits_rows and rows or wire.rows(space, rows)}
 end
 
 return rejections

@@ -11,6 +11,7 @@
 --                                 It must ask the `guard` of each target, if there is one: write/guards.lua
 --
 -- `progress` belongs to one attempt. It has the id of each row so far by its place, from 1, and what write/dependents.lua has spent.
+-- With `omits_rows`, no step has a parent and the reply is sent without its rows, so they need no conversion.
 local children = require('records.write.children')
 local constraints = require('records.write.constraints')
 local guards = require('records.write.guards')
@@ -82,7 +83,7 @@ local function apply_next(step, progress, sees_earlier)
     if step.kind == batch then
         return steps.apply(step, progress)
     end
-    local targets, parent, reply = steps.targets(step, {}), step.parent, nil
+    local targets, parent, reply = step.targets or steps.targets(step, {}), step.parent, nil
     if parent ~= nil and progress[parent.place + 1] == REJECTED then
         reply = children.check_orphans(targets, parent.field)
     else
@@ -91,7 +92,7 @@ local function apply_next(step, progress, sees_earlier)
     end
     for i = 1, #targets do
         table.insert(progress, REJECTED)
-        if reply ~= nil and reply.status == 'ok' then
+        if reply ~= nil and reply.status == 'ok' and not progress.omits_rows then
             progress[#progress] = reply.rows[i][step.space.key[1].number]
         end
     end
@@ -148,13 +149,16 @@ end
 
 -- A sequence has what a client has given, in steps that are lists. Its places count their rows.
 function sequence.parse(_, given, _, _, hash)
-    local parsed, targets = {steps = {}}, {}
+    local parsed, count = {steps = {}}, 0
     for i, write in ipairs(given.writes) do
         validation.check_keys(write, STEP, 'a write')
         local step = steps.parse(write, hash)
         if step.problem ~= nil then
-            return parsed, type(step.problem) == 'table' and rejections.join(nil, step.problem, #targets) or step.problem
-        elseif #steps.targets(step, targets) > MAX_ROWS then
+            return parsed, type(step.problem) == 'table' and rejections.join(nil, step.problem, count) or step.problem
+        end
+        step.targets = steps.targets(step, {})
+        count = count + #step.targets
+        if count > MAX_ROWS then
             validation.refuse('a write of more than %d rows', MAX_ROWS)
         end
         add_space(parsed, step.space)

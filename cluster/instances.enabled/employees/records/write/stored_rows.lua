@@ -48,6 +48,10 @@ local function parse_removal(space, given, place)
     return write, problem
 end
 
+local function is_fixed(space, field)
+    return field.is_key or buckets.depends_on(space, field)
+end
+
 -- Returns the values to store by field number, or nil and a problem.
 local function parse_changes(space, given, place)
     validation.check_keys(given, space.by_name, 'a write')
@@ -55,7 +59,7 @@ local function parse_changes(space, given, place)
     for name, value in pairs(given) do
         local field = space.by_name[name]
         local invalid, stored = values.check(field, value)
-        if invalid ~= nil or field.is_key or buckets.depends_on(space, field) then
+        if invalid ~= nil or is_fixed(space, field) then
             return nil, rejections.of_value(field, invalid or 'belongs to the key', value, place)
         end
         changes[field.number] = stored == nil and box.NULL or stored
@@ -67,7 +71,7 @@ local function check_increment(space, amounts, place)
     validation.check_keys(amounts, space.by_name, 'a write')
     for name, amount in pairs(amounts) do
         local field = space.by_name[name]
-        if field.type.sum == nil or field.references ~= nil or field.is_key or buckets.depends_on(space, field) then
+        if field.type.sum == nil or field.references ~= nil or is_fixed(space, field) then
             return rejections.of_value(field, 'cannot be incremented', amount, place)
         end
     end
@@ -106,9 +110,8 @@ end
 
 -- A client that edits a JSON value sends all of it back, which would change the type of the parts that JSON lacks.
 local function check_json(space, row, changes)
-    for number, value in pairs(changes) do
-        local field = space.fields[number]
-        local part = value ~= nil and field.type.shown_as_text and field.type.shown_as_text(row[number])
+    for number, field in ipairs(space.fields) do
+        local part = changes[number] ~= nil and field.type.shown_as_text and field.type.shown_as_text(row[number])
         if part then
             return rejections.invalid(('the stored %s has %s, which JSON would turn into a string; change it in Tarantool')
                 :format(field.name, part))
@@ -119,11 +122,14 @@ end
 
 -- An id without the sharding key can match a row of a bucket that arrives or has left. A hidden row is like a missing one,
 -- and so is the child of another parent (write/children.lua).
-local function find(space, write)
-    local row = indexes.get(space.name, write.key)
+local function if_visible(space, write, row)
     local is_here = row and (space.sharding_key == nil or write.held[buckets.of_row(space, row)])
     local is_shown = is_here and (write.guard == nil or write.guard:shows(space.name, row))
     return is_shown and (write.owner == nil or has_values(row, write.owner)) and row or nil
+end
+
+local function find(space, write)
+    return if_visible(space, write, indexes.get(space.name, write.key))
 end
 
 -- The rules come before all other checks.
@@ -143,9 +149,9 @@ local function check_expected(space, row, write)
 end
 
 -- update_row(), delete_row() and remove_row() return the row, or nil and a rejection.
-local function update_row(space, write)
-    local row = find(space, write)
-    if row == nil then
+local function update_row(space, write, found)
+    local row = found or find(space, write)
+    if not row then
         return nil, rejections.of_row(space, '_NOT_FOUND', {id = write.id})
     end
     local changes, out_of_range = increments.apply(space, row, write)
@@ -216,7 +222,7 @@ local function remove_many(space, writes, progress)
     if space.has_dependents then
         removed, rejection = release(space, writes, progress)
     end
-    local reply = rejection or rejections.change_all(delete_row, space, writes)
+    local reply = rejection or rejections.change_all(delete_row, space, writes, progress)
     if reply.status ~= 'ok' then
         return reply
     end
@@ -276,10 +282,10 @@ end
 return {
     update = update,
     remove = remove,
-    update_many = many(update, function(space, writes) return rejections.change_all(update_row, space, writes) end),
+    update_many = many(update, function(...) return rejections.change_all(update_row, ...) end),
     remove_many = many(remove, remove_many),
     -- For write/upserts.lua.
-    find = find,
-    parse_changes = parse_changes,
+    if_visible = if_visible,
+    is_fixed = is_fixed,
     update_row = update_row,
 }

@@ -35,9 +35,6 @@ local function reorder(step, catalog, columns)
         for i, row in ipairs(given.rows or {}) do
             given.rows[i] = in_stored_order(space, row)
         end
-        for _, item in ipairs(given.items or {}) do
-            item.row = item.row and in_stored_order(space, item.row)
-        end
     end
 end
 
@@ -89,11 +86,7 @@ local function stored_arguments(space, given)
     local copy = with_stored_names(space, given)
     copy.rows = map(given.rows, row_of)
     copy.by = map(given.by, function(name) return (space.by_name[name] or {stored_name = name}).stored_name end)
-    copy.items = map(given.items, function(item)
-        item = with_stored_names(space, item)
-        item.row = row_of(item.row)
-        return item
-    end)
+    copy.items = map(given.items, function(item) return with_stored_names(space, item) end)
     return copy
 end
 
@@ -101,8 +94,10 @@ end
 function translation.as_stored(step, catalog)
     local copy, space = table.copy(step), catalog:find(step.space)
     copy.space = space and space.name or step.space
-    copy.arguments = space and stored_arguments(space, step.arguments) or table.copy(step.arguments)
-    copy.arguments.writes = map(step.arguments.writes, function(write) return translation.as_stored(write, catalog) end)
+    -- An identity stands for them.
+    local arguments = step.identity == nil and step.arguments or {}
+    copy.arguments = space and stored_arguments(space, arguments) or table.copy(arguments)
+    copy.arguments.writes = map(arguments.writes, function(write) return translation.as_stored(write, catalog) end)
     copy.parent = step.parent and {place = step.parent.place, field = space.by_name[step.parent.field].stored_name}
     copy.identity = step.identity ~= nil and step.identity:gsub(NAMES_IN_IDENTITY, function(names, rest)
         return names:gsub('"([^"]+)"', function(name) return ('"%s"'):format(catalog.stored_names[name] or name) end) .. rest

@@ -1,5 +1,6 @@
--- The step `upsert` (write/steps.lua). `by` names the fields of a unique key. Each of its `items` is {row, changes}: the changes
--- are for the stored row that has the same values in that key as `row`; without one, `row` is added.
+-- The step `upsert` (write/steps.lua). `by` names the fields of a unique key. Each of its `rows` is added, unless a stored one has the
+-- same values in that key. Each of its `items`, {count, changes}, tells for the next `count` rows what the stored one gets then:
+-- {name of a field -> true for the value of the row, false for null}.
 local constraints = require('records.write.constraints')
 local indexes = require('records.catalog.indexes')
 local new_rows = require('records.write.new_rows')
@@ -8,9 +9,10 @@ local stored_rows = require('records.write.stored_rows')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
 
-local upsert = {arguments = validation.set({'by', 'items'})}
+local upsert = {arguments = validation.set({'by', 'rows', 'items'})}
 
-local ITEM = validation.set({'row', 'changes'})
+local ITEM = validation.set({'count', 'changes'})
+local ANY_VALUES = {}
 
 -- Returns the function that finds the stored row for a new one.
 local function finder_of(space, names)
@@ -25,18 +27,45 @@ local function finder_of(space, names)
     validation.refuse('an upsert of %s by %s', space.name, names)
 end
 
-function upsert.parse(space, given)
-    local find, rows = finder_of(space, table.concat(given.by, ', ')), {}
-    for i, item in ipairs(given.items) do
-        validation.check_keys(item, ITEM, 'a write')
-        rows[i] = item.row
-    end
-    local writes, problem = new_rows.add.parse(space, {rows = rows})
-    for i, write in ipairs(writes) do
-        write.expected, write.find = {}, function() return find(write.row) end
-        if problem == nil then
-            write.changes, problem = stored_rows.parse_changes(space, given.items[i].changes, i - 1)
+-- Returns the `changes` of an item by field number.
+local function parse_choices(space, item)
+    validation.check_keys(item, ITEM, 'a write')
+    validation.check_keys(item.changes, space.by_name, 'a write')
+    local choices = {}
+    for name, has_value in pairs(item.changes) do
+        local field = space.by_name[name]
+        if stored_rows.is_fixed(space, field) or not (has_value or field.is_nullable) then
+            validation.refuse('this change of %s', name)
         end
+        choices[field.number] = has_value
+    end
+    return choices
+end
+
+local function changes_of(row, choices)
+    local changes = table.new(#row, 0)
+    for number = 1, #row do
+        if choices[number] == true then
+            changes[number] = row[number]
+        elseif choices[number] == false then
+            changes[number] = box.NULL
+        end
+    end
+    return changes
+end
+
+function upsert.parse(space, given)
+    local find, count = finder_of(space, table.concat(given.by, ', ')), 0
+    local writes, problem = new_rows.add.parse(space, given)
+    for _, item in ipairs(given.items) do
+        local choices = parse_choices(space, item)
+        for i = count + 1, math.min(#writes, count + item.count) do
+            writes[i].expected, writes[i].find, writes[i].changes = ANY_VALUES, find, changes_of(writes[i].row, choices)
+        end
+        count = count + item.count
+    end
+    if count ~= #given.rows then
+        validation.refuse('an upsert of %d rows with changes for %d', #given.rows, count)
     end
     return writes, problem
 end
@@ -45,21 +74,20 @@ upsert.targets = new_rows.add.targets
 
 -- A row that the caller cannot see is not updated: adding the new one then fails as a duplicate.
 local function upsert_row(space, write)
-    local found = write.find()
-    write.key = found and space.key_definition:extract_key(found)
-    write.id = found and stored_rows.find(space, write) and wire.id(space.key, found)
+    local found = stored_rows.if_visible(space, write, write.find(write.row))
+    write.id = found and wire.id(space.key, found)
     if write.id == nil then
         return new_rows.add_row(space, write)
     elseif next(write.changes) ~= nil then
-        return stored_rows.update_row(space, write)
+        return stored_rows.update_row(space, write, found)
     end
     local rejection = write.guard and write.guard:check(space, found, write.id)
     return rejection == nil and found or nil, rejection
 end
 
 -- The reply has the places of the `added` rows, from 0.
-function upsert.apply(space, writes)
-    local reply = rejections.change_all(upsert_row, space, writes)
+function upsert.apply(space, writes, progress)
+    local reply = rejections.change_all(upsert_row, space, writes, progress)
     if reply.status == 'ok' then
         reply.added = {}
         for i, write in ipairs(writes) do

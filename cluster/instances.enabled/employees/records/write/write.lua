@@ -216,7 +216,7 @@ local function serve(request, options, hash, author)
                 error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
             end
             local outcome = reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
-                or step.authorize and step.authorize() or steps.apply(step, {})
+                or step.authorize and step.authorize() or steps.apply(step, {omits_rows = request.omits_rows})
             -- The rows of an import would push the outcomes of other clients out of memory.
             outcome.rows = request.omits_rows and outcome.rows and {} or outcome.rows
             return outcome
