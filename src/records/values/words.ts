@@ -65,8 +65,11 @@ export function wordsOf(text: string): readonly string[] {
   return folded.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()).match(/[a-z\d\P{ASCII}]+/gu) ?? [];
 }
 
-/** A text in the form that `searchFor` tests. */
-export const searchableOf = (text: string): string => ` ${wordsOf(text).join(' ')} `;
+/** A text in the form that `searchFor` tests. It also has its words without their apostrophes. */
+export function searchableOf(text: string): string {
+  const joined = text.replace(/['’]/g, '');
+  return ` ${wordsOf(joined === text ? text : `${text} ${joined}`).join(' ')} `;
+}
 
 /** Makes the test for all words of a search, the last as a beginning. Without a word, nothing matches. */
 export function searchFor(text: string): (searchable: string) => boolean {

@@ -66,6 +66,10 @@ spaces:
     rows: [[1, red shoes], [2, shoes]]
 
 cases:
+  an apostrophe can be left out:
+    - { list: 'stories(filter: { search: "lete creme" })', ids: [5] }
+    - { list: 'stories(filter: { search: "ete creme" })', ids: [5] }
+
   all words must occur, in any field, the last as a beginning:
     - list: 'stories(filter: { search: "night tra" })'
       ids: [1, 2, 4]

@@ -34,7 +34,7 @@ test('each character of the planes with letters makes the same words', () => {
 });
 
 const pieces = [
-  ...Array.from('abABäÉßsSıİ1 ,-’\n\x01\x02\u0301\u00adяЁς東京夜がか\u3099กา한😀Ａ𠮷'),
+  ...Array.from("abABäÉßsSıİ1 ,-'’\n\x01\x02\u0301\u00adяЁς東京夜がか\u3099กา한😀Ａ𠮷"),
   'x'.repeat(15),
   'é'.repeat(15),
 ];

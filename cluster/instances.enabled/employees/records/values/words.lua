@@ -95,6 +95,14 @@ function words.fold(text)
     return folded:find('\2\1', 1, true) and folded:gsub('\2\1', '') or folded
 end
 
+-- A stored text also has its words without their apostrophes, as people type them.
+local function searchable_of(text)
+    if text:find("'", 1, true) or text:find('’', 1, true) then
+        text = text .. ' ' .. text:gsub("'", ''):gsub('’', '')
+    end
+    return words.fold(text)
+end
+
 -- The searched texts of a row, as one. `fields` is a list of {number, default}.
 function words.text_of(fields, row)
     local all = ''
@@ -125,7 +133,7 @@ end
 -- The set of what an index has for a text.
 function words.keys_of(text)
     local keys = {}
-    for word in words.fold(text):gmatch(WORD) do
+    for word in searchable_of(text):gmatch(WORD) do
         if is_run(word) then
             for _, gram in ipairs(grams_of(word)) do
                 keys[gram] = true
@@ -180,7 +188,7 @@ end
 
 -- True if a text has all terms. Without any, nothing matches.
 function words.match(terms, text)
-    local folded = words.fold(text)
+    local folded = searchable_of(text)
     for _, term in ipairs(terms) do
         if not has_term(folded, term) then
             return false
