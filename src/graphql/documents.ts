@@ -12,6 +12,7 @@ import {
 import { LRUCache } from 'lru-cache';
 import type { ErrorCode } from './errors/error-codes.js';
 import { GraphQLHttpError } from './errors/http-error.js';
+import { withNestingHint } from './errors/nesting-hint.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
 import type { Limits } from './limits/limits.js';
 import { withLiveHint } from './live/live-hints.js';
@@ -69,7 +70,8 @@ export function createDocumentCache(
 
   function prepareNew(text: string): PreparedDocument {
     if (text.length > maxCharacters) return { isNew: true, document: null, errors: [tooLong()] };
-    const hinted = (error: GraphQLError) => withLiveHint(error, text, introspection ? schema : null);
+    const visible = introspection ? schema : null;
+    const hinted = (error: GraphQLError) => withNestingHint(withLiveHint(error, text, visible), visible);
     let document: DocumentNode;
     try {
       const source = new Source(text);
