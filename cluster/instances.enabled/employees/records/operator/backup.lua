@@ -8,6 +8,7 @@ local fio = require('fio')
 local leadership = require('replicaset.leadership')
 local shard = require('records.sharding.shard')
 local vshard = require('records.catalog.vshard')
+local wait_until = require('records.operator.steps').wait_until
 
 -- Seconds. The command renews the lease every second. A move takes milliseconds, and a snapshot can take minutes.
 local LEASE, MOVE_TIMEOUT, SNAPSHOT_TIMEOUT, MAJORITY_TIMEOUT = 10, 30, 300, 5
@@ -31,16 +32,6 @@ end
 local function leased(step)
     return function(argument)
         return lease ~= nil and lease.id == argument.id and step(lease, argument) or nil
-    end
-end
-
-local function wait_until(condition, timeout, problem)
-    local deadline = fiber.clock() + timeout
-    while not condition() do
-        if fiber.clock() > deadline then
-            error(problem:format(timeout), 0)
-        end
-        fiber.sleep(0.01)
     end
 end
 

@@ -1,6 +1,5 @@
 -- The steps of `employee-gateway plan` and `release` (src/release), and of a save under `start`.
 local agreement = require('records.schema.agreement')
-local fiber = require('fiber')
 local layout = require('records.catalog.layout')
 local on_leader = require('records.operator.steps').on_leader
 local own_file = require('records.releases.own_file')
@@ -10,6 +9,7 @@ local schema = require('records.schema.schema')
 local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
 local word_backlog = require('records.storage.word_backlog')
+local wait_until = require('records.operator.steps').wait_until
 
 -- Seconds.
 local TIMEOUT = 20
@@ -71,24 +71,14 @@ steps.announce = on_leader(function(release)
     return true
 end)
 
-local function wait_until(what, condition)
-    local deadline = fiber.clock() + TIMEOUT
-    while not condition() do
-        if fiber.clock() >= deadline then
-            error(('%s takes more than %d s'):format(what, TIMEOUT), 0)
-        end
-        fiber.sleep(0.005)
-    end
-end
-
 -- For `employee-gateway/testing`.
 steps.wait_for_schema = on_leader(function()
-    wait_until('changing the spaces', is_ensured)
+    wait_until(is_ensured, TIMEOUT, 'changing the spaces takes more than %d s')
     return obstacles()[1] and error(table.concat(obstacles(), '\n'), 0) or own_position()
 end)
 
 function steps.wait_for_position(position)
-    wait_until('replication', function() return (box.info.vclock[position.id] or 0) >= position.lsn end)
+    wait_until(function() return (box.info.vclock[position.id] or 0) >= position.lsn end, TIMEOUT, 'replication takes more than %d s')
 end
 
 return steps

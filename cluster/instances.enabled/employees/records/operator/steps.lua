@@ -1,4 +1,5 @@
 -- Runs a step of a command for src/operator/node-steps.ts. Only an operator can call it: it is no stored function.
+local fiber = require('fiber')
 local json = require('json')
 local leadership = require('replicaset.leadership')
 local transient_errors = require('replicaset.transient_errors')
@@ -24,6 +25,17 @@ function steps.writing(step)
         -- A table is the reply that a gateway would get.
         return done and result or error(is_transient and leadership.NOT_LEADER or type(result) == 'table' and result.message or result, 0)
     end)
+end
+
+-- Raises `problem`, a format for the `timeout` in seconds, unless the condition holds by then.
+function steps.wait_until(condition, timeout, problem)
+    local deadline = fiber.clock() + timeout
+    while not condition() do
+        if fiber.clock() > deadline then
+            error(problem:format(timeout), 0)
+        end
+        fiber.sleep(0.005)
+    end
 end
 
 -- `name` is `module.function`, of this folder. Takes an argument, and returns {result} or {refusal}. Both are JSON in
