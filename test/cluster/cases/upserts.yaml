@@ -51,6 +51,24 @@ cases:
     - request: 'mutation { upsertStock(input: { by: DEPOT_AND_SHELF, depot: 1, part: "bolt", shelf: "A", amount: 3 }) { stock { id amount } wasAdded } }'
       data: { upsertStock: { stock: { id: '1:nut', amount: 3 }, wasAdded: false } }
 
+  each row of a list sets, clears or keeps a field on its own:
+    - request: |
+        mutation {
+          upsertStocks(input: { stocks: [
+            { depot: 2, part: "a", shelf: "A", amount: 1 }, { depot: 2, part: "b", shelf: "B", amount: 2 }
+            { depot: 2, part: "c", shelf: "C", amount: 3 }, { depot: 2, part: "d", shelf: "D", amount: 4 }
+          ] }) { wasAdded }
+        }
+      data: { upsertStocks: { wasAdded: [true, true, true, true] } }
+    - request: |
+        mutation {
+          upsertStocks(input: { stocks: [
+            { depot: 2, part: "a", shelf: "A", amount: 5 }, { depot: 2, part: "b", shelf: "B", amount: 0 }
+            { depot: 2, part: "c", shelf: "C", amount: null }, { depot: 2, part: "d", shelf: "D" }
+          ] }) { stocks { amount } }
+        }
+      data: { upsertStocks: { stocks: [{ amount: 5 }, { amount: 0 }, { amount: null }, { amount: 4 }] } }
+
   the key must be given, once:
     - request: 'mutation { upsertGuest(input: { by: CODE, email: "x@example.com" }) { wasAdded } }'
       errors: [{ code: BAD_USER_INPUT, errors: [{ field: input.code, code: REQUIRED }] }]

@@ -124,7 +124,7 @@ async function write(place: CellPlace, signal: AbortSignal): Promise<void> {
   setEdit(space, key, problem === null && isLatest ? null : { ...latest, seen });
 }
 
-/** Renders again when a cell changes its state. Rows that were read anew, with another `rowsKey`, are newer than all replies. */
+/** Renders again when a cell changes its state. Rows that were read again, with another `rowsKey`, are newer than all replies. */
 export function useCellEdits(rowsKey?: string): void {
   const [, setChanges] = useState(0);
   useLayoutEffect(() => {

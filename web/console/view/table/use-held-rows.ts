@@ -9,7 +9,7 @@ export interface HeldRows {
   readonly hold: () => void;
 }
 
-/** After `hold`, rows keep their places until the list is read anew: a corrected price must not move its row away from the user. */
+/** After `hold`, rows keep their places until the list is read again: a corrected price must not move its row away from the user. */
 export function useHeldRows({ key, rows: current }: RecordsState): HeldRows {
   const shown = useRef({ key, rows: current, isHeld: false });
   const isHeld = shown.current.isHeld && shown.current.key === key;
