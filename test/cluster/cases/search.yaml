@@ -66,6 +66,17 @@ spaces:
     rows: [[1, red shoes], [2, shoes]]
 
 cases:
+  a full page gives way to earlier rows, also among equal values:
+    - { list: 'stories(filter: { search: "night" }, orderBy: { field: YEAR }, first: 1)', ids: [2] }
+    - {
+        list: 'stories(filter: { search: "night" }, orderBy: { field: YEAR, direction: DESC }, first: 1)',
+        ids: [1],
+      }
+    - list: 'stories(filter: { search: "night" }, orderBy: { field: GAZETTE_ID, thenBy: { field: YEAR } }, first: 1)'
+      ids: [2]
+    - list: 'stories(filter: { search: "night" }, orderBy: { field: GAZETTE_ID, thenBy: { field: ID, direction: DESC } }, first: 1)'
+      ids: [3]
+
   an apostrophe can be left out:
     - { list: 'stories(filter: { search: "lete creme" })', ids: [5] }
     - { list: 'stories(filter: { search: "ete creme" })', ids: [5] }

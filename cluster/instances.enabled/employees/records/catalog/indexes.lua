@@ -5,11 +5,10 @@
 -- It also has `is_vinyl`, `equal` from equal_of() below, and `has_time_hints` from catalog/time_hints.lua.
 -- A column is {field, number, is_nullable, collation, compare(a, b)}.
 local binary = require('records.values.binary')
-local buffer = require('buffer')
+local bit = require('bit')
 local ffi = require('ffi')
 local fiber = require('fiber')
 local key_def = require('key_def')
-local msgpack = require('msgpack')
 local time_hints = require('records.catalog.time_hints')
 
 local indexes = {
@@ -215,31 +214,28 @@ function indexes.borrowing(index)
     return setmetatable({is_borrowing = true}, {__index = index})
 end
 
-local next_tuple, tuple_type, encoded_key = ffi.new('box_tuple_t *[1]'), ffi.typeof('box_tuple_t &'), buffer.ibuf()
+local next_tuple, tuple_type = ffi.new('box_tuple_t *[1]'), ffi.typeof('box_tuple_t &')
 
-local function borrow_next(iterator)
-    if ffi.C.box_iterator_next(iterator, next_tuple) ~= 0 then
+-- The result of a call that has set `next_tuple`.
+local function borrowed(status)
+    if status ~= 0 then
         box.error()
     end
     return next_tuple[0] ~= nil and ffi.cast(tuple_type, next_tuple[0]) or nil
 end
 
--- The values of some fields in the row of memtx that has a key, which is one value or a tuple. Nil if there is no such row. It
--- only borrows the row.
-function indexes.peek(handle, key, fields)
-    encoded_key.wpos = encoded_key.rpos
-    msgpack.encode(type(key) == 'cdata' and box.tuple.is(key) and key or {key}, encoded_key)
-    if ffi.C.box_index_get(handle.space_id, handle.id, encoded_key.rpos, encoded_key.wpos, next_tuple) ~= 0 then
-        box.error()
-    elseif next_tuple[0] == nil then
-        return nil
+-- A list of one unsigned integer in MessagePack. Encoding a key in general takes as long as finding its row.
+local integer_key = ffi.new('struct __attribute__((packed)) { uint8_t list, type; int32_t value; }', 0x91, 0xce)
+local key_start = ffi.cast('const char *', integer_key)
+local key_end = key_start + ffi.sizeof(integer_key)
+
+-- Like lookup() in memtx, but it can borrow the row.
+function indexes.peek(handle, key)
+    if not (indexes.CAN_BORROW and handle.type == 'TREE' and type(key) == 'number' and key >= 0 and key == bit.tobit(key)) then
+        return indexes.lookup(handle, key)
     end
-    local row, values = ffi.cast(tuple_type, next_tuple[0]), table.new(#fields, 0)
-    local length = #row
-    for i, field in ipairs(fields) do
-        values[i] = field.number > length and box.NULL or box.tuple.slice(row, field.number - 1, field.number)
-    end
-    return values
+    integer_key.value = bit.bswap(key)
+    return borrowed(ffi.C.box_index_get(handle.space_id, handle.id, key_start, key_end, next_tuple))
 end
 
 -- Returns a function that returns the next row, or nil at the end. In vinyl, it yields.
@@ -247,7 +243,7 @@ function indexes.open(index, key, options)
     local step, parameter, state = index.handle:pairs(binary.pack(key), options):unwrap()
     if index.is_borrowing then
         -- The iterator points into `parameter`, its key, which must not be collected.
-        return function() return parameter and borrow_next(state) end
+        return function() return parameter and borrowed(ffi.C.box_iterator_next(state, next_tuple)) end
     end
     return function()
         local row

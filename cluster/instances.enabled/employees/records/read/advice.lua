@@ -131,7 +131,7 @@ end
 
 -- The index that would spare rows of a scan or search, or nil: docs/slow-requests.md.
 function advice.missing_index(scan)
-    local of_filter = advice.for_filter(scan.filter)
+    local of_filter = scan.budget and scan.advice.filter or advice.for_filter(scan.filter)
     return of_filter and of_filter.can_index and of_filter or (scan.is_search and advice.for_order or for_plan)(scan)
 end
 

@@ -101,16 +101,22 @@ local function find_candidates(search, max, meter)
     return can_sort and candidates.find(search.filter, max, meter) or nil
 end
 
+-- True if the row with a primary key comes after a full page. Mostly, the first field of the order tells.
+local function is_too_late(search, result, id)
+    local last, first = end_of(search, result), search.parts[1]
+    local row = last and indexes.peek(search.space.indexes[1].handle, id)
+    local difference = row and first.compare(row[first.field.number], last[first.slot])
+    if difference == 0 then
+        return not iterators.is_before(search, iterators.key_of(search.order, row), last)
+    end
+    return difference and (difference < 0) == first.descending
+end
+
 local function from_candidates(search, found, meter)
     local result, needs_key = new_result(search), search.limit ~= nil or search.after ~= nil
-    local function is_too_late(id)
-        local last = end_of(search, result)
-        local key = last and indexes.peek(search.space.indexes[1].handle, id, search.order)
-        return key and not iterators.is_before(search, key, last)
-    end
     candidates.each(search.space, found, meter, function(row)
         offer(search, result, row, meter, needs_key and iterators.key_of(search.order, row))
-    end, is_too_late)
+    end, function(id) return is_too_late(search, result, id) end)
     return result
 end
 
