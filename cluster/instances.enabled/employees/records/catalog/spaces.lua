@@ -108,7 +108,7 @@ function spaces.problems()
     return own().problems
 end
 
--- Returns a tuple with the changes, {field number -> value}. Pads a short row: before Tarantool 2.8.1, an update cannot skip fields.
+-- Returns a tuple with the changes, {field number -> value}. Pads a short row with nulls.
 function spaces.change(row, changes)
     local length, last, adjacent = #row, table.maxn(changes), nil
     for number = 1, last + 1 do

@@ -45,7 +45,7 @@ local KINDS = {
     sequence = sequence,
 }
 
--- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch.
+-- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch. A sequence adds its `targets`.
 function steps.parse(given, hash)
     local catalog = spaces.catalog(hash)
     if given.space ~= nil and write_pause.wait(catalog.stored_names[given.space] or given.space) then
