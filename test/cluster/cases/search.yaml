@@ -67,15 +67,11 @@ spaces:
 
 cases:
   a full page gives way to earlier rows, also among equal values:
-    - { list: 'stories(filter: { search: "night" }, orderBy: { field: YEAR }, first: 1)', ids: [2] }
-    - {
-        list: 'stories(filter: { search: "night" }, orderBy: { field: YEAR, direction: DESC }, first: 1)',
-        ids: [1],
-      }
-    - list: 'stories(filter: { search: "night" }, orderBy: { field: GAZETTE_ID, thenBy: { field: YEAR } }, first: 1)'
-      ids: [2]
-    - list: 'stories(filter: { search: "night" }, orderBy: { field: GAZETTE_ID, thenBy: { field: ID, direction: DESC } }, first: 1)'
-      ids: [3]
+    - { list: 'stories(filter: { search: "night" }, orderBy: { field: YEAR })', ids: [2, 4, 3, 1] }
+    - list: 'stories(filter: { search: "night" }, orderBy: { field: GAZETTE_ID, thenBy: { field: YEAR } })'
+      ids: [2, 3, 1, 4]
+    - request: '{ stories(filter: { search: "night" }, orderBy: { field: GAZETTE_ID, thenBy: { field: ID, direction: DESC } }, first: 1) { nodes { id } } }'
+      data: { stories: { nodes: [{ id: '3' }] } }
 
   an apostrophe can be left out:
     - { list: 'stories(filter: { search: "lete creme" })', ids: [5] }
