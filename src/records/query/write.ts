@@ -25,8 +25,10 @@ interface Arguments {
     readonly expected: FieldValues;
   };
   remove: { readonly id: Id; readonly expected: FieldValues };
-  /** The `changes` are for the row that has the same values in the unique key `by`. Without one, it is an `add`. */
-  /** Each of the `changes` is null, or the value of its field in `values`. */
+  /**
+   * The `changes` are for the row that has the same values in the unique key `by`. Without one, it is an `add`.
+   * Each is null, or the value of its field in `values`.
+   */
   upsert: Arguments['add'] & { readonly by: Fields; readonly changes: FieldValues };
 }
 

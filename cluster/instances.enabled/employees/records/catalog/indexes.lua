@@ -224,7 +224,7 @@ local function borrowed(status)
     return next_tuple[0] ~= nil and ffi.cast(tuple_type, next_tuple[0]) or nil
 end
 
--- A list of one unsigned integer in MessagePack. Encoding a key in general takes as long as finding its row.
+-- A list of one unsigned integer in MessagePack. Unlike msgpack.encode(), it leaves no garbage.
 local integer_key = ffi.new('struct __attribute__((packed)) { uint8_t list, type; int32_t value; }', 0x91, 0xce)
 local key_start = ffi.cast('const char *', integer_key)
 local key_end = key_start + ffi.sizeof(integer_key)

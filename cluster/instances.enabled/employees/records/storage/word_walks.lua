@@ -65,7 +65,7 @@ local function test_of(walk, meter)
     end
 end
 
--- Like run(), for the primary keys of one lookup. It seeks only within a word that has several entries: that costs as much as ten of them.
+-- Like run(), for the primary keys of one lookup. It seeks only within a word that has several entries: reading on is cheaper.
 local function each_key(index, lookup, options, meter, visit)
     local first, last, beyond = lookup.key, last_of(lookup), {iterator = options.descending and 'LT' or 'GT'}
     local next_entry = indexes.open(index, {options.descending and last or first}, {iterator = options.descending and 'LE' or 'GE'})
