@@ -73,6 +73,24 @@ test('a client that stops reading until its changes are removed gets an error, a
   expect(text).toMatch(/"1001".*CURSOR_EXPIRED/s);
 });
 
+test('large entries that were removed do not stay in memory', async () => {
+  await setLimits({ max_bytes: 1e6 });
+  onTestFinished(async () => void (await run('notes:truncate()')));
+  // Without the automatic collection, which depends on what else the node does.
+  const growth = await run(`
+    local texts, peak, pause = {('x'):rep(1e5), ('y'):rep(1e5)}, 0, collectgarbage('setpause', 1000)
+    collectgarbage()
+    local before = box.slab.info().items_used
+    for i = 1, 400 do
+      notes:replace({1, texts[1 + i % 2]})
+      peak = math.max(peak, box.slab.info().items_used - before)
+    end
+    collectgarbage('setpause', pause)
+    return peak`);
+  // The rows and their entries have 120 MB.
+  expect(growth).toBeLessThan(30e6);
+});
+
 test.each([
   { setting: 'max_rows', limit: 2_000, size: 'log:len()' },
   { setting: 'max_bytes', limit: 80_000, size: 'tonumber(log:bsize())' },

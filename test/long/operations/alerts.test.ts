@@ -158,12 +158,15 @@ test('no alert fires for a release, transfers and restarts; LeaderFlapping does 
   await expectAlertsDuring([...scrapes, ...(await crash())], [{ alertname: 'LeaderFlapping' }]);
 });
 
-/** Adds small rows directly, until a node uses this share of its memory. */
+/** Adds small rows directly, until a node uses this share of its memory. Entries in the change log would be freed again. */
 async function fillMemory({ cluster }: Site, share: number, name = node): Promise<void> {
   const leader = await cluster.waitForLeader();
   const addRows = `local notes, text = box.space.notes, ('x'):rep(2000)
     local last = math.max(1e6, notes.index[0]:max().id)
-    box.atomic(function() for id = last + 1, last + 1000 do notes:insert({id, text}) end end)`;
+    box.atomic(function()
+      require('records.catalog.triggers').skip_transaction()
+      for id = last + 1, last + 1000 do notes:insert({id, text}) end
+    end)`;
   for (;;) {
     const { used = 0, limit = 0 } = (await cluster.status(name)).memory ?? {};
     if (used >= share * limit) return;

@@ -11,6 +11,8 @@ local MIN_ROWS = 50
 local SECONDS_PER_ROW = 0.7e-6
 -- About 0.3 ms of Tarantool's thread.
 local ROWS_PER_YIELD = 300
+-- This many bytes of removed rows get the time of one row: 3.5 ms per megabyte.
+local BYTES_PER_ROW = 200
 
 -- Runs the collector for a time proportional to `examined` rows, in steps of a few microseconds.
 function garbage.collect_after(examined)
@@ -21,6 +23,11 @@ function garbage.collect_after(examined)
     repeat
         local is_done = collectgarbage('step', 0)
     until is_done or clock.thread() >= deadline
+end
+
+-- A removed row keeps its part of memtx.memory until the collector frees its object, whose size in Lua is only a few bytes.
+function garbage.collect_removed(bytes)
+    garbage.collect_after(bytes / BYTES_PER_ROW)
 end
 
 -- For long scans in the background: returns a function to call for each row, which collects and yields at times.

@@ -1,6 +1,7 @@
 -- Background work in batches, mostly the removal of rows that are no longer needed.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
 local triggers = require('records.catalog.triggers')
 
@@ -14,10 +15,13 @@ function sweeper.remove(space, keys)
     if #keys > 0 then
         box.begin()
         triggers.skip_transaction()
+        local bytes = 0
         for _, key in ipairs(keys) do
-            space:delete(key)
+            local row = space:delete(key)
+            bytes = bytes + (row and box.tuple.bsize(row) or 0)
         end
         leadership.commit()
+        garbage.collect_removed(bytes)
     end
 end
 
