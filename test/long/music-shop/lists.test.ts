@@ -69,22 +69,25 @@ async function compareList(
   });
 }
 
-/** Resolves to the refusals. */
-async function compareLists(
-  gateway: TestGateway,
-  visible: readonly Table[],
-  count: number,
-): Promise<readonly string[]> {
+/** Resolves to the refusals, and to the time of each list, from the slowest on. */
+async function compareLists(gateway: TestGateway, visible: readonly Table[], count: number) {
   const generator = new ListGenerator(new SeededRandom(seed), visible, { hasContains: scale === 1 });
   const refused: string[] = [];
+  const times: { name: string; ms: number }[] = [];
   for (let at = 0; at < count; at++) {
     const list = generator.next();
+    const [name, startedAt] = [
+      JSON.stringify([list.table.name, list.filter, list.orderBy]),
+      performance.now(),
+    ];
     await compareList(gateway, list, at % 4 === 0 ? 'last' : 'first').catch((error: unknown) => {
-      if (!(error instanceof GraphQLFailure) || !error.codes.every((code) => refusals.has(code))) throw error;
-      refused.push(`${JSON.stringify([list.table.name, list.filter, list.orderBy])}: ${error.message}`);
+      if (!(error instanceof GraphQLFailure) || !error.codes.every((code) => refusals.has(code)))
+        throw new Error(`${name} has failed`, { cause: error });
+      refused.push(`${name}: ${error.message}`);
     });
+    times.push({ name, ms: Math.round(performance.now() - startedAt) });
   }
-  return refused;
+  return { refused, times: times.toSorted((a, b) => b.ms - a.ms) };
 }
 
 describe.each(kinds)('$name', (kind) => {
@@ -107,14 +110,19 @@ describe.each(kinds)('$name', (kind) => {
   });
 
   test('generated lists have the right rows, and under 0.5 % are refused', async () => {
-    const refused = await compareLists(gateway, tables, listCount);
-    const lines = [`${kind.name}: ${refused.length} of ${listCount} lists are refused`, ...refused];
+    const { refused, times } = await compareLists(gateway, tables, listCount);
+    const lines = [
+      `${kind.name}: ${refused.length} of ${listCount} lists are refused; the median takes ${times[listCount >> 1]?.ms} ms`,
+      ...refused,
+      ...times.slice(0, 3).map(({ name, ms }) => `${name}: ${ms} ms`),
+    ];
     process.stdout.write(`${lines.join('\n')}\n`);
     expect(refused.length / listCount).toBeLessThan(0.005);
   }, 3_600_000);
 
   test.runIf(scale === 1)('they have only the rows that rules with relations show', async () => {
-    expect(await compareLists(forVisitors, visibleTables, Math.ceil(listCount / 3))).toEqual([]);
+    const { refused } = await compareLists(forVisitors, visibleTables, Math.ceil(listCount / 3));
+    expect(refused).toEqual([]);
   });
 
   test('a list goes on when a relation turns out to have one value, which its cursor lacks', async () => {

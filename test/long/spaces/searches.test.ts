@@ -189,6 +189,12 @@ describe('of 30,000 rows', () => {
     expect([start.count + rest.count, start.examined, rest.scanned_to]).toEqual([20_000, 0, undefined]);
   });
 
+  test('a count advances although the rows of a relation were read in vain', async () => {
+    const filter = { $or: [related(space, false, {}), { $not: note }] };
+
+    expect(await call('records.count', { space, filter })).toHaveProperty('count', many.length);
+  });
+
   test('a long search lets other fibers run', async () => {
     const chunk = `local has_run = false
       require('fiber').new(function() has_run = true end)

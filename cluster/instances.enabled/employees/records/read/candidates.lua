@@ -11,11 +11,18 @@ local candidates = {}
 
 -- A probe cannot be interrupted, and vinyl skips rows slowly.
 local MAX_VINYL_ROWS = 2000
+-- Fewer rows of one value are read instead of probed. A relation has thousands of such values, and on Tarantool 3.3 each probe
+-- also visits the recently written rows of the space.
+local FEW_ROWS = 16
 
 -- The result is less than twice the number of rows, and above `max` only if that number is.
-local function size_of_range(index, prefix, range, max)
-    local size = 1
-    while iterators.exceed(index, prefix, range, size) do
+local function size_of_range(plan, prefix, range, max)
+    local counted = plan.ranges.are_values and iterators.count_value(plan.index, prefix, range, FEW_ROWS)
+    if counted and counted < FEW_ROWS then
+        return math.max(1, counted)
+    end
+    local size = counted or 1
+    while iterators.exceed(plan.index, prefix, range, size) do
         if size >= max then
             return math.huge
         end
@@ -35,7 +42,7 @@ local function of_plan(space, plan, max, meter)
     end
     for _, prefix in ipairs(plan.prefixes) do
         for _, range in ipairs(plan.ranges) do
-            size = size + size_of_range(index, prefix, range, max - size)
+            size = size + size_of_range(plan, prefix, range, max - size)
             meter:check()
             if size > max then
                 return nil

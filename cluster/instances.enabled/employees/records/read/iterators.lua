@@ -248,6 +248,15 @@ function iterators.exceed(index, prefix, range, count)
     return false
 end
 
+-- The number of rows in a range of one value, up to `limit`. Nil if the index cannot look values up.
+function iterators.count_value(index, prefix, range, limit)
+    if index.equal ~= 'EQ' or index.has_time_hints then
+        return nil
+    end
+    local key = start_of(index, prefix, range.low, ASCENDING)
+    return #index.handle:select(binary.pack(key), {limit = limit})
+end
+
 -- True if sorting the rows in ranges of the first column is cheaper than a scan: they are few, and at most a tenth of the space.
 function iterators.are_few(index, ranges)
     local left = math.floor(math.min(MAX_SORTED_ROWS, index.handle:len() / 10))

@@ -20,6 +20,8 @@ local searches = {}
 local ROUNDS = {125, 500, 2000, 8000, 32000}
 -- After this many steps, a call returns the key from which the gateway continues.
 local STEPS_PER_CALL = 25000
+-- Each call reads the related rows again, which alone can take 100,000 steps.
+local STEPS_WITH_RELATIONS = 500000
 -- A word in so few rows needs no rounds.
 local RARE = 1000
 -- Without one, a page by id tries the rows of this many words, and gives each up unless about every eighth row matches.
@@ -81,7 +83,7 @@ local function take_sorted(search, result, row, meter)
     elseif filter.examine(search.filter, row, meter) then
         accept(search, result, row)
     end
-    result.stopped_at = meter.steps >= STEPS_PER_CALL and row or nil
+    result.stopped_at = meter.steps >= (search.filter.has_relations and STEPS_WITH_RELATIONS or STEPS_PER_CALL) and row or nil
     return #result.rows == search.limit or result.stopped_at ~= nil
 end
 
