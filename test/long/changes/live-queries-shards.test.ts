@@ -61,6 +61,9 @@ test('results are whole and in order while a shard is added, buckets move and le
     await startShardNodes(cluster().nodes, [leader]);
   }
   await cluster().moveBucket(3, 'shard-c');
+  await waitFor('each query has had several snapshots', () =>
+    queries.every(({ live }) => live.events.filter(({ isSnapshot }) => isSnapshot).length > 5),
+  );
   ended.abort();
   await Promise.all(writing);
   // Only the log of the new shard has this change.
@@ -75,7 +78,6 @@ test('results are whole and in order while a shard is added, buckets move and le
       if (isSnapshot) expect(values.slice(0, values.length / 2)).toEqual(values.slice(values.length / 2));
       previous = values;
     }
-    expect(live.events.filter(({ isSnapshot }) => isSnapshot).length).toBeGreaterThan(5);
   }
   const results = queries.flatMap(({ live }) => live.events);
   if (nodesPerShard > 1)

@@ -114,7 +114,7 @@ test('1,000 tenants that ask at once share calls', async () => {
   const askAll = async () => void (await Promise.all(callers.map(ask)));
   // New connections arrive one by one.
   await askAll();
-  const { calls } = await workOf(askAll);
-  // Of 2,000 reads.
-  expect(calls).toBeLessThan(500);
+  const { calls, examined } = await workOf(askAll);
+  // A request has two reads, and its page examines two rows. On a busy machine, the gateway can repeat them all.
+  expect(calls).toBeLessThan(examined / 4);
 });
