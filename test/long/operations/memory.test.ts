@@ -80,7 +80,7 @@ test('a write for which the node has no memory is rejected as OVERLOADED', async
      for _, size in ipairs({900000, 90000, 9000, 900, 90, 9, 1}) do
          repeat
              id = id + 1
-             local done = pcall(box.space.employees.insert, box.space.employees, {id, ('x'):rep(size), 'Filler', 1})
+             local done = pcall(box.space.employees.insert, box.space.employees, {id, '', 'Filler', 1, ('x'):rep(size)})
          until not done
      end
      -- Each size has slabs of its own. The last are about that of an outcome.
