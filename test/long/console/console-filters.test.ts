@@ -28,6 +28,16 @@ const cluster = useCluster({
   adjust(config) {
     Object.assign(Object(config).roles_cfg['roles.records'].spaces, {
       tasks,
+      clients: {
+        search: ['title'],
+        fields: [
+          id,
+          title,
+          { name: 'email', type: 'string', unique: true, is_nullable: true },
+          { name: 'country', type: 'string', index: true, max: 2 },
+          note,
+        ],
+      },
       parts: { fields: [id, title, note] },
     });
   },
@@ -117,13 +127,37 @@ test('a refused removal of several rows names each row in the way', async () => 
     .waitFor();
 });
 
-test('a large space is searched by beginnings, and a refused filter says what to declare', async () => {
+/** `tuple` is Lua, and can use `id`. */
+async function fill(space: string, count: number, tuple: string): Promise<void> {
   const leader = await cluster().waitForLeader();
   // One call for all rows would exceed its time limit on a busy machine.
-  for (let from = 0; from < 60_000; from += 2_000) {
-    const insert = `for id = ${from + 1}, ${from + 2_000} do box.space.parts:insert({id, 'Part ' .. id}) end`;
+  for (let from = 0; from < count; from += 500) {
+    const insert = `for id = ${from + 1}, ${from + 500} do box.space.${space}:insert(${tuple}) end`;
     await cluster().evaluate(leader, `box.atomic(function() ${insert} end)`);
   }
+}
+
+test('beside an index of words, a large space is searched by the exact values of its other indexes', async () => {
+  await fill(
+    'clients',
+    30_000,
+    `{id, id > 15000 and 'Late' or 'Early', 'c' .. id .. '@example.com', id > 15000 and 'FR' or 'DE'}`,
+  );
+  const page = await open('clients&size=10&search=c29999@example.com');
+  await listed(page).toEqual(['Late']);
+  await page.getByLabel('Search').fill('DE');
+  await listed(page).toEqual(Array(10).fill('Early'));
+  await page.getByLabel('Search').fill('late');
+  await listed(page).toEqual(Array(10).fill('Late'));
+  await page.getByLabel('Search').fill('c29999@');
+  await page.getByText('The search looks in title, and for the exact email or country.').waitFor();
+
+  const narrowed = await open('clients&note-contains=x&search=FR', { width: 375, colorScheme: 'dark' });
+  await narrowed.getByText('A search by email or country too would examine too many rows.').waitFor();
+});
+
+test('a large space is searched by beginnings, and a refused filter says what to declare', async () => {
+  await fill('parts', 60_000, `{id, 'Part ' .. id}`);
   const page = await open('parts&size=10&search=part 5999', { colorScheme: 'dark' });
   await page.getByText('whose title starts with').waitFor();
   await page.getByText('11 parts').waitFor();

@@ -40,10 +40,13 @@ export async function readPage(request: ListRequest, signal: AbortSignal) {
   if (address.id !== '') return ask(rowOperation(space), { id: fromAddress(address.id) });
 
   const searches = searchesOf(space).slice(0, address.search.trim() === '' ? 1 : undefined);
-  const attempts = [
-    ...searches.map((search) => ({ search, isCounted: true })),
-    ...searches.toReversed().map((search) => ({ search, isCounted: false })),
-  ];
+  // A search by words gives up its count before any of its fields.
+  const attempts = space.search?.isDeclared
+    ? searches.flatMap((search) => [true, false].map((isCounted) => ({ search, isCounted })))
+    : [
+        ...searches.map((search) => ({ search, isCounted: true })),
+        ...searches.toReversed().map((search) => ({ search, isCounted: false })),
+      ];
   let refusal: unknown;
   for (const { search, isCounted } of attempts) {
     try {

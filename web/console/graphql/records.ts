@@ -27,6 +27,8 @@ export const isInvalid = (row: Row, { name }: FieldDescription): boolean => inva
 export interface Search {
   readonly operator: 'words' | 'contains' | 'startsWith';
   readonly fields: readonly FieldDescription[];
+  /** Beside words: the fields that match if the text is their whole value. */
+  readonly exact?: readonly FieldDescription[];
 }
 
 export interface Page {

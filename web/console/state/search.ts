@@ -7,12 +7,21 @@ import type { Filter } from './conditions.js';
 /** A filter has 100 parts at most, and each number needs one for each field. */
 const [maxFields, maxNumbers, maxNumberFields] = [30, 3, 15];
 
-/** The search for words and numbers; then, if that has no index, the one for beginnings that indexes serve. */
+/**
+ * The search for words and numbers, then a cheaper one. Beside an index of words, the first also compares the other texts that
+ * have an index. Without one, the second looks for beginnings.
+ */
 export function searchesOf({ fields, search }: SpaceDescription): readonly [Search, ...Search[]] {
-  if (search?.isDeclared === true)
-    return [{ operator: 'words', fields: fields.filter(({ name }) => search.fields.includes(name)) }];
   const texts = fields.filter(({ operators }) => operators.includes('contains')).slice(0, maxFields);
   const indexed = texts.filter(({ order }) => order !== null);
+  if (search?.isDeclared === true) {
+    const words: Search = {
+      operator: 'words',
+      fields: fields.filter(({ name }) => search.fields.includes(name)),
+    };
+    const exact = indexed.filter((field) => !words.fields.includes(field) && !field.hasReadRule);
+    return exact.length === 0 ? [words] : [{ ...words, exact }, words];
+  }
   const inside: Search = { operator: 'contains', fields: texts };
   return indexed.length === 0 ? [inside] : [inside, { operator: 'startsWith', fields: indexed }];
 }
@@ -53,9 +62,16 @@ const combine = (key: string, parts: readonly Filter[]): Filter =>
   parts.length === 1 && parts[0] !== undefined ? parts[0] : { [key]: parts };
 
 /** Matches rows that have each word in one of their texts, or as their id or one of their numbers. */
-export function filterOfText(space: SpaceDescription, { operator, fields }: Search, text: string): Filter {
+export function filterOfText(
+  space: SpaceDescription,
+  { operator, fields, exact = [] }: Search,
+  text: string,
+): Filter {
   const { and, or } = space.filterKeys;
-  const inFields = operator === 'words' ? [] : fields.map(({ name }) => ({ [name]: { [operator]: text } }));
+  const inFields =
+    operator === 'words'
+      ? exact.map(({ name }) => ({ [name]: { eq: text } }))
+      : fields.map(({ name }) => ({ [name]: { [operator]: text } }));
   const asId = [filterOfId(space, text) ?? []].flat();
   if (operator === 'startsWith') return combine(or, [...inFields, ...asId]);
 

@@ -71,9 +71,11 @@ export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
 }
 
 function SearchBox({ space, address: { search } }: List) {
-  const [{ fields }] = searchesOf(space);
+  const [{ fields, exact = [] }] = searchesOf(space);
   const place =
-    space.search?.isDeclared === true ? fields.map(fieldTitle).join(', ').toLowerCase() : wordsOf(space.many);
+    space.search?.isDeclared === true
+      ? [...fields, ...exact].map(fieldTitle).join(', ').toLowerCase()
+      : wordsOf(space.many);
   return (
     <input
       type="search"

@@ -1,9 +1,10 @@
-import { wordsOf, type SpaceDescription } from '../../../spaces.js';
+import { wordsOf, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import { type Address, allRows, fromAddress, inSpace, newList, typedIn } from '../../state/address.js';
 import { relatedLabelsOf } from '../../state/conditions.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
 import { isFar } from '../../state/pages.js';
+import { searchesOf } from '../../state/search.js';
 import { fieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
@@ -101,25 +102,34 @@ export function RecordList({ spaces, live, onReload, ...list }: Props) {
   );
 }
 
+const anyOf = (fields: readonly FieldDescription[]): string =>
+  fields.map(fieldTitle).join(' or ').toLowerCase();
+
+/** Says that the gateway has refused the wider search. */
 function SearchNotice({ space, records: { page } }: List) {
-  if (page?.search?.operator !== 'startsWith') return null;
+  const [search, [{ operator, exact }]] = [page?.search, searchesOf(space)];
+  if (!search || (search.operator === operator && search.exact?.length === exact?.length)) return null;
   return (
     <p class="notice" role="status">
-      Showing {wordsOf(space.many)} whose {page.search.fields.map(fieldTitle).join(' or ').toLowerCase()}{' '}
-      starts with this text. A search inside all texts would examine too many rows.
+      Showing {wordsOf(space.many)} whose {anyOf(search.fields)}{' '}
+      {exact ? 'has these words' : 'starts with this text'}. A search{' '}
+      {exact ? `by ${anyOf(exact)} too` : 'inside all texts'} would examine too many rows.
     </p>
   );
 }
 
 /** The table shows labels of related rows. To search them too would make a scan of a search that an index serves. */
-function SearchScope({ spaces, space, address }: List & Pick<Props, 'spaces'>) {
+function SearchScope({ spaces, space, address, records: { page } }: List & Pick<Props, 'spaces'>) {
   const [text, labels] = [address.search.trim(), relatedLabelsOf(space, spaces)];
-  if (text === '' || labels.length === 0) return null;
+  if (text === '' || !page?.search) return null;
+  const { operator, fields, exact } = page.search;
   const filterBy = (path: string) =>
     navigate({ ...newList, search: '', filter: [...address.filter, { path, operator: 'contains', text }] });
   return (
     <p class="notice search-scope">
-      The search looks in the fields of {wordsOf(space.many)}, not in related rows. Filter instead by
+      The search looks in {operator === 'contains' ? `the fields of ${wordsOf(space.many)}` : anyOf(fields)}
+      {exact && `, and for the exact ${anyOf(exact)}`}
+      {labels.length === 0 ? '. For other fields, add a filter.' : ', not in related rows. Filter instead by'}
       {labels.map(({ path, title }) => (
         <Button key={path} kind="small" onPress={() => filterBy(path)}>
           {title}
