@@ -48,8 +48,10 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   await page.locator('dialog [name=title]').fill(title);
   await save(page);
   await rowsOf(page, 'departments').filter({ hasText: title }).waitFor();
+  await page.getByText(`${title} was added`).waitFor();
 
   await chooseSpace(page, 'Employees');
+  expect(await page.getByText('was added').count()).toBe(0);
   await button(page, 'Edit Jane Smith');
   const department = page.locator('dialog [name=departmentId]');
   await department.fill('Research');

@@ -30,6 +30,7 @@ export function DataView({ spaces, address: chosen, live }: Props) {
     space: space.many,
   };
   const [status, setStatus] = useState<ComponentChildren>('');
+  useLayoutEffect(() => setStatus(''), [space.many]);
   useLayoutEffect(() => {
     if (chosen.space === space.many) return;
     if (found === undefined && chosen.space !== '')
