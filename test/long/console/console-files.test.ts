@@ -131,6 +131,26 @@ test('a block that is pasted on a cell updates the rows from there on; one with 
   expect(await stored('wares.csv?columns=price')).toBe('price\r\n2.59\r\n2.49\r\n4.49\r\n');
 });
 
+test.each([
+  { width: 1280, colorScheme: 'light' },
+  { width: 390, colorScheme: 'dark' },
+] as const)('a long paste has its question and buttons in view ($width px)', async (look) => {
+  const page = await visit('#space=parts', look);
+  async function bottomOf(name: string): Promise<number> {
+    const box = await dialog(page).getByRole('button', { name }).boundingBox();
+    return box === null ? NaN : box.y + box.height;
+  }
+  await begin(page, 'Paste');
+  await dialog(page).getByLabel('Rows from a spreadsheet').fill('1\tLamp\t5\t\n'.repeat(30));
+  expect(await bottomOf('Update by id')).toBeLessThan(780);
+  expect.soft(await dialog(page).getByRole('combobox', { name: /^Rows/ }).inputValue()).toBe('Choose…');
+  await savePicture(page, `long-question-${look.width}`);
+  await press(page, 'Update by id');
+  await dialog(page).getByLabel('Skip the rows with problems').waitFor();
+  expect(await page.locator(':focus').textContent()).toBe('Import 1 row');
+  expect(await bottomOf('Import')).toBeLessThan(780);
+});
+
 /** The first import is applied, but its response is lost. */
 const losesResponse = `{
   const send = window.fetch;

@@ -111,6 +111,11 @@ export function ImportDialog(props: Props) {
     if ((by === inPlace) !== (mode === inPlace)) setSource(null);
     setAnswers({ ...answers, by });
   }
+  /** The buttons of the question disappear, so the focus goes on to the next step. */
+  function answerQuestion(by: string): void {
+    document.querySelector<HTMLElement>('dialog .buttons .primary')?.focus();
+    setMode(by);
+  }
   function close(): void {
     if (isImported) onClose(describe(summary));
     else onClose(hasBegun ? 'The import was stopped. Some of its rows may have been written.' : undefined);
@@ -154,7 +159,7 @@ export function ImportDialog(props: Props) {
             <label>
               <span class="caption">Rows</span>
               <Select
-                value={mode ?? ''}
+                value={isAsking ? 'Choose…' : (mode ?? '')}
                 options={
                   covered === null
                     ? modesOf(space)
@@ -166,10 +171,16 @@ export function ImportDialog(props: Props) {
             <Questions key={pasted ?? source} problems={problems} answers={answers} onAnswer={setAnswers} />
           </div>
         </fieldset>
+        {listed.length > 0 && <Problems problems={problems} addedLines={addedLines} />}
+        {summary?.preview !== undefined && summary.preview.rows.length > 0 && (
+          <Preview space={space} preview={summary.preview} problems={listed} addedLines={addedLines} />
+        )}
+      </div>
+      <footer class="file-form">
         {isRunning && <Progress progress={run.progress} />}
         <p role="status" class="summary">
           {isAsking ? (
-            <UpdateQuestion by={proposed} onAnswer={setMode} />
+            <UpdateQuestion by={proposed} onAnswer={answerQuestion} />
           ) : (
             summary !== null && describe(summary)
           )}
@@ -183,10 +194,6 @@ export function ImportDialog(props: Props) {
             {failure}
           </p>
         )}
-        {listed.length > 0 && <Problems problems={problems} addedLines={addedLines} />}
-        {summary?.preview !== undefined && summary.preview.rows.length > 0 && (
-          <Preview space={space} preview={summary.preview} problems={listed} addedLines={addedLines} />
-        )}
         <div class="buttons">
           {valid > 0 && listed.length > 0 && (
             <label class="option">
@@ -199,7 +206,7 @@ export function ImportDialog(props: Props) {
             {label}
           </Button>
         </div>
-      </div>
+      </footer>
     </Dialog>
   );
 }
