@@ -21,6 +21,13 @@ const spaces = {
   parts: { fields, rows },
   tools: { fields, rows },
   wares: { fields, rows },
+  bolts: {
+    fields,
+    rows: [
+      [1, 'Short', '1.250', null],
+      [2, 'Long', '3', null],
+    ],
+  },
   notes,
   archives: { fields, mutations: false },
 };
@@ -149,6 +156,29 @@ test.each([
   await dialog(page).getByLabel('Skip the rows with problems').waitFor();
   expect(await page.locator(':focus').textContent()).toBe('Import 1 row');
   expect(await bottomOf('Import')).toBeLessThan(780);
+});
+
+test('a copied 1.250 pastes back without a question, unlike the same text of another program', async () => {
+  const page = await visit('#space=bolts');
+  const price = (id: number) => page.locator(`[data-id="${id}"] [data-field=price]`);
+  await price(1).press('ControlOrMeta+C');
+  await price(2).press('ControlOrMeta+V');
+  expect(await dialog(page).getByRole('status').getByText(/\d/).innerText()).toContain('1 to update');
+  await press(page, 'Import 1 row');
+  await untilText(page, 'Imported 1 row');
+  expect(await stored('bolts.csv?columns=price')).toBe('price\r\n1.250\r\n1.250\r\n');
+
+  await price(1).press('Space');
+  await price(1).press('ControlOrMeta+C');
+  await begin(page, 'Paste');
+  await dialog(page).getByLabel('Rows from a spreadsheet').press('ControlOrMeta+V');
+  await untilText(page, 'Update the stored rows');
+  await press(page, 'Cancel');
+
+  await page.context().grantPermissions(['clipboard-write']);
+  await page.evaluate(`navigator.clipboard.writeText('1.250')`);
+  await price(2).press('ControlOrMeta+V');
+  await dialog(page).getByLabel('Decimal sign').waitFor();
 });
 
 /** The first import is applied, but its response is lost. */

@@ -28,5 +28,8 @@ export function copiedCell(row: Row, field: FieldDescription): string {
   return isNumber(field) ? String(value) : cellOfText(declaredText(String(value), field));
 }
 
+/** The clipboard has the copied text in this type too. A paste then knows that `1.250` has a decimal point. */
+export const ownCopyType = 'text/x-employee-gateway';
+
 export const copiedText = (cells: readonly (readonly string[])[]): string =>
   cells.map((line) => line.join('\t')).join('\n');

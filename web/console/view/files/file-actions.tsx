@@ -1,4 +1,5 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { ownCopyType } from '../../state/copied-text.js';
 import type { ListRequest } from '../../state/list-request.js';
 import { Button } from '../button.js';
 import { lazy } from '../lazy.js';
@@ -18,11 +19,14 @@ export const FileActions = (props: Props) =>
 
 function Actions({ onFinish, ...list }: Props) {
   const [open, setOpen] = useState<'export' | { pasted: string | null; corner?: Corner | null } | null>(null);
+  const [ownCopy, setOwnCopy] = useState('');
   const canImport = list.space.can.add;
   useLayoutEffect(() => {
     if (!canImport) return undefined;
     function paste(event: ClipboardEvent): void {
-      const pasted = event.clipboardData?.getData('text/plain') ?? '';
+      const own = event.clipboardData?.getData(ownCopyType) ?? '';
+      const pasted = own || (event.clipboardData?.getData('text/plain') ?? '');
+      setOwnCopy(own);
       const isTaken = document.querySelector(
         'dialog[open], textarea:focus, input:not([type=checkbox], [type=radio]):focus',
       );
@@ -43,7 +47,9 @@ function Actions({ onFinish, ...list }: Props) {
       {canImport && <Button onPress={() => setOpen({ pasted: null })}>Import</Button>}
       {canImport && <Button onPress={() => setOpen({ pasted: '' })}>Paste</Button>}
       {open === 'export' && <ExportDialog {...list} onClose={onClose} />}
-      {open !== null && open !== 'export' && <ImportDialog {...list} {...open} onClose={onClose} />}
+      {open !== null && open !== 'export' && (
+        <ImportDialog {...list} {...open} ownCopy={ownCopy} onClose={onClose} />
+      )}
     </>
   );
 }

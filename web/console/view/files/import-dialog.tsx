@@ -18,6 +18,8 @@ import { useImport, type Source } from './use-import.js';
 interface Props extends ListRequest {
   /** Null to choose a file. */
   readonly pasted: string | null;
+  /** The text that was pasted last, if a console has copied it. */
+  readonly ownCopy: string;
   /** The cell that the text was pasted on. */
   readonly corner?: Corner | null;
   readonly onClose: (message?: string) => void;

@@ -10,6 +10,8 @@ const typingPauseMs = 300;
 
 interface Props extends ListRequest {
   readonly pasted: string;
+  /** The text that was pasted last, if a console has copied it. */
+  readonly ownCopy: string;
   /** The fields from the cell on that the text was pasted on. */
   readonly covered: readonly string[] | null;
   /** The rows that the lines update; null if the lines are rows of their own. */
@@ -17,15 +19,15 @@ interface Props extends ListRequest {
   readonly onSource: (source: Source | null) => void;
 }
 
-function sourceOf(text: string, fields: readonly string[] | null): Source {
-  if (fields === null) return { body: new Blob([text]), ending: 'csv', addedLines: 0, parameters: {} };
+function sourceOf(text: string, fields: readonly string[] | null, known: Source['parameters']): Source {
+  if (fields === null) return { body: new Blob([text]), ending: 'csv', addedLines: 0, parameters: known };
   const named = withHeader(text, fields);
-  const parameters = { delimiter: 'tab', ignore: named.skipped.join() };
+  const parameters = { ...known, delimiter: 'tab', ignore: named.skipped.join() };
   return { body: new Blob([named.text]), ending: 'csv', addedLines: 1, parameters };
 }
 
 /** The text of the clipboard, which can be corrected here, and the fields of its columns. */
-export function PastedText({ space, address, pasted, covered, ids, onSource }: Props) {
+export function PastedText({ space, address, pasted, ownCopy, covered, ids, onSource }: Props) {
   const [text, setText] = useState(pasted);
   const [chosenHeader, setChosenHeader] = useState<boolean | null>(null);
   const [chosenFields, setChosenFields] = useState<readonly string[]>(covered ?? []);
@@ -42,12 +44,13 @@ export function PastedText({ space, address, pasted, covered, ids, onSource }: P
   const isEmpty = text.trim() === '';
   useEffect(() => {
     if (isEmpty || isTooLong) return undefined;
+    const known = text === ownCopy ? { decimal: 'point' } : {};
     const timer = setTimeout(
       () =>
         onSource(
           ids === null
-            ? sourceOf(text, hasHeader ? null : fields)
-            : sourceOf(withIds(text, ids), [idName, ...fields]),
+            ? sourceOf(text, hasHeader ? null : fields, known)
+            : sourceOf(withIds(text, ids), [idName, ...fields], known),
         ),
       text === pasted ? 0 : typingPauseMs,
     );

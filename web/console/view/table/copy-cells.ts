@@ -1,5 +1,5 @@
 import type { Row } from '../../graphql/records.js';
-import { copiedCell, copiedText } from '../../state/copied-text.js';
+import { copiedCell, copiedText, ownCopyType } from '../../state/copied-text.js';
 import { stateOf } from './cell-edits.js';
 import { cellSelector } from './grid-focus.js';
 import type { Grid } from './grid.js';
@@ -28,7 +28,7 @@ export function copyCells(event: ClipboardEvent, table: HTMLElement, { space, co
   const lines = rows
     .filter(({ id }) => ids.has(id))
     .map((row) => fields.map((field) => copiedCell(stateOf({ space, row, field }).row, field)));
-  event.clipboardData?.setData('text/plain', copiedText(lines));
+  for (const type of ['text/plain', ownCopyType]) event.clipboardData?.setData(type, copiedText(lines));
   event.preventDefault();
 }
 
