@@ -235,6 +235,35 @@ describe('cells', () => {
     await poll(() => page.locator('[data-state]').count()).toBe(0);
   });
 
+  test.each([
+    { width: 1280, colorScheme: 'light' },
+    { width: 390, colorScheme: 'dark' },
+  ] as const)('that a reload has kept are saved at once, except conflicts ($width px)', async (look) => {
+    const page = await open('&columns=price', { ...look, intercepts: true });
+    let isHeld = true;
+    await page.route('**/graphql', (route) =>
+      isHeld && route.request().postData()?.includes('mutation') ? undefined : route.continue(),
+    );
+    page.on('dialog', (question) => void question.accept());
+    await cell(page, 1, 'price').click();
+    await page.keyboard.type('11\n12\n13\n14\n');
+    expect.soft(await page.getByTestId('pending').innerText()).toContain('Saving 4 cells…');
+    await write(`parts:update(1, {{'=', 3, 11}}) parts:update(2, {{'=', 3, 77}})`);
+    await page.evaluate(`location.hash += '&id-lt=4'`);
+    await page.reload();
+    isHeld = false;
+    await cell(page, 3, 'price').getByText('Not saved yet.').waitFor();
+    expect(await cell(page, 1, 'price').textContent()).toBe('11');
+    await savePicture(page, `table-kept-${look.width}`);
+    await button(page, 'Save all').press('Enter');
+    await poll(() => stored('price', 4)).toEqual([11, 77, 13, 14]);
+    await cell(page, 2, 'price').and(page.locator(':focus')).waitFor();
+    await page.goto(page.url().replace('&id-lt=4', ''));
+    await page.reload();
+    await cell(page, 2, 'price').getByText('Changed in the meantime to: 77').waitFor();
+    expect(await button(page, 'Save all').count()).toBe(0);
+  });
+
   test('do not overwrite what has changed while the user typed, until that was shown', async () => {
     const page = await open('&columns=title,price', { colorScheme: 'dark' });
     await cell(page, 1, 'price').click();

@@ -5,8 +5,18 @@ import type { Address } from './address.js';
 import { describeError, sentence } from './messages.js';
 import { inputText, parseValue, problemOf } from './values.js';
 
-/** The edited fields by name: the typed text, and the value that the user saw before. */
-export type Edits = Readonly<Record<string, { readonly text: string; readonly seen: Value }>>;
+/** A typed text, and the value that the user saw before. */
+export interface Edit {
+  readonly text: string;
+  readonly seen: Value;
+  /** Only of a cell: why its write has failed. */
+  readonly problem?: string;
+  /** True if another write would replace the change of another user. */
+  readonly isConflict?: boolean;
+}
+
+/** By the names of the fields. */
+export type Edits = Readonly<Record<string, Edit>>;
 
 /** Error messages by field. The one with the empty name belongs to no field. */
 export type FormProblems = Readonly<Record<string, string>>;

@@ -9,7 +9,7 @@ const delayMs = 500;
 
 interface Props {
   readonly live: LiveState;
-  readonly action: 'Loading' | 'Saving' | 'Removing';
+  readonly action: 'Loading' | `Saving${string}` | 'Removing';
 }
 
 /** Shows why a request is pending, and for how long. */

@@ -81,7 +81,7 @@ export function RecordList({ spaces, live, onReload, ...list }: Props) {
               live={live}
               onReload={onReload}
             />
-            <UnsavedCount space={space} live={live} />
+            <UnsavedCount space={space} rows={isLoading ? [] : held.rows} live={live} />
             {held.isOutdated && (
               <Button kind="small" onPress={onReload}>
                 Sort rows again

@@ -2,10 +2,10 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../../spaces.js';
 import { onTokenChange } from '../../../token-store.js';
 import { fieldValueOf, type Row, type Value } from '../../graphql/records.js';
-import type { Edits } from '../../state/record-form.js';
+import type { Edit, Edits } from '../../state/record-form.js';
 import { inputText } from '../../state/values.js';
 import { readDraft, writeDraft } from '../drafts.js';
-import { type CellPlace, type Edit, writeCell } from './write-cell.js';
+import { type CellPlace, hasText, writeCell } from './write-cell.js';
 
 /*
  * What was typed into cells. A text is a draft until it is stored, so it outlives its list and a reload. Cells are written
@@ -21,8 +21,7 @@ export interface CellState {
   readonly problem: string | null;
 }
 
-/* By cell: the error of its last write; the row after that write, with the values that a list can still have; the last write in the queue. */
-const problems = new Map<string, string>();
+/* By cell: the row after its last write, with the values that a list can still have; the last write in the queue. */
 const replies = new Map<string, { readonly row: Row; readonly outdated: readonly Value[] }>();
 const pending = new Map<string, Promise<void>>();
 const listeners = new Set<() => void>();
@@ -31,7 +30,7 @@ let queue = Promise.resolve();
 const draftNameOf = ({ many }: SpaceDescription): string => `${many} cells`;
 const editsOf = (space: SpaceDescription): Edits => readDraft(draftNameOf(space)).edits;
 const keyOf = ({ space, row, field }: CellPlace): string => `${space.many} ${field.name} ${row.id}`;
-const problemAt = (key: string) => (pending.has(key) ? null : (problems.get(key) ?? 'Not saved yet.'));
+const problemAt = (key: string, edit: Edit) => (pending.has(key) ? null : (edit.problem ?? 'Not saved yet.'));
 
 function setEdit(space: SpaceDescription, key: string, edit: Edit | null): void {
   const { [key]: _replaced, ...others } = editsOf(space);
@@ -47,18 +46,18 @@ export function stateOf(place: CellPlace): CellState {
   // The list has caught up. If it has the former value again, that is another change.
   if (!isBehind) replies.delete(key);
   const edit = editsOf(place.space)[key] ?? null;
-  return { row: isBehind ? reply.row : place.row, edit, problem: edit && problemAt(key) };
+  return { row: isBehind ? reply.row : place.row, edit, problem: edit && problemAt(key, edit) };
 }
 
 /** The cells of a space whose texts are not stored. */
 export const unsavedIn = (space: SpaceDescription) =>
-  Object.entries(editsOf(space)).map(([key, { text }]) => {
+  Object.entries(editsOf(space)).map(([key, edit]) => {
     const [, name = '', ...id] = key.split(' ');
     return {
       name,
       id: id.join(' '),
-      text,
-      problem: problemAt(key),
+      ...edit,
+      problem: problemAt(key, edit),
       discard: () => setEdit(space, key, null),
     };
   });
@@ -78,13 +77,34 @@ export function keepCell(place: CellPlace, text: string, shown: CellState): bool
   const before = shown.edit === null ? shown.row : stateOf(place).row;
   const isChange = pending.has(key) || text !== inputText(before, place.field);
   setEdit(place.space, key, isChange ? { text, seen: seenAt(place, shown) } : null);
-  problems.delete(key);
   return isChange;
 }
 
 /** Queues the write. `shown` is the state in which the user began to type: a later change of another user is a conflict. */
 export function saveCell(place: CellPlace, text: string, shown: CellState): void {
-  if (!keepCell(place, text, shown)) return;
+  if (keepCell(place, text, shown)) enqueue(place);
+}
+
+/** The cells that wait for the user, also those outside of `rows`. A conflict needs a decision of its own. */
+export const savableIn = (space: SpaceDescription, rows: readonly Row[]) =>
+  unsavedIn(space).flatMap(({ id, name, text, seen, problem, isConflict }) => {
+    const field = space.fields.find((each) => each.name === name);
+    if (!field?.can.update || problem === null || isConflict) return [];
+    const listed = rows.find((row) => row.id === id);
+    const place = { space, field, row: listed ?? { id, [name]: seen } };
+    const row = listed && stateOf(place).row;
+    return {
+      place,
+      /** True if a write has succeeded whose response was lost, as by a reload. */
+      isStored: row !== undefined && fieldValueOf(row, field) !== seen && hasText(row, field, text),
+      save(): void {
+        setEdit(space, keyOf(place), { text, seen });
+        enqueue(place);
+      },
+    };
+  });
+
+function enqueue(place: CellPlace): void {
   const key = keyOf(place);
   const ended = new AbortController();
   const { signal } = ended;
@@ -109,19 +129,20 @@ async function write(place: CellPlace, signal: AbortSignal): Promise<void> {
   const key = keyOf(place);
   const edit = editsOf(space)[key];
   // An earlier write in the queue has taken this text, or was refused with it.
-  if (edit === undefined || problems.has(key) || signal.aborted) return;
+  if (edit === undefined || edit.problem !== undefined || signal.aborted) return;
   const { row, problem } = await writeCell(place, edit, signal);
   signal.throwIfAborted();
   const latest = editsOf(space)[key];
   const isLatest = latest?.text === edit.text;
-  if (problem !== null && isLatest) problems.set(key, problem);
+  if (problem !== null && isLatest) setEdit(space, key, { ...latest, problem });
   if (row === null) return;
   const outdated = [...(replies.get(key)?.outdated ?? []), fieldValueOf(place.row, field), edit.seen];
   const seen = fieldValueOf(row, field);
   replies.set(key, { row, outdated: outdated.filter((value) => value !== seen) });
   // A text that was typed meanwhile must not overwrite a conflict that the user has not seen.
   if (latest === undefined || (problem !== null && !isLatest)) return;
-  setEdit(space, key, problem === null && isLatest ? null : { ...latest, seen });
+  if (problem === null) setEdit(space, key, isLatest ? null : { ...latest, seen });
+  else setEdit(space, key, { ...latest, seen, problem, isConflict: true });
 }
 
 /** Renders again when a cell changes its state. Rows that were read again, with another `rowsKey`, are newer than all replies. */

@@ -1,3 +1,4 @@
+import { useLayoutEffect } from 'preact/hooks';
 import { wordsOf, titleOf, type SpaceDescription } from '../../../spaces.js';
 import { formatAddress, inSpace, toAddress } from '../../state/address.js';
 import type { LiveState } from '../../state/live-state.js';
@@ -5,7 +6,7 @@ import type { MarkedRow } from '../../state/marked-rows.js';
 import { beginningOf } from '../../state/messages.js';
 import { Button } from '../button.js';
 import { PendingNotice } from '../pending-notice.js';
-import { unsavedIn, useCellEdits } from './cell-edits.js';
+import { discardCell, savableIn, unsavedIn, useCellEdits } from './cell-edits.js';
 import type { Grid } from './grid.js';
 
 interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {
@@ -13,20 +14,41 @@ interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {
   readonly live: LiveState;
 }
 
-const focusFirst = () => document.querySelector<HTMLElement>('[data-state=failed], .unsaved a')?.focus();
+const cells = (count: number): string => (count === 1 ? '1 cell' : `${count} cells`);
+const find = (selector: string) => document.querySelector<HTMLElement>(selector);
+const focusFirst = () => (find('[data-state=failed]') ?? find('.unsaved a'))?.focus();
 
 /** Counts the cells that are not stored, since the user may have typed on for a screen or more. */
-export function UnsavedCount({ space, live }: Pick<Props, 'space' | 'live'>) {
+export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows' | 'live'>) {
+  const savable = savableIn(
+    space,
+    rows.map(({ row }) => row),
+  );
+  useLayoutEffect(() => {
+    for (const { place, isStored } of savable) if (isStored) discardCell(place);
+  });
+  function saveAll(): void {
+    // The button disappears.
+    focusFirst();
+    for (const cell of savable) cell.save();
+  }
   const unsaved = unsavedIn(space);
   const { length } = unsaved.filter(({ problem }) => problem !== null);
   return (
     <>
       {length > 0 && (
         <Button kind="small danger" onPress={focusFirst}>
-          {length === 1 ? '1 cell' : `${length} cells`} not saved
+          {cells(length)} not saved
         </Button>
       )}
-      {unsaved.length > length && <PendingNotice live={live} action="Saving" />}
+      {savable.length > 0 && (
+        <Button kind="small" onPress={saveAll}>
+          Save all
+        </Button>
+      )}
+      {unsaved.length > length && (
+        <PendingNotice live={live} action={`Saving ${cells(unsaved.length - length)}`} />
+      )}
     </>
   );
 }
@@ -68,7 +90,7 @@ export function UnsavedSpaces({
         const { length } = unsavedIn(space).filter(({ problem }) => problem !== null);
         return length === 0 || (isTable && space.many === address.space) ? null : (
           <p key={space.many} class="problem" role="alert">
-            {length === 1 ? '1 cell' : `${length} cells`} not saved in{' '}
+            {cells(length)} not saved in{' '}
             <a href={formatAddress(inSpace(address, space.many))}>{titleOf(space.many)}</a>
           </p>
         );

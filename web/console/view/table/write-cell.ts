@@ -4,8 +4,8 @@ import { mutate, newIdempotencyKey } from '../../api/mutate.js';
 import { query } from '../../api/query.js';
 import { fieldValueOf, type Row, rowOperation, writeOperation } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { type Edits, parseForm, problemsOf } from '../../state/record-form.js';
-import { formatValue, parseValue } from '../../state/values.js';
+import { type Edit, parseForm, problemsOf } from '../../state/record-form.js';
+import { formatValue, parseValue, relatedLabel } from '../../state/values.js';
 
 export interface CellPlace {
   readonly space: SpaceDescription;
@@ -13,13 +13,20 @@ export interface CellPlace {
   readonly field: FieldDescription;
 }
 
-export type Edit = Edits[string];
-
 interface Outcome {
   /** As it is stored now: after the write, or after a conflict. Otherwise null. */
   readonly row: Row | null;
   /** Null if the text is stored. */
   readonly problem: string | null;
+}
+
+/** True if the row has the value that a write of this text stores. */
+export function hasText(row: Row, field: FieldDescription, text: string): boolean {
+  const [value, trimmed] = [fieldValueOf(row, field), text.trim()];
+  if (value === null) return trimmed === '' && field.isReadable && !field.hasReadRule;
+  return (
+    [text, trimmed].some((each) => parseValue(each, field) === value) || trimmed === relatedLabel(row, field)
+  );
 }
 
 /** Changes one field, if it still has the value that the user saw. Rejects only with the signal's reason. */
@@ -44,11 +51,11 @@ async function update({ space, row, field }: CellPlace, edit: Edit, signal: Abor
     const { row: current } = await query(rowOperation(space), { id: row.id }, signal);
     if (current === null) throw error;
     // An earlier attempt, whose response was lost, can have stored it.
-    const value = fieldValueOf(current, field);
-    const isStored = value !== null && value === parseValue(edit.text, field);
     return {
       row: current,
-      problem: isStored ? null : `Changed in the meantime to: ${formatValue(current, field)}`,
+      problem: hasText(current, field, edit.text)
+        ? null
+        : `Changed in the meantime to: ${formatValue(current, field)}`,
     };
   }
 }
