@@ -11,9 +11,12 @@ import { maxSteps, sequenceOf, type Step, type Written } from '../../records/que
 import type { FileRow, Problem } from '../read/row-file.js';
 import type { Transfer } from '../transfer.js';
 import { batchTimeoutMs } from './batches.js';
+import type { Check } from './check.js';
 import type { Plan } from './plan.js';
 import type { Batch, Run } from './run.js';
 import { StoredRows } from './stored-rows.js';
+
+type Compared = Pick<Check, 'hasCompared'>;
 
 interface Item {
   readonly row: FileRow;
@@ -41,17 +44,21 @@ export class BatchWriter {
   }
 
   /** Rejects like `Transfer.nextBatch` and `Store.write`, except for what is wrong with a row. */
-  async write(rows: readonly FileRow[]) {
-    await this.#send(await this.#itemsOf(rows));
+  async write(rows: readonly FileRow[], check: Compared) {
+    await this.#send(await this.#itemsOf(rows, check));
     return this.#result;
   }
 
-  /** An update needs the id of the stored row. */
-  async #itemsOf(rows: readonly FileRow[]): Promise<readonly Item[]> {
+  /**
+   * An update needs the id of the stored row. The nodes ignore the id of an upsert, so it is compared here unless the check has done
+   * that. No import changes the result, so each attempt leaves out the same rows.
+   */
+  async #itemsOf(rows: readonly FileRow[], { hasCompared }: Compared): Promise<readonly Item[]> {
     const plan = this.#plan;
     const [isLinking, key] = [this.#batch.pass === 'references', plan.by ?? plan.space.key];
+    const isUpdate = (row: FileRow) => isLinking || plan.omittedIn(row).length > 0;
     const wanted = rows.map((row) =>
-      isLinking || plan.omittedIn(row).length > 0 ? plan.partsOf(row, key) : null,
+      isUpdate(row) || (!hasCompared && plan.idFieldsIn(row).length > 0) ? plan.partsOf(row, key) : null,
     );
     const stored = wanted.some((parts) => parts !== null)
       ? await new StoredRows(await this.#transfer.nextBatch(batchTimeoutMs), plan.space).find(key, wanted)
@@ -59,8 +66,11 @@ export class BatchWriter {
     return rows.flatMap((row, at): Item | [] => {
       if (wanted[at] === null) return { row, step: plan.stepOf(row) };
       const target = stored[at];
+      const contradiction = target && plan.contradictionOf(row, target);
       const changes = isLinking ? plan.changesOf(row, plan.deferredIn(row)) : plan.changesOf(row);
-      if (!target) this.#result.problems.push(plan.notFound(row));
+      if (contradiction) this.#result.problems.push(contradiction);
+      else if (!isUpdate(row)) return { row, step: plan.stepOf(row) };
+      else if (!target) this.#result.problems.push(plan.notFound(row));
       else if (Object.keys(changes).length === 0) this.#result.updated += 1;
       else return { row, step: plan.updateOf(row, idOf(plan.space, target), changes) };
       return [];

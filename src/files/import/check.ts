@@ -26,6 +26,8 @@ export class Check {
   /** The rows that each pass has to write. */
   readonly work: Record<Pass, number> = { withIds: 0, withoutIds: 0, references: 0 };
   readonly invalidLines = new Set<number>();
+  /** True if the rows were compared with the stored ones. */
+  hasCompared = false;
   readonly #transfer: Transfer;
   readonly #findForbidden: FindForbidden;
   readonly #firstRows: FileRow[] = [];
@@ -49,6 +51,7 @@ export class Check {
   async *run(against: 'file' | 'cluster'): AsyncGenerator<Advance> {
     const [plan, transfer] = [this.plan, this.#transfer];
     assertColumns(plan);
+    this.hasCompared = against === 'cluster';
     const total = yield* this.#indexIds();
     const isEmpty =
       against === 'cluster' && (await new StoredRows(await transfer.nextBatch(), plan.space).isEmpty());

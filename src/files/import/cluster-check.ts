@@ -45,10 +45,11 @@ export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
     const target = stored[at] ?? null;
     if (target === null && !plan.isNew(row) && plan.omittedIn(row).length > 0)
       return row.problems.length > 0 ? [] : plan.notFound(row);
+    const contradiction = target && plan.contradictionOf(row, target);
+    if (contradiction !== null) return contradiction;
     return holders.flatMap(({ key, found }) => {
       const holder = found[at] ?? null;
-      // A stored row keeps its id.
-      if (holder === null || (target !== null && (key === space.key || isSame(holder, target)))) return [];
+      if (holder === null || (target !== null && isSame(holder, target))) return [];
       return problemOfTaken(plan, row, key);
     });
   });

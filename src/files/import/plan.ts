@@ -1,4 +1,5 @@
 import type { Id } from '../../records/model/ids.js';
+import { Row } from '../../records/model/row.js';
 import {
   canBeGenerated,
   changeableFieldsOf,
@@ -9,6 +10,7 @@ import {
   type Space,
   type SpaceField,
 } from '../../records/model/space.js';
+import { keyMakerOf } from '../../records/model/values.js';
 import type { FieldValues, Step } from '../../records/query/write.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow, Problem, RowFile } from '../read/row-file.js';
@@ -137,6 +139,27 @@ export class Plan {
     const values = given.map(({ index }) => quote(row.values[index])).join(' with ');
     const subject = values || (field === undefined ? 'This row' : 'A value');
     return { line: row.line, column: field ? this.columnOf(field) : null, message: `${subject} ${reason}` };
+  }
+
+  /** The fields of the id that a row gives, although it is found by another key. */
+  idFieldsIn({ values }: FileRow): readonly SpaceField[] {
+    return this.space.key.filter(
+      (field) => values[field.index] != null && this.by?.includes(field) === false,
+    );
+  }
+
+  /** A stored row keeps its id. With another one, the file can mean another row. */
+  contradictionOf(row: FileRow, stored: Row): Problem | null {
+    for (const field of this.idFieldsIn(row)) {
+      const [given, kept] = [this.valueOf(row, field), Row.idPart(stored, field)];
+      if (given === kept) continue;
+      const keyOf = keyMakerOf([{ ...field, index: 0 }]);
+      if (keyOf([given]) === keyOf([kept])) continue;
+      const by = this.by?.map((each) => this.columnOf(each)).join(' and ');
+      const reason = `contradicts the stored row with this ${by}, which has ${quote(kept)}`;
+      return this.problemOf(row, [field], `${reason}: correct it, or leave the column out`);
+    }
+    return null;
   }
 
   /** For a row that can only update, and has no stored row. */

@@ -11,7 +11,7 @@ import { isIn, passes, type Checkpoint, type Pass, type Run } from './run.js';
  * earlier ones, generated ids have the order of the file, and one batch at most is in doubt. Rejects like `BatchWriter.write`.
  */
 export async function* writeFile(
-  { plan, work, invalidLines }: Check,
+  { plan, work, invalidLines, hasCompared }: Check,
   { transfer, run }: { readonly transfer: Transfer; readonly run: Run },
 ): AsyncGenerator<Advance, ImportCounts> {
   const total = passes.reduce((sum, pass) => sum + work[pass], 0);
@@ -39,7 +39,8 @@ export async function* writeFile(
       row.line > reached[pass] && !invalidLines.has(row.line) && isIn(pass, plan, row);
     for await (const rows of batchesOf(plan.file, isOpen)) {
       const batch = { pass, from: rows[0]?.line ?? 0, to: rows.at(-1)?.line ?? 0 };
-      const { problems, ...written } = await new BatchWriter(batch, { transfer, plan, run }).write(rows);
+      const writer = new BatchWriter(batch, { transfer, plan, run });
+      const { problems, ...written } = await writer.write(rows, { hasCompared });
       const checkpoint = {
         ...batch,
         ...written,

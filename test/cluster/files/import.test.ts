@@ -125,6 +125,21 @@ test('an upsert keeps the columns that the file lacks, and adds only complete ro
   expect((await upload(bob, 'products.csv?by=price', prices)).status).toBe(400);
 });
 
+test('an id that contradicts the row with the same key is a problem, also with skip-invalid and in a repetition', async () => {
+  const file = 'id,sku,price\n77,A-1,99\n6,D-1,7\n8,F-1,8';
+  const problems = [
+    '2 id: 77 contradicts the stored row with this sku, which has 1: correct it, or leave the column out',
+  ];
+  expect(placesOf(await upload(bob, 'products.csv?by=sku', file))).toEqual(problems);
+  const skip = () => upload(bob, 'products.csv?by=sku&skip-invalid', file, { 'idempotency-key': 'ids' });
+  const first = await skip();
+  expect(first).toMatchObject({ added: 1, updated: 1, skipped: 1 });
+  expect(placesOf(first)).toEqual(problems);
+  expect(await skip()).toEqual(first);
+  expect(await rowsOf('products')).toEqual(['1,A-1,11,1', '2,E-1,12,', '6,D-1,7,', '8,F-1,8,']);
+  expect(placesOf(await upload(bob, 'products.csv?by=sku&ignore=id&dry-run', file))).toEqual([]);
+});
+
 test('a value that was hidden from the export is not overwritten', async () => {
   const writer = await gateway.as({ sub: 'bob' }, 'salaries:write');
   const edited = (await download(writer, 'employees.csv')).replace('ann', 'anna').replace('500', '600');
