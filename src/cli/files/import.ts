@@ -189,8 +189,15 @@ function renderProblem(path: string, { line, column, message }: ImportProblem): 
 const counted = (count: number, noun: string): string =>
   `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
 
-function renderSummary({ outcome, rows, added, updated, skipped, problemCount }: ImportSummary): string {
-  const [found, effects] = [counted(problemCount, 'problem'), Object.entries({ added, updated, skipped })];
+function renderSummary(summary: ImportSummary): string {
+  const { outcome, rows, added, updated, unchanged = 0, skipped, problemCount } = summary;
+  const found = counted(problemCount, 'problem');
+  const effects = Object.entries({
+    added,
+    updated: updated - unchanged,
+    ...(unchanged > 0 && { unchanged }),
+    skipped,
+  });
   const counts = effects.map(([name, count]) => `${count.toLocaleString('en-US')} ${name}`).join(', ');
   if (outcome === 'imported') return `Imported ${counted(added + updated, 'row')}: ${counts}`;
   if (outcome === 'refused') return `Nothing was written: ${found}`;

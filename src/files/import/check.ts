@@ -1,8 +1,8 @@
-import { toNormal } from '../../records/model/values.js';
 import { UnreadableFileError, type FileRow, type Problem } from '../read/row-file.js';
 import type { Transfer } from '../transfer.js';
 import { batchesOf, batchTimeoutMs } from './batches.js';
 import { checkInCluster } from './cluster-check.js';
+import { isUnchanged, previewOf, targetsOf, type Target } from './differences.js';
 import { assertColumns, assertPermitted, checkRow } from './file-check.js';
 import { maxFileRows } from './options.js';
 import type { FindForbidden } from './permissions.js';
@@ -30,20 +30,28 @@ export class Check {
   hasCompared = false;
   readonly #transfer: Transfer;
   readonly #findForbidden: FindForbidden;
-  readonly #firstRows: FileRow[] = [];
+  readonly #firstRows: Record<'unchanged' | 'others', [FileRow, Target | null][]> = {
+    unchanged: [],
+    others: [],
+  };
+  #unchanged = 0;
 
   constructor(plan: Plan, transfer: Transfer, findForbidden: FindForbidden) {
     [this.plan, this.#transfer, this.#findForbidden] = [plan, transfer, findForbidden];
+  }
+
+  /** As in `ImportSummary`. */
+  get unchanged(): number | undefined {
+    return this.hasCompared && this.plan.by !== null ? this.#unchanged : undefined;
   }
 
   get preview(): ImportPreview {
     const columns = [...this.plan.file.columns];
     return {
       columns: columns.map(([field, header]) => ({ header, field: field.graphqlName })),
-      rows: this.#firstRows.map(({ line, values }) => ({
-        line,
-        values: columns.map(([field]) => toNormal(values[field.index] ?? null, field)?.toString() ?? null),
-      })),
+      rows: [...this.#firstRows.others, ...this.#firstRows.unchanged]
+        .slice(0, previewRows)
+        .map(([row, target]) => previewOf(this.plan, row, target)),
     };
   }
 
@@ -58,16 +66,14 @@ export class Check {
     const scope = { plan, isEmpty, spaces: transfer.context.spaces };
     for await (const rows of batchesOf(plan.file)) {
       this.#admit((this.counts.rows += rows.length));
-      this.#firstRows.push(...rows.slice(0, previewRows - this.#firstRows.length));
       for (const row of rows) assertPermitted(plan, row, this.#findForbidden);
       const ofFile = rows.flatMap((row) => checkRow(plan, row));
-      const found =
-        against === 'cluster'
-          ? await checkInCluster(rows, { ...scope, store: await transfer.nextBatch(batchTimeoutMs) })
-          : { problems: [], stored: [] };
+      const store = this.hasCompared ? await transfer.nextBatch(batchTimeoutMs) : null;
+      const found = store ? await checkInCluster(rows, { ...scope, store }) : { problems: [], stored: [] };
+      const targets = store ? await targetsOf(found.stored, { transfer, store }) : [];
       const problems = [...ofFile, ...found.problems];
       for (const { line } of problems) this.invalidLines.add(line ?? 0);
-      for (const [at, row] of rows.entries()) this.#count(row, found.stored[at] ? 'updated' : 'added');
+      for (const [at, row] of rows.entries()) this.#count(row, targets[at] ?? null);
       yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
     }
   }
@@ -96,9 +102,14 @@ export class Check {
     throw new UnreadableFileError([{ line: null, column: null, message }]);
   }
 
-  #count(row: FileRow, effect: 'added' | 'updated'): void {
-    if (this.invalidLines.has(row.line)) return;
-    this.counts[effect] += 1;
+  #count(row: FileRow, target: Target | null): void {
+    const isValid = !this.invalidLines.has(row.line);
+    const isEqual = isValid && target !== null && isUnchanged(this.plan, row, target);
+    const first = this.#firstRows[isEqual ? 'unchanged' : 'others'];
+    if (first.length < previewRows) first.push([row, isValid ? target : null]);
+    if (!isValid) return;
+    if (isEqual) this.#unchanged += 1;
+    this.counts[target === null ? 'added' : 'updated'] += 1;
     for (const pass of passes) if (isIn(pass, this.plan, row)) this.work[pass] += 1;
   }
 }

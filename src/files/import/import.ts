@@ -48,7 +48,11 @@ export class Import {
   async dryRun(source: Source): Promise<ImportSummary> {
     const { check, isComplete } = await this.#check(source, 'cluster');
     const summary = this.#summaryOf('checked', check);
-    return { ...summary, ...(isComplete && check?.counts), ...(check && { preview: check.preview }) };
+    return {
+      ...summary,
+      ...(isComplete && { ...check?.counts, unchanged: check?.unchanged }),
+      ...(check && { preview: check.preview }),
+    };
   }
 
   /** Rejects like a read, and like `writeFile`. */
@@ -62,7 +66,9 @@ export class Import {
     if (check === null || !isComplete || (this.#problemCount > 0 && !skipsInvalid))
       return this.#summaryOf('refused', check);
     const counts = await this.#follow(writeFile(check, { transfer: this.#transfer, run }));
-    return { ...this.#summaryOf('imported', check), ...counts };
+    // A row that the nodes have refused can be any of them.
+    const unchanged = counts.updated === check.counts.updated ? check.unchanged : undefined;
+    return { ...this.#summaryOf('imported', check), ...counts, unchanged };
   }
 
   /** It is complete if the file was read to its end, and no question is open. */

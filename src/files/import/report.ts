@@ -27,12 +27,19 @@ export interface ImportCounts {
   readonly skipped: number;
 }
 
-/** The first rows, as they were understood. */
+export interface PreviewRow {
+  readonly line: number;
+  /** One for each column. Null if the cell is empty, hidden or invalid. */
+  readonly values: readonly (string | null)[];
+  /** Only if it updates a stored row. `from` is missing if the stored value is hidden or invalid. */
+  readonly changes?: readonly { readonly field: string; readonly from?: string | null }[];
+}
+
+/** The first rows, as they were understood. Unchanged rows come after all others. */
 export interface ImportPreview {
   /** `field` is the name in GraphQL. */
   readonly columns: readonly { readonly header: string; readonly field: string }[];
-  /** A value for each column. Null if the cell is empty, hidden or invalid. */
-  readonly rows: readonly { readonly line: number; readonly values: readonly (string | null)[] }[];
+  readonly rows: readonly PreviewRow[];
 }
 
 export interface ImportSummary extends ImportCounts {
@@ -41,6 +48,8 @@ export interface ImportSummary extends ImportCounts {
   /** Of the file. */
   readonly rows: number;
   readonly problemCount: number;
+  /** Those of `updated` that had all their values already. Missing if that is unknown, or if the import only adds. */
+  readonly unchanged?: number | undefined;
   /** Only of a dry run. */
   readonly preview?: ImportPreview;
 }

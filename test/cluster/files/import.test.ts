@@ -35,6 +35,10 @@ const spaces = {
     rows: [[1, 'A-1', 10, 1]],
   },
   folders: { fields: fieldsOf('id:unsigned parent_id:unsigned', { parent_id: { references: 'folders' } }) },
+  vaults: {
+    fields: fieldsOf('id:unsigned code:unsigned', { code: { permission: 'codes:read' } }),
+    rows: [[1, 42]],
+  },
   notes: { fields: fieldsOf('id:unsigned text:string') },
   stock: existing(fieldsOf('city:string shelf:unsigned count:unsigned'), { key: ['city', 'shelf'] }),
 };
@@ -70,6 +74,8 @@ test('what an export wrote comes back equal', async () => {
     const result = await upload(bob, `${space}.${format}`, await download(bob, `samples.${format}`));
     expect(result).toMatchObject({ status: 200, outcome: 'imported', added: 7, problems: [] });
     expect(await download(bob, `${space}.jsonl`)).toBe(await download(bob, 'samples.jsonl'));
+    const again = await upload(bob, `${space}.${format}?upsert`, await download(bob, `samples.${format}`));
+    expect(again).toMatchObject({ updated: 7, unchanged: 7 });
   }
 });
 
@@ -153,6 +159,36 @@ test('a value that was hidden from the export is not overwritten', async () => {
   expect(await upload(writer, 'employees.jsonl?upsert', lines)).toMatchObject({ updated: 2, problems: [] });
   const reader = await gateway.as({ sub: 'cid' }, 'salaries:read');
   expect(await rowsOf('employees', reader)).toEqual(['1,anna,,900', '2,bob,1,600']);
+});
+
+test('a dry run has the changed values first, and takes another spelling for no change', async () => {
+  const file = 'id,price,at\n1,-1.2340,\n9,,2026-01-31 13:00+01:00\n2,,2026-02-01 00:00Z\n30,1,';
+  const { preview, ...counts } = await upload(bob, 'samples.csv?upsert&dry-run', file);
+  expect(counts).toMatchObject({ added: 1, updated: 3, unchanged: 2 });
+  expect(preview?.rows.map(({ line, changes }) => [line, changes])).toEqual([
+    [
+      4,
+      [
+        { field: 'price', from: '-1.234' },
+        { field: 'at', from: null },
+      ],
+    ],
+    [5, undefined],
+    [2, []],
+    [3, []],
+  ]);
+});
+
+test.each([
+  ['employees', 'salary', 900],
+  ['vaults', 'code', 42],
+])('a dry run neither shows nor confirms a hidden value of %s', async (space, field, stored) => {
+  const writer = await gateway.as({ sub: 'bob' }, 'salaries:write');
+  for (const guess of [stored, stored + 1]) {
+    const result = await upload(writer, `${space}.csv?upsert&dry-run`, `id,${field}\n1,${guess}`);
+    expect(result).toMatchObject({ updated: 1, unchanged: 0, problems: [] });
+    expect(result.preview?.rows[0]?.changes).toEqual([{ field }]);
+  }
 });
 
 test('rules by row are checked before the first write, and presets come from the token', async () => {

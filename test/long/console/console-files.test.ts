@@ -84,7 +84,8 @@ test('an export has the filter, the order and the columns of the list, and no to
 test('an import asks what is ambiguous, lists errors by line and column, and updates by a unique field', async () => {
   const page = await visit('#space=tools', { colorScheme: 'dark' });
   await begin(page, 'Import');
-  const text = 'Prices\n\nTitle;Price;Due;Remark\nLamp;13,5;03/04/2025;x\nStühle;40;;\nSofa;cheap;;\n';
+  const text =
+    'Prices\n\nTitle;Price;Due;Remark\nLamp;13,5;03/04/2025;x\nStühle;40;;\nSofa;cheap;;\nDesk;200,0;;\n';
   await dialog(page)
     .getByLabel('A CSV or JSON Lines file')
     .setInputFiles({ name: 'tools.csv', mimeType: 'text/csv', buffer: Buffer.from(text, 'latin1') });
@@ -93,18 +94,20 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   await savePicture(page, 'question');
   await dialog(page).getByLabel('Order in dates').selectOption('dmy');
   await press(page, 'Update by title');
-  await untilText(page, '3 rows: 1 to add, 1 to update. 1 problem.');
+  await untilText(page, '4 rows: 1 to add, 1 to update, 1 unchanged. 1 problem.');
   const problem = await dialog(page)
     .getByLabel('Problems', { exact: true })
     .getByRole('cell')
     .allTextContents();
   expect(problem).toEqual(['6', 'Price', expect.stringContaining('"cheap"')]);
-  expect(await dialog(page).getByLabel('Preview').innerText()).toMatch(/Lamp\s+13\.5\s+2025-04-03/);
+  expect(await dialog(page).getByLabel('Preview').innerText()).toMatch(
+    /update\s+Lamp\s+12\.5 → 13\.5\s+– → 2025-04-03/,
+  );
   expect(await stored('tools.csv')).not.toContain('Stühle');
   await dialog(page).getByLabel('Skip the rows with problems').press('Space');
   await savePicture(page, 'checked');
-  await press(page, 'Import 2 rows');
-  await untilText(page, 'Imported 2 rows: 1 added, 1 updated, 1 skipped');
+  await press(page, 'Import 3 rows');
+  await untilText(page, 'Imported 3 rows: 1 added, 1 updated, 1 unchanged, 1 skipped');
   expect(await stored('tools.csv?columns=title,price,due')).toMatch(
     /\nLamp,13.5,2025-04-03\r\n.*\r\n.*\r\nStühle,40,\r\n$/,
   );

@@ -28,14 +28,18 @@ interface Props extends ListRequest {
 const counted = (count: number, noun: string): string =>
   `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 
-function describe({ outcome, rows, added, updated, skipped, problemCount }: ImportSummary): string {
+const ifAny = (count: number, effect: string): string =>
+  count === 0 ? '' : `, ${formatCount(count)} ${effect}`;
+
+function describe(summary: ImportSummary): string {
+  const { outcome, rows, added, updated, unchanged = 0, skipped, problemCount } = summary;
   const problems = problemCount === 0 ? '' : ` ${counted(problemCount, 'problem')}.`;
   if (outcome === 'refused') return `Nothing was imported.${problems}`;
-  const [adding, updating] = [formatCount(added), formatCount(updated)];
+  const [adding, updating] = [formatCount(added), formatCount(updated - unchanged)];
   if (outcome === 'imported')
-    return `Imported ${counted(added + updated, 'row')}: ${adding} added, ${updating} updated${skipped === 0 ? '' : `, ${formatCount(skipped)} skipped`}`;
+    return `Imported ${counted(added + updated, 'row')}: ${adding} added, ${updating} updated${ifAny(unchanged, 'unchanged')}${ifAny(skipped, 'skipped')}`;
   if (added + updated === 0) return problems.trim() || 'There are no rows.';
-  return `${counted(rows, 'row')}: ${adding} to add, ${updating} to update.${problems}`;
+  return `${counted(rows, 'row')}: ${adding} to add, ${updating} to update${ifAny(unchanged, 'unchanged')}.${problems}`;
 }
 
 /** The value is that of the parameter `by`. */
@@ -100,7 +104,7 @@ export function ImportDialog(props: Props) {
   const { isRunning, hasBegun, problems, summary, failure } = run;
   const addedLines = source?.addedLines ?? 0;
   const valid = summary?.outcome === 'checked' ? summary.added + summary.updated : 0;
-  const canImport = valid > 0 && (problems.length === 0 || skipsInvalid);
+  const canImport = valid > (summary?.unchanged ?? 0) && (problems.length === 0 || skipsInvalid);
   const isImported = summary?.outcome === 'imported';
   // Undefined until the user has chosen. Stored keys are then a question, not a list of problems.
   const mode = answers['by'];
@@ -124,9 +128,11 @@ export function ImportDialog(props: Props) {
   }
   async function write(): Promise<void> {
     const result = await run.write(skipsInvalid ? { 'skip-invalid': '' } : {});
+    // An import that skips rows does not compare the others again.
+    const unchanged = result?.updated === summary?.updated ? summary?.unchanged : 0;
     // Skipped rows that the check has not shown keep the dialog open.
     if (result?.outcome === 'imported' && result.skipped <= (summary?.skipped ?? 0))
-      onClose(describe(result));
+      onClose(describe({ unchanged, ...result }));
   }
   function nextStep(): readonly [label: string, act: (() => unknown) | null] {
     if (isImported) return ['Done', close];

@@ -1,4 +1,9 @@
-import type { ImportPreview, ImportProblem, ImportProgress } from '../../../../src/files/import/report.js';
+import type {
+  ImportPreview,
+  ImportProblem,
+  ImportProgress,
+  PreviewRow,
+} from '../../../../src/files/import/report.js';
 import type { SpaceDescription } from '../../../spaces.js';
 import { formatCount } from '../../state/format.js';
 import { fieldTitle } from '../../state/values.js';
@@ -68,33 +73,49 @@ interface PreviewProps extends Lines {
 
 export function Preview({ space, preview: { columns, rows }, problems, addedLines }: PreviewProps) {
   const titleOf = (name: string) => space.fields.filter((field) => field.name === name).map(fieldTitle);
-  const isInvalid = (line: number, header?: string) =>
+  const isInvalid = (line: number, header: string) =>
     problems.some((each) => each.line === line && each.column === header);
+  const hasStored = rows.some(({ changes }) => changes !== undefined);
+  function effectOf({ line, changes }: PreviewRow): string {
+    if (changes !== undefined) return changes.length > 0 ? 'update' : 'unchanged';
+    return problems.some((each) => each.line === line) ? 'problem' : 'add';
+  }
   return (
     <div class="file-table preview" role="region" aria-label="Preview" tabIndex={0}>
       <table>
-        <caption class="caption">The first rows, as they are understood</caption>
+        <caption class="caption">
+          The first rows, as they are understood{hasStored && '; changes first'}
+        </caption>
         <thead>
           <tr>
             <th class="number">Line</th>
+            {hasStored && <th>Effect</th>}
             {columns.map(({ field }) => (
               <th key={field}>{titleOf(field)}</th>
             ))}
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ line, values }) => (
-            <tr key={line}>
-              <td class="number muted">{line - addedLines}</td>
-              {values.map((value, at) =>
-                isInvalid(line, columns[at]?.header) ? (
-                  <td key={at} class="invalid">
-                    {value ?? 'see the problem'}
+          {rows.map((row) => (
+            <tr key={row.line}>
+              <td class="number muted">{row.line - addedLines}</td>
+              {hasStored && <td class="muted">{effectOf(row)}</td>}
+              {columns.map(({ field, header }, at) => {
+                const [value, change] = [row.values[at], row.changes?.find((each) => each.field === field)];
+                if (isInvalid(row.line, header))
+                  return (
+                    <td key={at} class="invalid">
+                      {value ?? 'see the problem'}
+                    </td>
+                  );
+                if (change === undefined) return <td key={at}>{value ?? '–'}</td>;
+                return (
+                  <td key={at} class="differs">
+                    <del>{change.from === undefined ? 'unknown' : (change.from ?? '–')}</del> →{' '}
+                    <ins>{value ?? '–'}</ins>
                   </td>
-                ) : (
-                  <td key={at}>{value ?? '–'}</td>
-                ),
-              )}
+                );
+              })}
             </tr>
           ))}
         </tbody>

@@ -1,0 +1,71 @@
+import { fits, Row } from '../../records/model/row.js';
+import type { SpaceField } from '../../records/model/space.js';
+import { keyOfValue, toNormal, toStored } from '../../records/model/values.js';
+import type { Store } from '../../records/store/store.js';
+import type { StoredValue } from '../../records/values/stored-value.js';
+import type { FileRow } from '../read/row-file.js';
+import type { Transfer } from '../transfer.js';
+import type { Plan } from './plan.js';
+import type { PreviewRow } from './report.js';
+
+/** The stored row that a row of a file updates. */
+export interface Target {
+  readonly stored: Row;
+  /** The fields that the caller may not read in it. */
+  readonly hidden: readonly SpaceField[];
+}
+
+/** Rejects like a read. */
+export async function targetsOf(
+  rows: readonly (Row | null)[],
+  { transfer, store }: { readonly transfer: Transfer; readonly store: Store },
+): Promise<readonly (Target | null)[]> {
+  const { space } = transfer;
+  const denied = space.fields.filter(
+    ({ graphqlName }) => !transfer.allows(`${space.names.type}.${graphqlName}`),
+  );
+  const ruled = space.fields.some(({ readRule }) => readRule !== null)
+    ? await Promise.all(rows.map(async (row) => row && store.hiddenIn(space, row)))
+    : [];
+  return rows.map((stored, at) => stored && { stored, hidden: ruled[at]?.concat(denied) ?? denied });
+}
+
+/** Undefined if the value is hidden or invalid. */
+function knownValueOf({ stored, hidden }: Target, field: SpaceField): StoredValue | undefined {
+  if (hidden.includes(field)) return undefined;
+  const value = Row.read(stored, field);
+  if (value === null) return field.default;
+  return fits(value, field) ? toStored(Row.raw(stored, field)) : undefined;
+}
+
+/** A hidden value differs from any other: otherwise a dry run would confirm a guess. */
+function differs({ values }: FileRow, target: Target, field: SpaceField): boolean {
+  const value = values[field.index];
+  if (value === undefined || (value === null && !field.isNullable)) return false;
+  const known = knownValueOf(target, field);
+  if (value === known) return false;
+  // The usual difference in spelling, without the cost of parsing both times.
+  if (field.type === 'datetime' && String(value).replace('.000Z', 'Z') === known) return false;
+  return value === null || known == null || keyOfValue(value, field) !== keyOfValue(known, field);
+}
+
+export const isUnchanged = (plan: Plan, row: FileRow, target: Target): boolean =>
+  !plan.space.fields.some((field) => plan.canChange(field) && differs(row, target, field));
+
+const textOf = (value: StoredValue, field: SpaceField): string | null =>
+  toNormal(value, field)?.toString() ?? null;
+
+export function previewOf(plan: Plan, row: FileRow, target: Target | null): PreviewRow {
+  const fields = [...plan.file.columns.keys()];
+  const values = fields.map((field) => textOf(row.values[field.index] ?? null, field));
+  if (target === null) return { line: row.line, values };
+  const changes = fields
+    .filter((field) => plan.canChange(field) && differs(row, target, field))
+    .map((field) => {
+      const known = knownValueOf(target, field);
+      return known === undefined
+        ? { field: field.graphqlName }
+        : { field: field.graphqlName, from: textOf(known, field) };
+    });
+  return { line: row.line, values, changes };
+}
