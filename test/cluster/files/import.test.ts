@@ -122,6 +122,9 @@ test('an upsert keeps the columns that the file lacks, and adds only complete ro
   expect(placesOf(await upload(bob, 'products.csv?upsert', 'id,price\n99,1'))).toEqual([
     '2 id: 99 matches no stored row, and a new row needs sku',
   ]);
+  expect(placesOf(await upload(bob, 'products.csv?upsert', 'id,price\n1,'))).toEqual([
+    '2 price: A value is required',
+  ]);
   expect(placesOf(await upload(bob, 'products.csv?upsert', prices))).toEqual([
     expect.stringContaining('the parameter by'),
   ]);
