@@ -10,6 +10,8 @@ interface Props {
   /** True if the user has begun to type over the value. */
   readonly isReplacing: boolean;
   readonly onClose: () => void;
+  /** After `onClose`, if there is no cell to move on to. */
+  readonly onEdge: () => void;
 }
 
 /** Where a key leads from an open cell; null if it belongs to the input. */
@@ -22,7 +24,7 @@ function stepOf({ key, shiftKey, target }: KeyboardEvent): Step | null {
 }
 
 /** The input in a cell. Its text is saved when the focus leaves it, except by Escape. */
-export function CellEditor({ place, isReplacing, onClose }: Props) {
+export function CellEditor({ place, isReplacing, onClose, onEdge }: Props) {
   const { space, row, field } = place;
   const [shown] = useState(() => stateOf(place));
   const before = shown.edit?.text ?? inputText(shown.row, field);
@@ -64,7 +66,7 @@ export function CellEditor({ place, isReplacing, onClose }: Props) {
         if (step === null) return;
         event.preventDefault();
         end(step === 'here' ? null : saveCell);
-        focusNeighbor(event.currentTarget, step);
+        if (!focusNeighbor(event.currentTarget, step) && step !== 'here') onEdge();
       }}
     >
       <ValueInput

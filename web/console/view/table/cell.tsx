@@ -36,7 +36,8 @@ export function Cell({ grid, row: listed, field }: Props) {
   const state = stateOf(place);
   const { row, edit, problem } = state;
   const isCurrent = cursor.id === row.id && cursor.name === field.name;
-  const isOpen = isCurrent && cursor.mode !== null;
+  const isLocked = isCurrent && cursor.mode === 'locked';
+  const isOpen = isCurrent && cursor.mode !== null && !isLocked;
   const text = edit?.text ?? formatValue(row, field);
   const link = edit === null ? linkOf({ grid, row, field }) : null;
   const isName = field.name === space.label;
@@ -76,6 +77,7 @@ export function Cell({ grid, row: listed, field }: Props) {
         measure(event);
         grid.point(row.id, field.name);
       }}
+      onClick={() => isLocked && grid.point(row.id, field.name)}
       onPointerEnter={measure}
       onDblClick={() => field.can.update && !isOpen && grid.edit(place, 'amend')}
     >
@@ -93,7 +95,13 @@ export function Cell({ grid, row: listed, field }: Props) {
           place={place}
           isReplacing={cursor.mode === 'replace'}
           onClose={() => grid.point(row.id, field.name)}
+          onEdge={() => grid.edit(place, 'locked')}
         />
+      )}
+      {isLocked && (
+        <p class="cell-edge" role="status">
+          Page ends. F2 edits.
+        </p>
       )}
       {edit !== null && problem !== null && (
         <p class="cell-problem">

@@ -36,10 +36,10 @@ const within = <Item>(items: readonly Item[], index: number): Item | undefined =
 const cellsOf = (row: Element | undefined) =>
   Array.from(row?.querySelectorAll<HTMLElement>(cellSelector) ?? []);
 
-/** Moves the focus from the cell around an element. It stops at the edges. */
-export function focusNeighbor(from: Element, step: Step): void {
+/** Moves the focus from the cell around an element. It stops at the edges, and returns false if it stays in that cell. */
+export function focusNeighbor(from: Element, step: Step): boolean {
   const [cell, row] = [from.closest<HTMLElement>(cellSelector), from.closest('tr')];
-  if (row === null) return;
+  if (row === null) return false;
   const rows = Array.from(row.parentElement?.children ?? []);
   // From the checkbox or an action of a row, the keys lead to its first cell.
   const column = cell === null ? 0 : cellsOf(row).indexOf(cell) + (columnSteps[step] ?? 0);
@@ -47,4 +47,5 @@ export function focusNeighbor(from: Element, step: Step): void {
   next?.focus({ preventScroll: true });
   // `focus` alone would leave a cell that is partly hidden, and center one that is out of sight.
   next?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  return next !== cell;
 }

@@ -33,11 +33,12 @@ export function onRowKey(event: KeyboardEvent, grid: Grid, row: Row): void {
       const next = listed[listed.findIndex(({ id }) => id === row.id) + (step === 'up' ? -1 : 1)];
       selection.select([...selection.rows, row, next ?? row]);
     }
-    return focusNeighbor(target, step);
+    return void focusNeighbor(target, step);
   }
   const field = columns.find(({ name }) => name === target.dataset['field']);
   if (field === undefined) return;
   const place = { space, row, field };
+  if (grid.cursor.mode === 'locked' && (key === 'Enter' || isTyping(event))) return event.preventDefault();
   if (key === ' ') toggleRows(selection, [row]);
   else if (key === 'a' && (ctrlKey || metaKey)) selection.select(listed);
   else if (key === 'Escape' && stateOf(place).problem !== null) discardCell(place);

@@ -7,8 +7,11 @@ import type { CellPlace } from './write-cell.js';
 export interface Cursor {
   readonly id: string;
   readonly name: string;
-  /** Null unless the cell is open. `replace` begins with an empty input. */
-  readonly mode: 'amend' | 'replace' | null;
+  /**
+   * `amend` and `replace` open the cell, the latter with an empty input. It is `locked` if the focus could not move on after an
+   * edit: a user who types from a list would overwrite it with the next value.
+   */
+  readonly mode: 'amend' | 'replace' | 'locked' | null;
 }
 
 /** What the parts of a table share. */
