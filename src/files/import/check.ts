@@ -2,7 +2,7 @@ import { UnreadableFileError, type FileRow, type Problem } from '../read/row-fil
 import type { Transfer } from '../transfer.js';
 import { batchesOf, batchTimeoutMs } from './batches.js';
 import { checkInCluster } from './cluster-check.js';
-import { isUnchanged, previewOf, targetsOf, type Target } from './differences.js';
+import { changedFields, previewOf, targetsOf, type Target } from './differences.js';
 import { assertColumns, assertPermitted, checkRow } from './file-check.js';
 import { maxFileRows } from './options.js';
 import type { FindForbidden } from './permissions.js';
@@ -34,6 +34,8 @@ export class Check {
     unchanged: [],
     others: [],
   };
+  /** By the index of a field: the stored rows in which it changes. */
+  readonly #changeCounts: number[] = [];
   #unchanged = 0;
 
   constructor(plan: Plan, transfer: Transfer, findForbidden: FindForbidden) {
@@ -48,7 +50,11 @@ export class Check {
   get preview(): ImportPreview {
     const columns = [...this.plan.file.columns];
     return {
-      columns: columns.map(([field, header]) => ({ header, field: field.graphqlName })),
+      columns: columns.map(([field, header]) => ({
+        header,
+        field: field.graphqlName,
+        changeCount: this.#changeCounts[field.index],
+      })),
       rows: [...this.#firstRows.others, ...this.#firstRows.unchanged]
         .slice(0, previewRows)
         .map(([row, target]) => previewOf(this.plan, row, target)),
@@ -104,7 +110,9 @@ export class Check {
 
   #count(row: FileRow, target: Target | null): void {
     const isValid = !this.invalidLines.has(row.line);
-    const isEqual = isValid && target !== null && isUnchanged(this.plan, row, target);
+    const changed = isValid && target !== null ? changedFields(this.plan, row, target) : null;
+    for (const { index } of changed ?? []) this.#changeCounts[index] = (this.#changeCounts[index] ?? 0) + 1;
+    const isEqual = changed?.length === 0;
     const first = this.#firstRows[isEqual ? 'unchanged' : 'others'];
     if (first.length < previewRows) first.push([row, isValid ? target : null]);
     if (!isValid) return;

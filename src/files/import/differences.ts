@@ -44,28 +44,28 @@ function differs({ values }: FileRow, target: Target, field: SpaceField): boolea
   if (value === undefined || (value === null && !field.isNullable)) return false;
   const known = knownValueOf(target, field);
   if (value === known) return false;
+  // A decimal keeps its zeros at the end, so 11.5 changes 11.50.
+  if (field.type === 'decimal') return true;
   // The usual difference in spelling, without the cost of parsing both times.
   if (field.type === 'datetime' && String(value).replace('.000Z', 'Z') === known) return false;
   return value === null || known == null || keyOfValue(value, field) !== keyOfValue(known, field);
 }
 
-export const isUnchanged = (plan: Plan, row: FileRow, target: Target): boolean =>
-  !plan.space.fields.some((field) => plan.canChange(field) && differs(row, target, field));
+export const changedFields = (plan: Plan, row: FileRow, target: Target): readonly SpaceField[] =>
+  plan.space.fields.filter((field) => plan.canChange(field) && differs(row, target, field));
 
 const textOf = (value: StoredValue, field: SpaceField): string | null =>
-  toNormal(value, field)?.toString() ?? null;
+  (field.type === 'decimal' ? value : toNormal(value, field))?.toString() ?? null;
 
 export function previewOf(plan: Plan, row: FileRow, target: Target | null): PreviewRow {
   const fields = [...plan.file.columns.keys()];
   const values = fields.map((field) => textOf(row.values[field.index] ?? null, field));
   if (target === null) return { line: row.line, values };
-  const changes = fields
-    .filter((field) => plan.canChange(field) && differs(row, target, field))
-    .map((field) => {
-      const known = knownValueOf(target, field);
-      return known === undefined
-        ? { field: field.graphqlName }
-        : { field: field.graphqlName, from: textOf(known, field) };
-    });
+  const changes = changedFields(plan, row, target).map((field) => {
+    const known = knownValueOf(target, field);
+    return known === undefined
+      ? { field: field.graphqlName }
+      : { field: field.graphqlName, from: textOf(known, field) };
+  });
   return { line: row.line, values, changes };
 }

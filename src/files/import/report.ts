@@ -37,8 +37,12 @@ export interface PreviewRow {
 
 /** The first rows, as they were understood. Unchanged rows come after all others. */
 export interface ImportPreview {
-  /** `field` is the name in GraphQL. */
-  readonly columns: readonly { readonly header: string; readonly field: string }[];
+  /** `field` is the name in GraphQL. `changeCount` counts the stored values that the whole file changes, if any. */
+  readonly columns: readonly {
+    readonly header: string;
+    readonly field: string;
+    readonly changeCount?: number | undefined;
+  }[];
   readonly rows: readonly PreviewRow[];
 }
 

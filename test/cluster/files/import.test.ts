@@ -165,8 +165,8 @@ test('a value that was hidden from the export is not overwritten', async () => {
 });
 
 test('a dry run has the changed values first, and takes another spelling for no change', async () => {
-  const file = 'id,price,at\n1,-1.2340,\n9,,2026-01-31 13:00+01:00\n2,,2026-02-01 00:00Z\n30,1,';
-  const { preview, ...counts } = await upload(bob, 'samples.csv?upsert&dry-run', file);
+  const file = 'id,price,at\n1,-1.234,\n9,,2026-01-31 13:00+01:00\n2,,2026-02-01 00:00Z\n30,1,';
+  const { preview, ...counts } = await upload(bob, 'samples.csv?upsert&dry-run&decimal=point', file);
   expect(counts).toMatchObject({ added: 1, updated: 3, unchanged: 2 });
   expect(preview?.rows.map(({ line, changes }) => [line, changes])).toEqual([
     [
@@ -180,6 +180,12 @@ test('a dry run has the changed values first, and takes another spelling for no 
     [2, []],
     [3, []],
   ]);
+});
+
+test('a dry run counts the changes of each column, also of the zeros that a decimal keeps', async () => {
+  const { preview } = await upload(bob, 'samples.csv?upsert&dry-run', 'id,price,at\n1,-1.2340,\n2,5,\n9,,');
+  expect(preview?.columns.map(({ changeCount }) => changeCount)).toEqual([undefined, 2, 1]);
+  expect(preview?.rows[0]).toMatchObject({ values: ['1', '-1.2340', null], changes: [{ from: '-1.234' }] });
 });
 
 test.each([

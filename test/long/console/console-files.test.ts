@@ -85,7 +85,7 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   const page = await visit('#space=tools', { colorScheme: 'dark' });
   await begin(page, 'Import');
   const text =
-    'Prices\n\nTitle;Price;Due;Remark\nLamp;13,5;03/04/2025;x\nStühle;40;;\nSofa;cheap;;\nDesk;200,0;;\n';
+    'Prices\n\nTitle;Price;Due;Remark\nLamp;13,5;03/04/2025;x\nStühle;40;;\nSofa;cheap;;\nDesk;200;;\n';
   await dialog(page)
     .getByLabel('A CSV or JSON Lines file')
     .setInputFiles({ name: 'tools.csv', mimeType: 'text/csv', buffer: Buffer.from(text, 'latin1') });
@@ -101,7 +101,7 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
     .allTextContents();
   expect(problem).toEqual(['6', 'Price', expect.stringContaining('"cheap"')]);
   expect(await dialog(page).getByLabel('Preview').innerText()).toMatch(
-    /update\s+Lamp\s+12\.5 → 13\.5\s+– → 2025-04-03/,
+    /Price \(1 to change\)[^]*update\s+Lamp\s+12\.5 → 13\.5\s+– → 2025-04-03/,
   );
   expect(await stored('tools.csv')).not.toContain('Stühle');
   await dialog(page).getByLabel('Skip the rows with problems').press('Space');

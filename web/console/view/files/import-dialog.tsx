@@ -138,7 +138,7 @@ export function ImportDialog(props: Props) {
     if (isImported) return ['Done', close];
     if (failure !== null || summary?.outcome === 'refused')
       return hasBegun ? ['Continue', write] : ['Check again', run.check];
-    return [valid === 0 ? 'Import' : `Import ${counted(valid, 'row')}`, canImport ? write : null];
+    return [valid === 0 || isAsking ? 'Import' : `Import ${counted(valid, 'row')}`, canImport ? write : null];
   }
   const [label, act] = nextStep();
 

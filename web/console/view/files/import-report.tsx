@@ -90,8 +90,11 @@ export function Preview({ space, preview: { columns, rows }, problems, addedLine
           <tr>
             <th class="number">Line</th>
             {hasStored && <th>Effect</th>}
-            {columns.map(({ field }) => (
-              <th key={field}>{titleOf(field)}</th>
+            {columns.map(({ field, changeCount }) => (
+              <th key={field}>
+                {titleOf(field)}
+                {changeCount !== undefined && ` (${formatCount(changeCount)} to change)`}
+              </th>
             ))}
           </tr>
         </thead>
