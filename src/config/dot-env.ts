@@ -30,7 +30,7 @@ export async function warnOfDotEnv(environment: Environment): Promise<readonly s
   return unset.length === 0
     ? []
     : [
-        `${path} is read only by start: this command needs ${unset.join(', ')} in its environment; check, topology and schema also take --environment-file`,
+        `${path} is read only by start: this command runs without its ${unset.join(', ')}. Set what it needs in the environment; check, topology and schema also take --environment-file`,
       ];
 }
 
