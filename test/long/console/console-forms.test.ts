@@ -30,7 +30,7 @@ const shop = {
   },
   tracks: {
     label: ['title'],
-    fields: [id, text('name'), text('title')],
+    fields: [id, text('name', { unique: true }), text('title')],
     rows: [
       [1, 'a', '21'],
       [2, 'b', 'Hello'],
@@ -103,6 +103,7 @@ test('a text that is the id of one row and the label of another must be chosen',
   await options(page).toHaveLength(2);
   await savePicture(page, 'forms-choose');
   await page.getByRole('option', { name: '1 · 21' }).click();
+  await form.getByText('Several tracks have this id or name').waitFor({ state: 'detached' });
   await press(page, 'Save');
   await form.waitFor({ state: 'detached' });
   expect(await gateway.ask('{ invoice(id: 8) { lines { nodes { trackId } } } }')).toMatchObject({
@@ -110,6 +111,17 @@ test('a text that is the id of one row and the label of another must be chosen',
   });
   await page.getByRole('link', { name: 'was added' }).click();
   expect(page.url()).toMatch(/&row=\d/);
+});
+
+test('a unique text stands for its row, and Tab takes the only suggestion', async () => {
+  const page = await open('lines&edit=new');
+  const track = page.locator('dialog [name=trackId]');
+  await track.fill('c');
+  await page.locator('.chosen-row', { hasText: '21 · Rolling' }).waitFor();
+  await track.fill('hel');
+  await options(page).toEqual(['2 · Hello']);
+  await page.keyboard.press('Tab');
+  expect(await track.inputValue()).toBe('2 · Hello');
 });
 
 test('a search without a result offers to filter by the related row', async () => {

@@ -54,7 +54,7 @@ export async function findRows({ field, space, text }: Lookup, signal?: AbortSig
 }
 
 /**
- * Turns the id or the whole label of one row into the reference to it; any other text stays.
+ * Turns the id, the whole label or a unique text of one row into the reference to it; any other text stays.
  * @throws ApiError if several rows have it as their id or label, and like `query`
  */
 export async function completeReference(field: FieldDescription, text: string): Promise<string> {

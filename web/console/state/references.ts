@@ -18,14 +18,21 @@ export const isChosen = ({ input }: FieldDescription, text: string): boolean =>
 export const textOfChoice = ({ input }: FieldDescription, space: SpaceDescription, row: Row): string =>
   input === 'id' ? referenceText(row.id, nameOf(space, row)) : row.id;
 
-/** The rows that have the text as their id or as their whole label. With several, the user must choose. */
+/** The rows that have the text as their id, their whole label or a unique text. With several, the user must choose. */
 export function meantRows(
   { field, space, text }: { field: FieldDescription; space: SpaceDescription; text: string },
   { withId, others }: Found,
 ): readonly Row[] {
   // Such an id is what a choice leaves in the input, so no label can contest it.
   if (withId !== undefined && field.input !== 'id') return [withId];
-  const named = others.filter((row) => labelOf(space, row)?.toLowerCase() === text.trim().toLowerCase());
+  const unique = space.fields.filter(
+    ({ name, relation }) => relation === null && space.upsertKeys.some((key) => key.join() === name),
+  );
+  const isText = (value: unknown) =>
+    typeof value === 'string' && value.toLowerCase() === text.trim().toLowerCase();
+  const named = others.filter(
+    (row) => isText(labelOf(space, row)) || unique.some((each) => isText(fieldValueOf(row, each))),
+  );
   return withId === undefined ? named : [withId, ...named];
 }
 

@@ -48,6 +48,10 @@ export function ReferencePicker({ field, space, value, onInput, ...attributes }:
   function onKeyDown(event: KeyboardEvent): void {
     const [{ key }, row] = [event, rows[active]];
     if (event.isComposing) return;
+    if (key === 'Tab') {
+      const taken = row ?? (isOpen && isUnclear && rows.length === 1 ? rows[0] : undefined);
+      return taken && choose(taken);
+    }
     if (key === 'ArrowDown' || key === 'ArrowUp') {
       const next = key === 'ArrowDown' ? (active + 1) % rows.length : Math.max(active, 0) - 1;
       setIsOpen(true);

@@ -38,6 +38,8 @@ export function useRecordForm(space: SpaceDescription, row: Row | null, address:
   const [typed, setTyped] = useState(read);
   /** Replace the error of the last mutation. */
   const [ownProblems, setOwnProblems] = useState<FormProblems | null>(null);
+  /** The texts of the last attempt. A problem is shown until its text changes. */
+  const [tried, setTried] = useState<ReadonlyMap<string, string> | null>(null);
   const operation = writeOperation(kind, space);
   const { isPending, error, submit } = useMutation(operation, draftName);
   const lists = childListsOf(space, knownSpaces(), kind);
@@ -64,6 +66,7 @@ export function useRecordForm(space: SpaceDescription, row: Row | null, address:
     // The form shows what is sent, and a retry sends it again. Texts that were typed meanwhile stay.
     if (JSON.stringify(read()) === JSON.stringify(given)) edit(completed);
     const sent = familyOf(completed);
+    setTried(textsOf(sent));
     const { input, problems, isRefused } = parseFamily(sent);
     if (Object.keys({ ...problems, ...unclear }).length === 0) return input;
     const refusal = isRefused ? await inputErrorOf(operation, input) : null;
@@ -71,11 +74,15 @@ export function useRecordForm(space: SpaceDescription, row: Row | null, address:
     return null;
   }
 
+  const texts = textsOf(family);
+  const found = Object.entries(ownProblems ?? (error === null ? {} : problemsOf(placesOf(family), error)));
   return {
     family,
     edited: inputsOf(space, row).filter(({ name }) => Object.hasOwn(typed.edits, name)),
     editedLists: lists.filter(({ name }) => (withoutBlanks(typed.children)[name] ?? []).length > 0),
-    problems: ownProblems ?? (error === null ? {} : problemsOf(placesOf(family), error)),
+    problems: Object.fromEntries(
+      found.filter(([place]) => tried === null || tried.get(place) === texts.get(place)),
+    ),
     /** A new value for each failed attempt. */
     failure: ownProblems ?? error,
     error,
@@ -87,9 +94,20 @@ export function useRecordForm(space: SpaceDescription, row: Row | null, address:
     /** Resolves to null if it fails. */
     save() {
       setOwnProblems(null);
+      setTried(null);
       return submit(readInput);
     },
   };
+}
+
+/** What was typed, by the places of the problems. */
+function textsOf(family: FamilyForm): ReadonlyMap<string, string> {
+  const parts = [{ ...family, prefix: '' }, ...family.lists.flatMap((list) => partsOfList(family, list))];
+  return new Map(
+    parts.flatMap(({ prefix, form }) =>
+      Object.entries(form.edits).map(([name, { text }]) => [prefix + name, text]),
+    ),
+  );
 }
 
 /** Completes the references that were typed. `unclear` has the problems of those that stand for several rows. */
