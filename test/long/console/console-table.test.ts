@@ -127,7 +127,7 @@ test('values that are typed beyond the end of a page do not overwrite its last r
   const page = await open();
   await cell(page, 49, 'price').click();
   await page.keyboard.type('149\n150\n151\n152\n');
-  await page.getByText('Page ends').waitFor();
+  await page.getByText('Last cell').waitFor();
   await savePicture(page, 'table-edge');
   await press(page, 'F2', 'End', '7', 'Enter');
   await poll(async () => (await stored('price', 51)).slice(48)).toEqual([149, 1507, 51]);

@@ -100,7 +100,7 @@ export function Cell({ grid, row: listed, field }: Props) {
       )}
       {isLocked && (
         <p class="cell-edge" role="status">
-          Page ends. F2 edits.
+          Last cell. F2 edits it.
         </p>
       )}
       {edit !== null && problem !== null && (
