@@ -11,7 +11,8 @@ import type { RateLimiter } from './rate-limiter.js';
 
 // For the rate limit, large operations count as several: one for each 1 to 2 ms of CPU time.
 const costPerToken = 1_000;
-const introspectedPerToken = 4_000;
+// The schema of 100 spaces must fit in the default limit of one second.
+const introspectedPerToken = 5_000;
 
 interface CostCheckOptions {
   readonly max: number;

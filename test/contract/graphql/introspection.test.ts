@@ -1,5 +1,6 @@
 import { buildClientSchema, getIntrospectionQuery, type IntrospectionQuery } from 'graphql';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { systemClock } from '../../../src/clock.js';
 import { declare } from '../../support/spaces.js';
 import { startGateway, type GatewayUnderTest } from '../http/gateway-under-test.js';
 
@@ -21,9 +22,15 @@ const declared = Object.fromEntries(
   ]),
 );
 
+/** Stands still during a test, so that a slow machine gains no tokens. */
+let now = 0;
 let gateway: GatewayUnderTest;
 beforeAll(async () => {
-  gateway = await startGateway({ spaces: declare(declared), settings: { rateLimit: 100 } });
+  gateway = await startGateway({
+    spaces: declare(declared),
+    settings: { rateLimit: 100 },
+    clock: { ...systemClock, now: () => now },
+  });
 });
 afterAll(() => gateway.stop());
 
@@ -39,6 +46,7 @@ test.each([
   ['codegen and GraphiQL', getIntrospectionQuery(everything)],
   ['Playground and Relay', getIntrospectionQuery({ descriptions: false })],
 ])('%s read the schema of 100 spaces with 20 fields, and can send the next request', async (_, query) => {
+  now += 1_000;
   const { status, body } = await gateway.post(query);
   expect(body.errors).toBeUndefined();
   expect(status).toBe(200);
