@@ -49,3 +49,6 @@ export function formatTime(at: string, now: string): string {
 const number = new Intl.NumberFormat('en-GB');
 /** For counts: `23,000`. Values of rows have no separators, so that they can be typed as they are displayed. */
 export const formatCount = (value: number): string => number.format(value);
+
+export const counted = (count: number, noun: string): string =>
+  `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;

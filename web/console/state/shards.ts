@@ -1,5 +1,5 @@
 import type { BucketsState, TopologyState } from '../graphql/operations.js';
-import { formatCount } from './format.js';
+import { counted, formatCount } from './format.js';
 
 /** The texts and figures of the shards. All functions are pure. */
 
@@ -7,7 +7,7 @@ export function describeBuckets({ active, target, sending, receiving, garbage }:
   const others = Object.entries({ sending, receiving, 'cleaning up': garbage })
     .filter(([, count]) => count > 0)
     .map(([state, count]) => `${state} ${formatCount(count)}`);
-  const own = `${formatCount(active)} ${active === 1 ? 'bucket' : 'buckets'}`;
+  const own = counted(active, 'bucket');
   return [own, ...(active === target ? [] : [`target ${formatCount(target)}`]), ...others].join(' · ');
 }
 

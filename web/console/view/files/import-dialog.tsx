@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { ImportSummary } from '../../../../src/files/import/report.js';
 import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { formatCount } from '../../state/format.js';
+import { counted, formatCount } from '../../state/format.js';
 import type { ListRequest } from '../../state/list-request.js';
 import '../../style/files.css';
 import { Button } from '../button.js';
@@ -24,9 +24,6 @@ interface Props extends ListRequest {
   readonly corner?: Corner | null;
   readonly onClose: (message?: string) => void;
 }
-
-const counted = (count: number, noun: string): string =>
-  `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 const ifAny = (count: number, effect: string): string =>
   count === 0 ? '' : `, ${formatCount(count)} ${effect}`;

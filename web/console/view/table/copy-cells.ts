@@ -28,7 +28,8 @@ export function copyCells(event: ClipboardEvent, table: HTMLElement, { space, co
   const lines = rows
     .filter(({ id }) => ids.has(id))
     .map((row) => fields.map((field) => copiedCell(stateOf({ space, row, field }).row, field)));
-  for (const type of ['text/plain', ownCopyType]) event.clipboardData?.setData(type, copiedText(lines));
+  const text = copiedText(lines);
+  for (const type of ['text/plain', ownCopyType]) event.clipboardData?.setData(type, text);
   event.preventDefault();
 }
 

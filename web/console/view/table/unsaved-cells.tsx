@@ -1,6 +1,7 @@
 import { useLayoutEffect } from 'preact/hooks';
 import { wordsOf, titleOf, type SpaceDescription } from '../../../spaces.js';
 import { formatAddress, inSpace, toAddress } from '../../state/address.js';
+import { counted } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
 import { beginningOf } from '../../state/messages.js';
@@ -14,7 +15,6 @@ interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {
   readonly live: LiveState;
 }
 
-const cells = (count: number): string => (count === 1 ? '1 cell' : `${count} cells`);
 const find = (selector: string) => document.querySelector<HTMLElement>(selector);
 const focusFirst = () => (find('[data-state=failed]') ?? find('.unsaved a'))?.focus();
 
@@ -38,7 +38,7 @@ export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows'
     <>
       {length > 0 && (
         <Button kind="small danger" onPress={focusFirst}>
-          {cells(length)} not saved
+          {counted(length, 'cell')} not saved
         </Button>
       )}
       {savable.length > 0 && (
@@ -47,7 +47,7 @@ export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows'
         </Button>
       )}
       {unsaved.length > length && (
-        <PendingNotice live={live} action={`Saving ${cells(unsaved.length - length)}`} />
+        <PendingNotice live={live} action={`Saving ${counted(unsaved.length - length, 'cell')}`} />
       )}
     </>
   );
@@ -90,7 +90,7 @@ export function UnsavedSpaces({
         const { length } = unsavedIn(space).filter(({ problem }) => problem !== null);
         return length === 0 || (isTable && space.many === address.space) ? null : (
           <p key={space.many} class="problem" role="alert">
-            {cells(length)} not saved in{' '}
+            {counted(length, 'cell')} not saved in{' '}
             <a href={formatAddress(inSpace(address, space.many))}>{titleOf(space.many)}</a>
           </p>
         );
