@@ -19,7 +19,7 @@ images:
   # Where your registry has what deploy/Dockerfile makes.
   - name: employee-gateway
     newName: registry.example.com/employee-gateway
-    newTag: 0.4.0
+    newTag: 0.6.0
   - name: employee-node
     newName: registry.example.com/employee-node
-    newTag: 0.4.0
+    newTag: 0.6.0

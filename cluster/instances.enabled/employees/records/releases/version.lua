@@ -1,2 +1,2 @@
 -- The `version` of package.json, which the host of a node does not have.
-return '0.4.0'
+return '0.6.0'
