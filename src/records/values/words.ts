@@ -60,10 +60,13 @@ function foldChar(char: string): string {
 }
 
 /** Without case and accents. */
-export function wordsOf(text: string): readonly string[] {
+function fold(text: string): string {
   const folded = text.replace(special, foldChar).replaceAll(close + open, '');
-  return folded.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()).match(/[a-z\d\P{ASCII}]+/gu) ?? [];
+  return folded.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
+
+/** The words of a text, without case and accents. */
+export const wordsOf = (text: string): readonly string[] => fold(text).match(/[a-z\d\P{ASCII}]+/gu) ?? [];
 
 /** A text in the form that `searchFor` tests. It also has its words without their apostrophes. */
 export function searchableOf(text: string): string {
@@ -71,10 +74,12 @@ export function searchableOf(text: string): string {
   return ` ${wordsOf(joined === text ? text : `${text} ${joined}`).join(' ')} `;
 }
 
-/** Makes the test for all words of a search, the last as a beginning. Without a word, nothing matches. */
+/** Makes the test for all words of a search. A word at the very end is a prefix. Without a word, nothing matches. */
 export function searchFor(text: string): (searchable: string) => boolean {
-  const parts = wordsOf(text).map((word, at, { length }) =>
-    unspaced.test(word) ? word : at === length - 1 ? ` ${word}` : ` ${word} `,
-  );
+  const parts = wordsOf(text).map((word, at, { length }) => {
+    if (unspaced.test(word)) return word;
+    const isPrefix = at === length - 1 && fold(text).endsWith(word);
+    return isPrefix ? ` ${word}` : ` ${word} `;
+  });
   return (searchable) => parts.length > 0 && parts.every((part) => searchable.includes(part));
 }

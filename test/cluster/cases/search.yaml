@@ -86,6 +86,12 @@ cases:
     - { list: 'stories(filter: { search: "rain" })', ids: [] }
     - { list: 'stories(filter: { search: "cars-and 42" })', ids: [] }
     - { list: 'stories(filter: { search: "42, (tracks)" })', ids: [2] }
+  a last word that a symbol has ended is no prefix:
+    - { list: 'stories(filter: { search: "n++" })', ids: [] }
+    - { list: 'stories(filter: { search: "night#" })', ids: [1, 2, 4] }
+    - { list: 'stories(filter: { search: "night tra." })', ids: [] }
+    - { list: 'stories(filter: { search: "night™" })', ids: [1, 2, 4] }
+    - { list: 'stories(filter: { search: "nigh " })', ids: [1, 2, 3, 4] }
   case and accents are ignored:
     - { list: 'stories(filter: { search: "CREME brulee" })', ids: [5] }
     - { list: 'stories(filter: { search: "grosse lodz l''ete STRASS" })', ids: [5] }

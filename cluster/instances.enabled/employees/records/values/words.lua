@@ -148,11 +148,14 @@ end
 -- The terms of a search: a list of {word, starts_word, ends_word}.
 function words.terms_of(text)
     local terms = {}
-    for word in words.fold(text):gmatch(WORD) do
+    local folded = words.fold(text)
+    for word in folded:gmatch(WORD) do
         table.insert(terms, {word = word, starts_word = not is_run(word), ends_word = not is_run(word)})
     end
-    if #terms > 0 then
-        terms[#terms].ends_word = false
+    -- The user can still be typing the last word, unless a symbol has ended it.
+    local last = terms[#terms]
+    if last ~= nil and folded:endswith(last.word) then
+        last.ends_word = false
     end
     return terms
 end
