@@ -1,12 +1,20 @@
 /** The payload of a verified token. */
 export type Claims = Readonly<Record<string, unknown>>;
 
-/** `name` is that of a claim, such as `https://example.com/roles`, or the path of a nested one, such as `realm_access.roles`. */
-export const claimIn = (claims: Claims, name: string): unknown =>
-  (Object.hasOwn(claims, name) ? [name] : name.split('.')).reduce(
-    (found: unknown, key) =>
-      typeof found === 'object' && found !== null
-        ? Object.getOwnPropertyDescriptor(found, key)?.value
-        : undefined,
-    claims,
-  );
+/**
+ * The value of a claim, or undefined. `path` leads to a nested claim by dots, and the name at each level can have dots itself:
+ * `realm_access.roles`, `https://example.com/app_metadata.tenant`. Of several names that fit, the longest wins.
+ */
+export const claimIn = (claims: Claims, path: string): unknown => findNested(claims, path);
+
+function findNested(parent: unknown, path: string): unknown {
+  if (typeof parent !== 'object' || parent === null) return undefined;
+  if (Object.hasOwn(parent, path)) return Reflect.get(parent, path);
+  for (let dot = path.lastIndexOf('.'); dot > 0; dot = path.lastIndexOf('.', dot - 1)) {
+    const name = path.slice(0, dot);
+    if (!Object.hasOwn(parent, name)) continue;
+    const value = findNested(Reflect.get(parent, name), path.slice(dot + 1));
+    if (value !== undefined) return value;
+  }
+  return undefined;
+}

@@ -62,7 +62,9 @@ export async function verifyToken(token: string, { keys, rules, now }: TokenChec
 
 /** Access tokens of Amazon Cognito have no `aud`. Beside an `aud`, `client_id` only names the application that got the token. */
 function checkAudience({ aud, client_id: clientId }: JWTPayload, { audiences }: TokenRules): void {
-  const claim = aud === undefined && clientId !== undefined ? 'client_id' : 'aud';
+  if (aud === undefined && clientId === undefined)
+    throw new InvalidTokenError('The token has no audience (aud)');
+  const claim = aud === undefined ? 'client_id' : 'aud';
   const named: readonly unknown[] = claim === 'aud' ? [aud].flat() : [clientId];
   if (!audiences.some((audience) => named.includes(audience)))
     throw new InvalidTokenError(`The token has another audience (${claim})`);

@@ -58,7 +58,7 @@ const rejected: readonly (readonly [string, () => Promise<string | null>, string
     () => bearer({ claims: { aud: ['payroll'] } }),
     'The token has another audience (aud)',
   ],
-  ['for no audience', () => bearer({ claims: { aud: undefined } }), 'The token has another audience (aud)'],
+  ['for no audience', () => bearer({ claims: { aud: undefined } }), 'The token has no audience (aud)'],
   [
     'for another audience, with an accepted client_id',
     () => bearer({ claims: { aud: 'payroll', client_id: 'employee-gateway' } }),
