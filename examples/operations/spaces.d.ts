@@ -1,4 +1,4 @@
-// Generated from config.yaml by `employee-gateway start`. Do not edit.
+// Generated from config.yaml by `employee-gateway start` or `types`. Do not edit.
 
 /** A member of the staff. */
 export interface Employee {

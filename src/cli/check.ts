@@ -5,6 +5,7 @@ import { warnOfOtherProject } from '../local/locks.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import type { OwnOperation } from '../operations/declaration.js';
 import { loadProject } from '../operations/load.js';
+import { warnOfStaleTypes } from '../operations/space-types.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
 import { openTerminal } from '../terminal.js';
 import { clusterChecks } from './checks/cluster-checks.js';
@@ -36,6 +37,7 @@ export async function check(options: readonly string[], environmentFile?: string
     const { operations, plugins } = await loadProject(configuration.cluster, { warn });
     checkPlugins(plugins, configuration.settings);
     warnings.push(...warnOfMixedWrites(operations), ...adviseIsolation(operations));
+    warnings.push(...(await warnOfStaleTypes(configuration.cluster)));
     return gatherSettingsFacts({ ...configuration, warnings });
   });
   if (facts === null) return 2;

@@ -95,6 +95,11 @@ export const commands = {
   ...fileCommands,
   ...historyCommands,
   ...backupCommands,
+  types: {
+    summary: 'Write operations/spaces.d.ts, the types of the spaces for tsc',
+    options: environmentOption,
+    run: async (_, args) => (await import('./types.js')).types(args),
+  },
   schema: {
     summary: 'Print the GraphQL schema',
     options: environmentOption,

@@ -4,6 +4,7 @@ import { OperatorError } from '../errors.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { loadProject } from '../operations/load.js';
+import { warnOfStaleTypes } from '../operations/space-types.js';
 import { declaredOf } from '../records/model/space.js';
 import { findBreaks } from '../release/breaks.js';
 import type { NodeSteps } from '../operator/node-steps.js';
@@ -72,6 +73,7 @@ async function readProject(configuration: Configuration) {
   const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
   checkPlugins(plugins, settings);
   buildGatewaySchema(cluster.spaces, undefined, operations);
+  warnings.push(...(await warnOfStaleTypes(cluster)));
   return { warnings, hasOperations: operations.length > 0 };
 }
 
@@ -120,7 +122,9 @@ const withPlan = (
       return 0;
     }
     if (hasOperations && ofNodes.steps.some(({ text }) => text.startsWith('rename ')))
-      warnings.push('Own operations must use the new names of fields: tsc finds the former ones');
+      warnings.push(
+        'Own operations can use the former names only while renamed_from stands: types marks them as deprecated',
+      );
     const made = withOwnFindings(ofNodes, { nodes, cluster, warnings });
     const breaks = findBreaks(made.currentSpaces, cluster.spaces);
     terminal.say(renderPlan(made, { breaks, paint: terminal.paint }));

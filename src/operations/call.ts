@@ -4,6 +4,7 @@ import { within, type Clock } from '../clock.js';
 import type { RecordContext } from '../records/context.js';
 import { OperationError, type Caller } from './api.js';
 import type { OwnOperation } from './declaration.js';
+import { PlainRows } from './database/plain-rows.js';
 import { copyAsJson } from './values.js';
 
 /* Calls the functions of a project. */
@@ -31,9 +32,16 @@ export const callerOf = ({ subject, claims, permissions }: Identity): Caller => 
   has: (permission) => permissions.has(permission),
 });
 
-/** The context with the rows that an operation declares. */
-export const contextFor = ({ rows }: OwnOperation, context: OwnOperationContext): OwnOperationContext =>
-  rows === 'all' ? { ...context, store: context.store.withAllRows() } : context;
+export interface CallContext extends OwnOperationContext {
+  readonly plainRows: PlainRows;
+}
+
+/** The context of one call, with the rows that its operation declares. */
+export const contextFor = ({ rows }: OwnOperation, context: OwnOperationContext): CallContext => ({
+  ...context,
+  store: rows === 'all' ? context.store.withAllRows() : context.store,
+  plainRows: new PlainRows(context.store),
+});
 
 /** Rejects with the error of `call`, or with UnfinishedError. */
 export async function beforeDeadline(

@@ -1,16 +1,23 @@
 import type { GraphQLFieldResolver } from 'graphql';
-import type { Row } from '../records/model/row.js';
 import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
+import type { MaskedRow } from '../records/store/masks.js';
 import { beforeDeadline, callerOf, contextFor, type OwnOperationContext } from './call.js';
-import { UnitOfWork } from './database.js';
+import { UnitOfWork } from './database/database.js';
 import { maxRows, type OwnOperation } from './declaration.js';
-import { parseArguments, parseResult, toPlainRows } from './values.js';
+import type { PlainRows } from './database/plain-rows.js';
+import { parseArguments, parseResult } from './values.js';
 
 interface Batch {
   /** The place of each row. */
-  readonly rows: Map<Row, number>;
-  readonly values: Promise<readonly unknown[]>;
+  readonly rows: Map<MaskedRow, number>;
+  readonly result: Promise<Computed>;
+}
+
+interface Computed {
+  /** One for each row. */
+  readonly values: readonly unknown[];
+  readonly plainRows: PlainRows;
 }
 
 /** Resolves after the promise callbacks that are due, in which the other rows of a page ask for their fields. */
@@ -21,16 +28,20 @@ const afterOtherRows = (): Promise<void> =>
 export function fieldResolverOf(
   operation: OwnOperation,
   space: Space,
-): GraphQLFieldResolver<Row, OwnOperationContext, Input> {
+): GraphQLFieldResolver<MaskedRow, OwnOperationContext, Input> {
   const { name, place, returns } = operation;
   const path = `${place}: the result of ${name}`;
   /** By store, which each operation and each event has of its own; then by arguments. */
   const open = new WeakMap<object, Map<string, Batch>>();
 
-  async function compute(rows: readonly Row[], args: Input, given: OwnOperationContext): Promise<unknown[]> {
+  async function compute(
+    rows: readonly MaskedRow[],
+    args: Input,
+    given: OwnOperationContext,
+  ): Promise<Computed> {
     const context = contextFor(operation, given);
     const { db } = new UnitOfWork(operation, args, context);
-    const plain = await toPlainRows(space, rows, context.store);
+    const plain = await context.plainRows.toPlain(space, rows, context.store);
     const values = await beforeDeadline(
       async () => {
         const result = await operation.run(plain, structuredClone(args), db, callerOf(context.identity));
@@ -39,7 +50,8 @@ export function fieldResolverOf(
       operation,
       context,
     );
-    if (Array.isArray(values) && values.length === rows.length) return values;
+    if (Array.isArray(values) && values.length === rows.length)
+      return { values, plainRows: context.plainRows };
     throw new TypeError(`${path} must be a list with one value for each row`);
   }
 
@@ -47,19 +59,20 @@ export function fieldResolverOf(
     const [key, batches] = [JSON.stringify(args), open.get(context.store) ?? new Map<string, Batch>()];
     const known = batches.get(key);
     if (known !== undefined && known.rows.size < maxRows) return known;
-    const rows = new Map<Row, number>();
-    const values = afterOtherRows().then(() => {
+    const rows = new Map<MaskedRow, number>();
+    const result = afterOtherRows().then(() => {
       if (batches.get(key)?.rows === rows) batches.delete(key);
       return compute([...rows.keys()], args, context);
     });
-    open.set(context.store, batches.set(key, { rows, values }));
-    return { rows, values };
+    open.set(context.store, batches.set(key, { rows, result }));
+    return { rows, result };
   }
 
   return async (row, given, context) => {
-    const { rows, values } = batchFor(parseArguments(operation.args, given), context);
+    const { rows, result } = batchFor(parseArguments(operation.args, given), context);
     const at = rows.get(row) ?? rows.size;
     rows.set(row, at);
-    return parseResult(returns, (await values)[at], path);
+    const { values, plainRows } = await result;
+    return parseResult(returns, values[at], { path, rows: plainRows });
   };
 }

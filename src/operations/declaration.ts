@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { permissionsWith } from '../auth/field-permissions.js';
+import { isNameOfSpace, listSpaceNames } from '../records/model/former-names.js';
 import { fieldPermissionsOf } from '../records/model/permissions.js';
 import { findSpace, type Space } from '../records/model/space.js';
 
@@ -46,6 +47,19 @@ export interface OwnOperation {
 export const coordinateOf = ({ root, space, name }: OwnOperation): string =>
   `${space?.names.type ?? root}.${name}`;
 
+/** Adds for each computed field of a renamed space the same field of its other type. */
+export function withFieldsOfOtherTypes(
+  operations: readonly OwnOperation[],
+  spaces: readonly Space[],
+): readonly OwnOperation[] {
+  const coordinates = new Set(operations.map(coordinateOf));
+  const copies = operations.flatMap((operation) => {
+    const others = spaces.filter((other) => operation.space && isNameOfSpace(other.name, operation.space));
+    return others.map((space) => Object.assign({}, operation, { space }));
+  });
+  return [...operations, ...copies.filter((copy) => !coordinates.has(coordinateOf(copy)))];
+}
+
 /** The size of the largest page. */
 export const maxRows = 200;
 // Twenty pages, or a count and ten pages.
@@ -57,7 +71,7 @@ const aFunction = (rule: string) => z.custom<ProjectFunction>((value) => typeof 
 const oneOf = <const Name extends string>(names: readonly Name[]) =>
   z.enum(names, { error: ({ input }) => `must be one of ${names.join(', ')}, not ${String(input)}` });
 const spaceIn = (spaces: readonly Space[]) =>
-  oneOf(spaces.map(({ name }) => name)).transform((name) => findSpace(name, spaces));
+  oneOf([...new Set(spaces.flatMap(listSpaceNames))]).transform((name) => findSpace(name, spaces));
 
 /** The types of results (`object`) or of arguments (`input`). */
 function shapeOf(kind: 'object' | 'input', spaces: readonly Space[]): z.ZodType<Shape> {

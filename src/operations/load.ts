@@ -4,7 +4,7 @@ import { within } from '../clock.js';
 import { asError, OperatorError } from '../errors.js';
 import type { Space } from '../records/model/space.js';
 import type { Operation } from './api.js';
-import { parseOperation, type Isolation, type OwnOperation } from './declaration.js';
+import { parseOperation, withFieldsOfOtherTypes, type Isolation, type OwnOperation } from './declaration.js';
 import type { ImportedFiles } from './imported-files.js';
 import { ProjectImporter } from './importer.js';
 import { findPluginFiles, parsePlugins, problemWithPlugin } from './plugins.js';
@@ -116,7 +116,8 @@ async function loadOperations(
       ? `${each.place}: an operation needs a name: export const name = …`
       : parseOperation(each, project),
   );
-  const operations = results.filter((each) => typeof each !== 'string');
+  const declared = results.filter((each) => typeof each !== 'string');
+  const operations = withFieldsOfOtherTypes(declared, project.spaces);
   problems.push(
     ...results.filter((each) => typeof each === 'string'),
     ...findNameConflicts(operations, project.spaces),

@@ -2,11 +2,13 @@ import type { GraphQLFieldResolver } from 'graphql';
 import { parseBoth } from '../errors.js';
 import { beginMutation, type MutationCall } from '../records/api/mutations/mutation.js';
 import { ConflictError, IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/model/errors.js';
-import { rowClassOf, type Row } from '../records/model/row.js';
+import { listSpaceNames } from '../records/model/former-names.js';
+import { rowClassOf } from '../records/model/row.js';
 import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
 import type { ReadLog } from '../records/query/read.js';
 import type { Step } from '../records/query/write.js';
+import type { MaskedRow } from '../records/store/masks.js';
 import {
   CancelledError,
   ClusterUnavailableError,
@@ -15,12 +17,19 @@ import {
   StoppingError,
 } from '../replicaset/errors.js';
 import type { Caller } from './api.js';
-import { beforeDeadline, callerOf, contextFor, UnfinishedError, type OwnOperationContext } from './call.js';
-import { UnitOfWork } from './database.js';
+import {
+  beforeDeadline,
+  callerOf,
+  contextFor,
+  UnfinishedError,
+  type CallContext,
+  type OwnOperationContext,
+} from './call.js';
+import { UnitOfWork } from './database/database.js';
 import type { OwnOperation } from './declaration.js';
 import { runSerializable } from './serializable.js';
 import type { Turns } from './turns.js';
-import { parseArguments, parseResult, toPlainRows } from './values.js';
+import { parseArguments, parseResult } from './values.js';
 
 /** Failures that say nothing about the data. They leave the key unused, so that a retry can succeed. */
 const interruptions = [
@@ -37,7 +46,7 @@ const interruptions = [
 interface Call {
   readonly operation: OwnOperation;
   readonly args: Input;
-  readonly context: OwnOperationContext;
+  readonly context: CallContext;
 }
 
 /** The resolver of a query or a mutation. All mutations share `turns`. */
@@ -54,9 +63,10 @@ export function resolverOf(
       () => parseArguments(operation.args, given),
     );
     const call = { operation, args, context };
+    const result = { path, rows: context.plainRows };
     if (mutation === null)
-      return parseResult(returns, (await run(call, new UnitOfWork(operation, args, context))).value, path);
-    return parseResult({ kind: 'nullable', of: returns }, await mutate(call, mutation, turns), path);
+      return parseResult(returns, (await run(call, new UnitOfWork(operation, args, context))).value, result);
+    return parseResult({ kind: 'nullable', of: returns }, await mutate(call, mutation, turns), result);
   };
 }
 
@@ -82,10 +92,10 @@ async function attempt(
   call: Call,
   { idempotencyKey, apply }: MutationCall,
   log?: ReadLog,
-): Promise<{ readonly rows: readonly Row[]; readonly bookmark: string }> {
+): Promise<{ readonly rows: readonly MaskedRow[]; readonly bookmark: string }> {
   const { operation, args, context } = call;
   const store = log ? context.store.withLog(log) : context.store;
-  const work = new UnitOfWork(operation, args, { spaces: context.spaces, store });
+  const work = new UnitOfWork(operation, args, { ...context, store });
   const outcome = await run(call, work).catch((error: unknown) => {
     if (interruptions.some((kind) => error instanceof kind)) throw error;
     return { writes: null, error };
@@ -133,11 +143,12 @@ async function mutate(call: Call, mutation: MutationCall, turns: Turns): Promise
     ? runSerializable((log) => attempt(call, mutation, log), { name, turns, clock, deadlineAt, onRepetition })
     : attempt(call, mutation));
   const rowsOf = (space: Space) => rows.filter((row) => row instanceof rowClassOf(space));
-  const written = Object.fromEntries(
-    await Promise.all(
-      spaces.map(async (space) => [space.name, await toPlainRows(space, rowsOf(space), context.store)]),
-    ),
-  );
+  const written: Record<string, readonly Input[]> = {};
+  for (const space of spaces) {
+    const plain = await context.plainRows.toPlain(space, rowsOf(space), context.store);
+    for (const spaceName of listSpaceNames(space))
+      written[spaceName] = [...(written[spaceName] ?? []), ...plain];
+  }
   const committed = new Committed(call, bookmark);
   return beforeDeadline(() => operation.result?.(written, committed), operation, context);
 }

@@ -3,8 +3,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, OperatorError } from '../errors.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
+import { formerNamesIn, listSpaceNames } from '../records/model/former-names.js';
 import { permissionsOfSpaces } from '../records/model/permissions.js';
-import { isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
+import { findSpace, isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
 import { childrenOf } from '../records/query/children.js';
 import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter-keys.js';
 import { operatorsOf } from '../records/query/filter.js';
@@ -42,9 +43,22 @@ export async function writeSpaceTypes(project: Project): Promise<void> {
   }
 }
 
+/** A warning if operations/spaces.d.ts is from another declaration. A missing file misleads no compiler. */
+export async function warnOfStaleTypes(project: Project): Promise<readonly string[]> {
+  const path = join(operationsFolderOf(project), 'spaces.d.ts');
+  const saved = await readFile(path, 'utf8').catch(() => null);
+  if (saved === null || withoutLayout(saved) === withoutLayout(printSpaceTypes(project.spaces))) return [];
+  return [
+    `${path} does not match config.yaml, so tsc checks the operations against other fields: run employee-gateway types`,
+  ];
+}
+
+/** Git can have changed the line endings of a file, and a formatter its spaces, quotes and separators. */
+const withoutLayout = (types: string): string => types.replace(/^\W*Generated .*|[\s'"();|]/g, '');
+
 export const printSpaceTypes = (spaces: readonly Space[]): string =>
   [
-    '// Generated from config.yaml by `employee-gateway start`. Do not edit.',
+    '// Generated from config.yaml by `employee-gateway start` or `types`. Do not edit.',
     ...spaces.flatMap((space) => ['', ...rowOf(space)]),
     '',
     // Inside the module, its own names would hide those of rows. No row type begins with _.
@@ -80,58 +94,88 @@ function primitiveOf(field: SpaceField): string {
 
 const typeOf = (field: SpaceField): string => primitiveOf(field) + (field.isNullable ? ' | null' : '');
 
-const rowOf = ({ names, description, fields }: Space): string[] => [
-  ...comment(description),
-  ...block(`export interface ${names.type}`, [
-    ...(fields.some(isId) ? [] : ['readonly id: string;']),
-    ...fields.flatMap((field) => [
-      ...comment(field.description),
-      `readonly ${field.graphqlName}: ${typeOf({ ...field, isNullable: field.isNullable || field.readRule !== null })};`,
-    ]),
-  ]),
+/** The former name of a field or a relation; empty if it has none. */
+const listFormerNames = (space: Space, name: string): string[] =>
+  [...formerNamesIn(space)].flatMap(([former, present]) => (present === name ? former : []));
+
+/** A member under its present name, and deprecated under its former name. */
+const withFormerName = (space: Space, name: string, print: (name: string) => string): string[] => [
+  print(name),
+  ...listFormerNames(space, name).flatMap((former) => [`/** @deprecated Use \`${name}\`. */`, print(former)]),
 ];
 
+function rowOf(space: Space): string[] {
+  const { names, description, fields } = space;
+  const property = (field: SpaceField): string[] => {
+    const type = typeOf({ ...field, isNullable: field.isNullable || field.readRule !== null });
+    return [
+      ...comment(field.description),
+      ...withFormerName(space, field.graphqlName, (name) => `readonly ${name}: ${type};`),
+    ];
+  };
+  const id = fields.some(isId) ? [] : ['readonly id: string;'];
+  return [
+    ...comment(description),
+    ...block(`export interface ${names.type}`, [...id, ...fields.flatMap(property)]),
+  ];
+}
+
 function partsOf(space: Space, spaces: readonly Space[]): string[] {
-  const children = childrenOf(space, spaces).map(
-    (each) => `${each.name}: [${union([each.space.name])}, ${union([each.field.graphqlName])}];`,
+  const children = childrenOf(space, spaces).flatMap((each) =>
+    withFormerName(
+      space,
+      each.name,
+      (list) => `${list}: [${union([each.space.name])}, ${union([each.field.graphqlName])}];`,
+    ),
   );
-  const { name, names, fields } = space;
-  const ordered = fields.filter((field) => ordersBy(space, field).length > 0);
+  const { names, fields } = space;
+  const ordered = namesOf(fields.filter((field) => ordersBy(space, field).length > 0));
+  const formerOrdered = ordered.flatMap((name) => listFormerNames(space, name));
   const parts = [
     `row: ${names.type};`,
     ...(fields.some(isId) ? [] : [`key: ${union(namesOf(space.key))};`]),
     ...block(
       'newRow:',
-      fields.filter(({ isUpdateTime }) => !isUpdateTime).map((field) => newValueOf(space, field)),
+      fields.filter(({ isUpdateTime }) => !isUpdateTime).flatMap((field) => newValueOf(space, field)),
       ';',
     ),
     ...(children.length > 0 ? block('children:', children, ';') : []),
     ...block(
       'filter:',
-      filterKeysOf(space).flatMap((key) => filterKeyOf(space, key)),
+      filterKeysOf(space)
+        .filter(hasConditions)
+        .flatMap((key) =>
+          withFormerName(space, key.name, (name) => `${name}?: ${filterTypeOf(space, key)};`),
+        ),
       ';',
     ),
-    `order: ${union([...new Set(['id', ...namesOf(ordered)])])};`,
+    `order: ${union([...new Set(['id', ...ordered, ...formerOrdered])])};`,
     `permission: ${union(permissionsOfSpaces([space]))};`,
   ];
-  return block(`${isIdentifier(name) ? name : union([name])}:`, parts, ';');
+  const ownNames = listSpaceNames(space).filter((name) => findSpace(name, spaces) === space);
+  return ownNames.flatMap((name) => block(`${isIdentifier(name) ? name : union([name])}:`, parts, ';'));
 }
 
 const namesOf = (fields: readonly SpaceField[]): string[] => fields.map(({ graphqlName }) => graphqlName);
 
-const newValueOf = (space: Space, field: SpaceField): string =>
-  isRequired(space, field)
-    ? `${field.graphqlName}: ${typeOf(field)};`
-    : `${field.graphqlName}?: ${typeOf(field)} | undefined;`;
+/** A renamed field can be given under either name, so neither is required. */
+function newValueOf(space: Space, field: SpaceField): string[] {
+  const { graphqlName } = field;
+  if (isRequired(space, field) && listFormerNames(space, graphqlName).length === 0)
+    return [`${graphqlName}: ${typeOf(field)};`];
+  return withFormerName(space, graphqlName, (name) => `${name}?: ${typeOf(field)} | undefined;`);
+}
 
-function filterKeyOf(space: Space, key: FilterKey): string | [] {
-  if (key.kind === 'field') return operatorsOf(key.field).length > 0 ? conditionsOf(key.field) : [];
-  if (key.kind === 'search') return `${key.name}?: string;`;
+const hasConditions = (key: FilterKey): boolean => key.kind !== 'field' || operatorsOf(key.field).length > 0;
+
+function filterTypeOf(space: Space, key: FilterKey): string {
+  if (key.kind === 'field') return conditionsOf(key.field);
+  if (key.kind === 'search') return 'string';
   if (key.kind === 'id' && space.key.length > 1)
-    return 'id?: { eq?: string; in?: readonly string[]; ne?: string };';
+    return '{ eq?: string; in?: readonly string[]; ne?: string }';
   if (key.kind === 'id') return conditionsOf({ ...idFieldOf(space), isSerial: false });
   const filter = `_Spaces['${key.kind === 'relation' ? key.space : space.name}']['filter']`;
-  return `${key.name}?: ${key.kind === 'and' || key.kind === 'or' ? `readonly ${filter}[]` : filter};`;
+  return key.kind === 'and' || key.kind === 'or' ? `readonly ${filter}[]` : filter;
 }
 
 function conditionsOf(field: SpaceField): string {
@@ -140,5 +184,5 @@ function conditionsOf(field: SpaceField): string {
   const conditions = operatorsOf(field).map(
     ({ graphqlName, operand }) => `${graphqlName}?: ${operands[operand]}`,
   );
-  return `${field.graphqlName}?: { ${conditions.join('; ')} };`;
+  return `{ ${conditions.join('; ')} }`;
 }

@@ -7,7 +7,7 @@ import { outputOf, Row, rowClassOf } from '../records/model/row.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { toStored, toStoredIn } from '../records/model/values.js';
 import type { Input } from '../records/query/inputs.js';
-import type { Store } from '../records/store/store.js';
+import type { MaskedRow } from '../records/store/masks.js';
 import { fieldScalars, fieldTypeOf } from '../records/values/field-types.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
@@ -19,17 +19,12 @@ import type { Shape, Shapes } from './declaration.js';
 export const toPlain = (value: unknown): unknown =>
   value instanceof Date || typeof value === 'bigint' ? toStored(value) : value;
 
-/** A field that a rule hides is null. A value that does not fit its declaration throws when the function reads it. */
-export async function toPlainRows(space: Space, rows: readonly Row[], store: Store): Promise<Input[]> {
-  const hidden = space.hasRules ? await Promise.all(rows.map((row) => store.hiddenIn(space, row))) : [];
-  return rows.map((row, at) => toPlainRow(space, row, hidden[at]));
-}
-
-export function toPlainRow({ fields }: Space, row: Row, hidden: readonly SpaceField[] = []): Input {
+/** A value that does not fit its declaration throws when the function reads it. */
+export function toPlainRow({ fields }: Space, row: Row): Input {
   const plain: Record<string, unknown> = { id: row.id };
   for (const field of fields) {
     try {
-      plain[field.graphqlName] = hidden.includes(field) ? null : plainValueOf(row, field);
+      plain[field.graphqlName] = plainValueOf(row, field);
     } catch {
       Object.defineProperty(plain, field.graphqlName, {
         enumerable: true,
@@ -96,21 +91,33 @@ function parseArgument(shape: Shape, value: unknown, path: string): unknown {
   return shape.kind === 'scalar' && shape.name === 'ID' ? parseSerialId(String(scalar), path) : scalar;
 }
 
+/** Converts the rows in a result. */
+interface RowSource {
+  /** Null if the object is no row of the space. */
+  fromPlain(space: Space, plain: Input): MaskedRow | null;
+}
+
 /** @throws TypeError that begins with `path`, if the result does not have its declared type. It is logged, so it has no value. */
-export function parseResult(shape: Shape, value: unknown, path: string): unknown {
-  if (shape.kind === 'nullable') return value == null ? null : parseResult(shape.of, value, path);
+export function parseResult(
+  shape: Shape,
+  value: unknown,
+  { path, rows }: { path: string; rows: RowSource },
+): unknown {
+  if (shape.kind === 'nullable') return value == null ? null : parseResult(shape.of, value, { path, rows });
   if (value == null) throw new TypeError(`${path} is missing`);
   const object = asObject(value);
   if ('fields' in shape)
-    return mapFields(shape.fields, (field, name) => parseResult(field, object[name], `${path}.${name}`));
+    return mapFields(shape.fields, (field, name) =>
+      parseResult(field, object[name], { path: `${path}.${name}`, rows }),
+    );
   if (shape.kind === 'list') {
     if (!Array.isArray(value) || value.length > shape.max)
       throw new TypeError(`${path} must be a list of up to ${shape.max} items`);
-    return value.map((item, index) => parseResult(shape.of, item, `${path}[${index}]`));
+    return value.map((item, index) => parseResult(shape.of, item, { path: `${path}[${index}]`, rows }));
   }
   if (shape.kind === 'row') {
-    if (shape.space.fields.every(({ graphqlName }) => graphqlName in object))
-      return fromPlainRow(shape.space, object);
+    const row = rows.fromPlain(shape.space, object);
+    if (row !== null) return row;
     throw new TypeError(`${path} must be a row of ${shape.space.name}`);
   }
   if (shape.kind === 'scalar' && shape.name === jsonScalar.name) return copyAsJson(value, path);

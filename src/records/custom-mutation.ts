@@ -2,9 +2,10 @@ import type { GraphQLResolveInfo } from 'graphql';
 import { beginMutation, type MutationCall } from './api/mutations/mutation.js';
 import { parsePageRequest, readPage } from './api/page.js';
 import type { RecordContext } from './context.js';
+import { withPresentKeys } from './model/former-names.js';
 import { parseId } from './model/ids.js';
-import { Row, rowClassOf } from './model/row.js';
-import { findSpace, type Space } from './model/space.js';
+import type { Row } from './model/row.js';
+import { findSpace } from './model/space.js';
 import { toStoredIn } from './model/values.js';
 import { valuesIn, type Input } from './query/inputs.js';
 import { leaderMode } from './query/read-mode.js';
@@ -32,7 +33,8 @@ export class CustomMutation {
   async find(space: string, filter: Input): Promise<readonly Row[]> {
     const { spaces, store } = this.#context;
     const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxSteps + 1 }, { spaces });
-    return this.#asShown(request.space, (await readPage(request, store, leaderMode)).nodes);
+    const { nodes } = await readPage(request, store, leaderMode);
+    return store.revealAll(request.space, nodes);
   }
 
   /**
@@ -43,9 +45,13 @@ export class CustomMutation {
     space: string,
     updates: readonly (Input & { readonly id: number | string; readonly expected?: Input })[],
   ): Promise<readonly Row[]> {
-    const [declared, origin] = [findSpace(space, this.#context.spaces), this.#origin];
+    const declared = findSpace(space, this.#context.spaces);
+    const origin = this.#origin;
     // Only the nodes check the values and their number: a retry must get the first result, even if its own are invalid.
-    const toValues = (given: Input) => valuesIn(declared, given, (value, field) => toStoredIn(field, value));
+    const toValues = (given: Input) =>
+      valuesIn(declared, withPresentKeys(declared, given, origin.name), (value, field) =>
+        toStoredIn(field, value),
+      );
     const steps = updates.slice(0, maxSteps + 1).map(({ id, expected = {}, ...changes }): Step => ({
       kind: 'update',
       space: declared,
@@ -54,19 +60,7 @@ export class CustomMutation {
       changes: toValues(changes),
       expected: toValues(expected),
     }));
-    return this.#asShown(
-      declared,
-      (await this.#call.apply({ origin, spaces: [declared], steps })).rows ?? [],
-    );
-  }
-
-  /** Rows without the values that a rule hides. */
-  #asShown(space: Space, rows: readonly Row[]): Promise<readonly Row[]> {
-    const mask = async (row: Row): Promise<Row> => {
-      const hidden = await this.#context.store.hiddenIn(space, row);
-      const values = space.fields.map((field) => (hidden.includes(field) ? null : Row.raw(row, field)));
-      return hidden.length === 0 ? row : new (rowClassOf(space))(values);
-    };
-    return Promise.all(rows.map(mask));
+    const { rows } = await this.#call.apply({ origin, spaces: [declared], steps });
+    return this.#context.store.revealAll(declared, rows ?? []);
   }
 }

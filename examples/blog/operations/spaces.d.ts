@@ -1,4 +1,4 @@
-// Generated from config.yaml by `employee-gateway start`. Do not edit.
+// Generated from config.yaml by `employee-gateway start` or `types`. Do not edit.
 
 export interface Account {
   readonly id: string;

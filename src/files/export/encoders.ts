@@ -4,6 +4,7 @@ import type { SpaceField } from '../../records/model/space.js';
 import { fieldTypeOf, type TypeName } from '../../records/values/field-types.js';
 import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
 import type { Format, Transfer } from '../transfer.js';
+import type { Column } from './request.js';
 
 /** A value for each column, as the API has it in JSON. Undefined if a rule hides it. */
 export type Values = readonly unknown[];
@@ -16,7 +17,7 @@ export interface Encoder {
   failure(reason: string): string;
 }
 
-type CreateEncoder = (columns: readonly SpaceField[], parameters: Transfer['parameters']) => Encoder;
+type CreateEncoder = (columns: readonly Column[], parameters: Transfer['parameters']) => Encoder;
 
 const delimiters = { comma: ',', semicolon: ';', tab: '\t' };
 const decimalSigns = { point: '.', comma: ',' };
@@ -29,7 +30,7 @@ const csv: CreateEncoder = (columns, parameters) => {
   const quoted = /^$|^\s|\s$|[,;\t\r\n]/;
   const lines = (records: (string | null)[][]): string =>
     stringify(records, { delimiter, record_delimiter: 'windows', quoted_match: quoted });
-  const writers = columns.map((field) => cellWriterOf(field, decimalSign));
+  const writers = columns.map(({ field }) => cellWriterOf(field, decimalSign));
   const cellsOf = (values: Values) =>
     writers.map((write, at) => {
       const value = values[at];
@@ -37,7 +38,7 @@ const csv: CreateEncoder = (columns, parameters) => {
     });
   return {
     // Without the byte order mark, Excel reads Windows-1252.
-    head: `\uFEFF${lines([columns.map(({ graphqlName }) => graphqlName)])}`,
+    head: `\uFEFF${lines([columns.map(({ title }) => title)])}`,
     rows: (rows) => lines(rows.map(cellsOf)),
     failure: (reason) => `${incompleteMarker} ${reason.replaceAll(/[\s",;]+/g, ' ')}\r\n`,
   };
@@ -60,7 +61,7 @@ const jsonl: CreateEncoder = (columns, parameters) => {
   const ofCsv = ['delimiter', 'decimal'].find((name) => parameters.has(name));
   if (ofCsv !== undefined) throw new BadInputError(ofCsv, 'is only for CSV');
   const lineOf = (values: Values): string =>
-    `${JSON.stringify(Object.fromEntries(columns.map(({ graphqlName }, at) => [graphqlName, values[at]])))}\n`;
+    `${JSON.stringify(Object.fromEntries(columns.map(({ title }, at) => [title, values[at]])))}\n`;
   return {
     head: '',
     rows: (rows) => rows.map(lineOf).join(''),

@@ -1,15 +1,16 @@
 import type { PageRequest } from '../../records/api/page.js';
 import { InvalidStoredValueError, StoreError } from '../../records/model/errors.js';
-import { outputOf, type Row } from '../../records/model/row.js';
+import { outputOf, Row } from '../../records/model/row.js';
 import { isId, type SpaceField } from '../../records/model/space.js';
 import { leaderMode } from '../../records/query/read-mode.js';
+import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { fieldTypeOf } from '../../records/values/field-types.js';
 import { formatFailure } from '../failure.js';
 import type { Format, Transfer } from '../transfer.js';
 import { encoders, type Encoder, type Values } from './encoders.js';
 import { readPages } from './pages.js';
-import { parseColumns, parseList } from './request.js';
+import { parseColumns, parseList, type Column } from './request.js';
 
 /** A list as a file. It has one page in memory, and reads the next when the text of that one has been taken. */
 export class Export {
@@ -17,7 +18,7 @@ export class Export {
   rows = 0;
   readonly #transfer: Transfer;
   readonly #list: PageRequest;
-  readonly #columns: readonly SpaceField[];
+  readonly #columns: readonly Column[];
   readonly #encoder: Encoder;
 
   /** @throws BadInputError, or like `Transfer.require` */
@@ -55,15 +56,12 @@ export class Export {
     }
   }
 
-  async #valuesOf(rows: readonly Row[], store: Store): Promise<readonly Values[]> {
-    const [{ space }, columns] = [this.#list, this.#columns];
-    // All at once, so that the rows that the rules relate to are read in batches.
-    const hidden = columns.some(({ readRule }) => readRule !== null)
-      ? await Promise.all(rows.map((row) => store.hiddenIn(space, row)))
-      : [];
-    const readers = columns.map((field) => ({ field, read: readerOf(field) }));
-    return rows.map((row, at) =>
-      readers.map(({ field, read }) => (hidden[at]?.includes(field) ? undefined : read(row))),
+  async #valuesOf(rows: readonly MaskedRow[], store: Store): Promise<readonly Values[]> {
+    const fields = this.#columns.map(({ field }) => field);
+    const revealed = await store.revealAll(this.#list.space, rows, fields);
+    const readers = fields.map((field) => ({ field, read: readerOf(field) }));
+    return revealed.map((row) =>
+      readers.map(({ field, read }) => (Row.hides(row, field) ? undefined : read(row))),
     );
   }
 }

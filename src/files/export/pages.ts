@@ -1,7 +1,7 @@
 import type { PageRequest } from '../../records/api/page.js';
-import type { Row } from '../../records/model/row.js';
 import { keyOf, type Key } from '../../records/query/order.js';
 import { leaderMode } from '../../records/query/read-mode.js';
+import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { formatFailure } from '../failure.js';
 import type { Transfer } from '../transfer.js';
@@ -19,13 +19,13 @@ const codesOfLongPages: readonly unknown[] = ['LIMIT_EXCEEDED', 'FILTER_TOO_EXPE
 export async function* readPages(
   transfer: Transfer,
   { space, filter, descending, scope: { order } }: PageRequest,
-): AsyncGenerator<{ readonly rows: readonly Row[]; readonly store: Store }> {
+): AsyncGenerator<{ readonly rows: readonly MaskedRow[]; readonly store: Store }> {
   const list = { kind: 'page', space, filter, order, descending, mode: leaderMode, before: null } as const;
   let after: Key | null = null;
   let limit = maxPageRows;
   while (true) {
     const store: Store = await transfer.nextBatch(after === null ? 0 : laterPageTimeoutMs);
-    let rows: readonly Row[];
+    let rows: readonly MaskedRow[];
     try {
       ({ rows } = await store.read({ ...list, after, limit }));
     } catch (error) {

@@ -3,6 +3,7 @@ import { BadInputError } from '../../errors.js';
 import { ArgumentCoercion } from '../../graphql/errors/coerce-arguments.js';
 import { parseJson } from '../../json.js';
 import { parsePageRequest, type PageRequest } from '../../records/api/page.js';
+import { findFieldByAnyName, formerOf } from '../../records/model/former-names.js';
 import type { SpaceField } from '../../records/model/space.js';
 import type { Transfer } from '../transfer.js';
 
@@ -38,21 +39,32 @@ function toArgument(value: string): ArgumentNode {
   return { kind: Kind.ARGUMENT, name, value: { kind: Kind.VARIABLE, name } };
 }
 
+export interface Column {
+  readonly field: SpaceField;
+  /** Its name in the file: the former name of the field if the request has that. */
+  readonly title: string;
+}
+
 /** The chosen fields; by default, all that the caller may select. Throws like `parseList`. */
-export function parseColumns(transfer: Transfer): readonly SpaceField[] {
-  const { fields, names } = transfer.space;
-  const coordinateOf = ({ graphqlName }: SpaceField) => `${names.type}.${graphqlName}`;
-  const allowed = fields.filter((field) => transfer.allows(coordinateOf(field)));
+export function parseColumns(transfer: Transfer): readonly Column[] {
+  const { space } = transfer;
+  const coordinateOf = ({ graphqlName }: SpaceField) => `${space.names.type}.${graphqlName}`;
   const given = transfer.parameters.get('columns');
-  if (!given) return allowed;
-  const chosen = given.split(',').map((text) => {
+  if (!given) {
+    const allowed = space.fields.filter((field) => transfer.allows(coordinateOf(field)));
+    return allowed.map((field) => ({ field, title: field.graphqlName }));
+  }
+  const chosen = given.split(',').map((text): Column => {
     const name = text.trim();
-    const field =
-      fields.find((each) => each.graphqlName === name) ?? fields.find((each) => each.name === name);
+    const field = findFieldByAnyName(space, name);
     if (field === undefined)
-      throw new BadInputError('columns', `has ${JSON.stringify(name)}, which is no field of ${names.type}`);
+      throw new BadInputError(
+        'columns',
+        `has ${JSON.stringify(name)}, which is no field of ${space.names.type}`,
+      );
     transfer.require(coordinateOf(field));
-    return field;
+    const isPresent = name === field.graphqlName || name === field.name;
+    return { field, title: (isPresent ? field : formerOf(field)).graphqlName };
   });
-  return [...new Set(chosen)];
+  return [...new Map(chosen.map((column) => [column.title, column])).values()];
 }

@@ -1,6 +1,7 @@
 import { fits, Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { keyOfValue, toNormal, toStored } from '../../records/model/values.js';
+import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow } from '../read/row-file.js';
@@ -17,17 +18,21 @@ export interface Target {
 
 /** Rejects like a read. */
 export async function targetsOf(
-  rows: readonly (Row | null)[],
+  rows: readonly (MaskedRow | null)[],
   { transfer, store }: { readonly transfer: Transfer; readonly store: Store },
 ): Promise<readonly (Target | null)[]> {
   const { space } = transfer;
   const denied = space.fields.filter(
     ({ graphqlName }) => !transfer.allows(`${space.names.type}.${graphqlName}`),
   );
-  const ruled = space.fields.some(({ readRule }) => readRule !== null)
-    ? await Promise.all(rows.map(async (row) => row && store.hiddenIn(space, row)))
-    : [];
-  return rows.map((stored, at) => stored && { stored, hidden: ruled[at]?.concat(denied) ?? denied });
+  const toTarget = async (row: MaskedRow): Promise<Target> => {
+    const stored = await store.reveal(space, row);
+    return {
+      stored,
+      hidden: space.fields.filter((field) => denied.includes(field) || Row.hides(stored, field)),
+    };
+  };
+  return Promise.all(rows.map(async (row) => row && toTarget(row)));
 }
 
 /** Undefined if the value is hidden or invalid. */

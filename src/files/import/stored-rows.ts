@@ -5,6 +5,7 @@ import { keyMakerOf } from '../../records/model/values.js';
 import { everyRow, type RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { firstRows, rowById, type Readable } from '../../records/query/read.js';
+import type { MaskedRow } from '../../records/store/masks.js';
 import { maxListLength } from '../../records/values/operators.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 
@@ -15,10 +16,10 @@ const idOfParts = (parts: readonly StoredValue[]): Id => (parts.length > 1 ? par
 
 /** The rows of a space that a caller can see, by their unique keys. The store batches the reads. */
 export class StoredRows {
-  readonly #store: Readable;
+  readonly #store: Readable<MaskedRow>;
   readonly #space: Space;
 
-  constructor(store: Readable, space: Space) {
+  constructor(store: Readable<MaskedRow>, space: Space) {
     this.#store = store;
     this.#space = space;
   }
@@ -28,12 +29,12 @@ export class StoredRows {
   }
 
   /** The row that has each of the values, or null. */
-  async find(key: Fields, wanted: readonly KeyParts[]): Promise<readonly (Row | null)[]> {
+  async find(key: Fields, wanted: readonly KeyParts[]): Promise<readonly (MaskedRow | null)[]> {
     if (key.length > 1 || key === this.#space.key || key[0].type === 'boolean')
       return Promise.all(wanted.map(async (parts) => parts && this.#findOne(key, parts)));
     const [field] = key;
     const values = wanted.flatMap((parts) => parts ?? []);
-    const pages: Promise<readonly Row[]>[] = [];
+    const pages: Promise<readonly MaskedRow[]>[] = [];
     for (let at = 0; at < values.length; at += maxListLength)
       pages.push(this.#read({ [field.name]: { in: values.slice(at, at + maxListLength) } }, maxListLength));
     const keyOf = keyMakerOf([{ ...field, index: 0 }]);
@@ -43,13 +44,13 @@ export class StoredRows {
     return wanted.map((parts) => (parts && rows.size > 0 ? (rows.get(keyOf(parts)) ?? null) : null));
   }
 
-  async #findOne(key: Fields, parts: readonly StoredValue[]): Promise<Row | null> {
+  async #findOne(key: Fields, parts: readonly StoredValue[]): Promise<MaskedRow | null> {
     if (key === this.#space.key) return this.#store.read(rowById(this.#space, idOfParts(parts), leaderMode));
     const filter = Object.fromEntries(key.map(({ name }, at) => [name, { eq: parts[at] ?? null }]));
     return (await this.#read(filter, 1))[0] ?? null;
   }
 
-  async #read(filter: RowFilter, limit: number): Promise<readonly Row[]> {
+  async #read(filter: RowFilter, limit: number): Promise<readonly MaskedRow[]> {
     return (await this.#store.read(firstRows({ space: this.#space, filter, mode: leaderMode }, limit))).rows;
   }
 }

@@ -12,7 +12,7 @@ import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { rateLimited, type RateLimiter } from '../../graphql/limits/rate-limiter.js';
 import { OperationTracker } from '../../graphql/operation-tracker.js';
 import type { ServedApi } from '../../graphql/served-api.js';
-import type { Space } from '../../records/model/space.js';
+import { lookUpSpace, type Space } from '../../records/model/space.js';
 import type { PageOrigins } from '../cross-origin.js';
 import { badRequest, checkEncoding, HttpRequestError, sourceOf } from '../operation-request.js';
 import type { HttpSettings } from '../settings.js';
@@ -87,7 +87,9 @@ function parseFile(file: string, spaces: readonly Space[]): { space: Space; form
   const format = formats.find((each) => file.endsWith(`.${each}`));
   const isFile = (name: string) => `${name}.${format}` === file;
   // Clients know a space by the name of its list.
-  const space = spaces.find(({ name }) => isFile(name)) ?? spaces.find(({ names }) => isFile(names.many));
+  const space =
+    lookUpSpace(file.slice(0, file.lastIndexOf('.')), spaces) ??
+    spaces.find(({ names }) => isFile(names.many));
   if (format !== undefined && space !== undefined) return { space, format };
   throw new HttpRequestError(
     404,

@@ -10,10 +10,12 @@ import {
   type GraphQLResolveInfo,
 } from 'graphql';
 import { Names } from '../model/names.js';
-import { formerOf, type Space, type SpaceField } from '../model/space.js';
+import { formerOf } from '../model/former-names.js';
+import type { Space, SpaceField } from '../model/space.js';
 import type { GivenRow } from '../query/children.js';
 import type { Input } from '../query/inputs.js';
-import type { Step, Written } from '../query/write.js';
+import type { Step } from '../query/write.js';
+import type { MaskedWritten } from '../store/store.js';
 
 /**
  * The estimated size of a list: the value or the length of an argument in `by`, up to `max`, or `otherwise`. A list that lacks its
@@ -49,7 +51,7 @@ export interface PlannedMutation {
   /** The steps of its rows, then those of each list of children. @throws BadInputError */
   readonly parse: () => readonly (readonly Step[])[];
   /** `first` is the place of its first row. */
-  readonly payloadOf: (written: Written, first: number) => object;
+  readonly payloadOf: (written: MaskedWritten, first: number) => object;
 }
 
 declare module 'graphql' {

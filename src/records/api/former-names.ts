@@ -10,8 +10,8 @@ import {
   type GraphQLInputType,
   type GraphQLSchema,
 } from 'graphql';
-import { BadInputError } from '../../errors.js';
 import { asObject } from '../../json.js';
+import { bothNamesError } from '../model/former-names.js';
 import type { Input } from '../query/inputs.js';
 import { extend, type Addition } from './feature.js';
 
@@ -111,7 +111,7 @@ function withPresentNames(value: unknown, wrapped: GraphQLInputType, path: strin
     const presentName = field?.extensions['presentName'];
     const present = typeof presentName === 'string' ? presentName : name;
     if (path !== null && present !== name && input[present] !== undefined)
-      throw new BadInputError(`${path}.${name}`, `must not be given together with ${present}, its new name`);
+      throw bothNamesError(`${path}.${name}`, present);
     if (present !== name && input[present] != null) return [];
     return [
       [present, field === undefined ? item : withPresentNames(item, field.type, path && `${path}.${name}`)],

@@ -1,6 +1,7 @@
 import { GraphQLError, type GraphQLResolveInfo } from 'graphql';
 import { BadInputError } from '../../errors.js';
-import { formerOf, type Space, type SpaceField } from '../model/space.js';
+import { formerOf } from '../model/former-names.js';
+import type { Space, SpaceField } from '../model/space.js';
 import {
   firstGroups,
   parseGroupOrder,

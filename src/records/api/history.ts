@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { BadInputError } from '../../errors.js';
 import type { RecordContext } from '../context.js';
+import { isNameOfSpace } from '../model/former-names.js';
 import { parseId } from '../model/ids.js';
 import { historyPermission, readOf } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
@@ -106,8 +107,8 @@ async function readPage(
 const cursorFields = z.tuple([z.string(), z.array(z.tuple([z.string(), z.int().min(0).max(1e13)]))]);
 
 function decodeCursor(space: Space, cursor: string): HistoryCursor {
-  const [name, positions] = cursorFields.safeParse(decodeList(cursor)).data ?? [];
-  if (name !== space.name)
+  const [name, positions = []] = cursorFields.safeParse(decodeList(cursor)).data ?? [];
+  if (!isNameOfSpace(name, space))
     throw new BadInputError('after', `must be a nextCursor of ${historyNameOf(space)}`);
   return new Map(positions);
 }

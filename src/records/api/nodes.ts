@@ -7,6 +7,7 @@ import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { leaderMode } from '../query/read-mode.js';
 import { rowById } from '../query/read.js';
+import type { MaskedRow } from '../store/masks.js';
 import { membersOf, type SchemaFeature } from './feature.js';
 import { lines } from './sdl.js';
 
@@ -56,7 +57,7 @@ interface Reference {
 export function createRowReader(
   spaces: readonly Space[],
   coordinate: string,
-): (reference: Reference, context: RecordContext) => Promise<Row | null> | null {
+): (reference: Reference, context: RecordContext) => Promise<MaskedRow | null> | null {
   const byType = new Map<unknown, Space>(spaces.map((space) => [space.names.type, space]));
   return ({ typeName, id, path }, { identity, store }) => {
     const space = byType.get(typeName);

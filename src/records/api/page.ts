@@ -2,7 +2,6 @@ import type { GraphQLResolveInfo } from 'graphql';
 import { BadInputError } from '../../errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { FilterTooExpensiveError } from '../model/errors.js';
-import type { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from '../query/cursor.js';
 import { withEqual, type RowFilter } from '../query/filter.js';
@@ -12,6 +11,7 @@ import { parseFilter } from '../query/parse-filter.js';
 import { encodeChangesCursor } from '../query/position.js';
 import type { ReadMode } from '../query/read-mode.js';
 import type { Read, Readable, Results } from '../query/read.js';
+import type { MaskedRow } from '../store/masks.js';
 import type { Store } from '../store/store.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { selectsPage } from './selections.js';
@@ -113,12 +113,12 @@ function parseOffset(args: PageArgs): number {
   return args.offset;
 }
 
-const unread: Results['page'] = { rows: [], answeredBy: null, position: null };
+const unread: Results<MaskedRow>['page'] = { rows: [], answeredBy: null, position: null };
 
 /** Reads a page, unless `info` selects nothing of it, and one more row to learn whether another follows. Rejects like the store. */
 export async function readPage(
   request: PageRequest,
-  store: Readable,
+  store: Readable<MaskedRow>,
   mode: ReadMode,
   info?: GraphQLResolveInfo,
 ): Promise<Page> {
@@ -146,14 +146,14 @@ export async function readPage(
 
 interface PageParts {
   readonly request: PageRequest;
-  readonly store: Readable;
+  readonly store: Readable<MaskedRow>;
   readonly read: Read<'page'>;
-  readonly result: Results['page'];
+  readonly result: Results<MaskedRow>['page'];
 }
 
 /** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
 export class Page {
-  readonly nodes: readonly Row[];
+  readonly nodes: readonly MaskedRow[];
   readonly answeredBy: string | null;
   readonly #parts: PageParts;
 
@@ -165,7 +165,7 @@ export class Page {
     this.#parts = parts;
   }
 
-  edges(): readonly { readonly node: Row; readonly cursor: string }[] {
+  edges(): readonly { readonly node: MaskedRow; readonly cursor: string }[] {
     return this.nodes.map((node) => ({ node, cursor: this.#cursorOf(node) }));
   }
 
@@ -199,7 +199,7 @@ export class Page {
     return this.#parts.store.read({ kind: 'groups', space, filter, mode, grouping });
   }
 
-  #cursorOf(row: Row): string {
+  #cursorOf(row: MaskedRow): string {
     const { scope } = this.#parts.request;
     return encodeCursor(formatKey(keyOf(row, scope.order)), scope);
   }

@@ -1,8 +1,8 @@
 import type { RecordContext } from '../context.js';
-import { capitalize } from '../model/names.js';
+import { formerRelationName } from '../model/former-names.js';
 import { privatePermissionsOf, readOf, selectPermissionsOf } from '../model/permissions.js';
 import { Row } from '../model/row.js';
-import { alwaysHasTarget, findSpace, relationNameOf, type Space, type SpaceField } from '../model/space.js';
+import { alwaysHasTarget, findSpace, type Space } from '../model/space.js';
 import { filterKeysOf, type RelationKey } from '../query/filter-keys.js';
 import { rowById } from '../query/read.js';
 import { historyOf, historyOfSpace, membersOf, type Feature, type Member } from './feature.js';
@@ -31,18 +31,10 @@ export const relations: Feature = (space, { spaces }) => {
   };
 };
 
-const ending = (each: SpaceField) => `By${capitalize(relationNameOf(each))}`;
-
-/** The name of a list has that of its reference only if it is the second to the same space. */
-export function historyOfRelation(
-  { name, space, field, isList }: RelationKey,
-  spaces: readonly Space[],
-): Member {
-  if (!isList)
-    return historyOf(field, (each) => (each.graphqlName.endsWith('Id') ? relationNameOf(each) : name));
+export function historyOfRelation(key: RelationKey, spaces: readonly Space[]): Member {
   return {
-    ...historyOf(field, (each) => name.replace(new RegExp(`${ending(field)}$`), ending(each))),
-    ...historyOfSpace(findSpace(space, spaces)),
+    ...historyOf(key.field, () => formerRelationName(key)),
+    ...(key.isList && historyOfSpace(findSpace(key.space, spaces))),
   };
 }
 

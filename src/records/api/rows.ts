@@ -6,6 +6,7 @@ import { isSentAsStored, outputOf, Row } from '../model/row.js';
 import { partsOf } from '../model/rule.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from '../model/space.js';
 import { rowById } from '../query/read.js';
+import type { MaskedRow } from '../store/masks.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { historyOf, membersOf, type Feature, type Member } from './feature.js';
 import { readOptions, rootModeOf, startReading, type ReadArgs } from './read-options.js';
@@ -56,16 +57,22 @@ extend type Query {
   };
 };
 
-type RowResolver = (row: Row, args: unknown, context: RecordContext, info: GraphQLResolveInfo) => unknown;
+type RowResolver = (
+  row: MaskedRow,
+  args: unknown,
+  context: RecordContext,
+  info: GraphQLResolveInfo,
+) => unknown;
 
 /** Makes a member null, without an error, in the rows in which the rule of a field hides it. */
 export function whereShown(space: Space, field: SpaceField, resolve: RowResolver): Member {
   const rule = space.rules.get(field.readRule ?? '');
   if (rule === undefined) return { resolve };
   const resolveIfShown: RowResolver = (row, args, context, info) => {
-    const ifShown = (isShown: boolean) => (isShown ? resolve(row, args, context, info) : null);
-    const shown = context.store.shows(space, field, row, rootModeOf(context, info));
-    return shown instanceof Promise ? shown.then(ifShown) : ifShown(shown);
+    const ifShown = (revealed: MaskedRow) =>
+      Row.hides(revealed, field) ? null : resolve(revealed, args, context, info);
+    const revealed = context.store.reveal(space, row, { fields: [field], mode: rootModeOf(context, info) });
+    return revealed instanceof Promise ? revealed.then(ifShown) : ifShown(revealed);
   };
   return {
     resolve: resolveIfShown,

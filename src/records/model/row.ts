@@ -6,6 +6,7 @@ import { jsonScalar, parseStoredJson } from '../values/json.js';
 import { isAcceptedBy } from '../values/scalars.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { InvalidStoredValueError } from './errors.js';
+import { formerNamesIn } from './former-names.js';
 import { formatId, toIdPart, type Id } from './ids.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
 import { hasType } from './values.js';
@@ -17,6 +18,7 @@ import { hasType } from './values.js';
 export class Row {
   readonly #values: readonly unknown[];
   #used: Set<number> | null = null;
+  #hidden: readonly SpaceField[] | null = null;
 
   constructor(values: unknown) {
     if (!Array.isArray(values)) throw new TypeError('A row that is no list');
@@ -35,6 +37,21 @@ export class Row {
     const copy = new (rowClassOf(space))(row.#values);
     copy.#used = used;
     return copy;
+  }
+
+  /** A copy that lacks the values of these fields. They read as null, also if they have a default. */
+  static without(space: Space, row: Row, hidden: readonly SpaceField[]): Row {
+    const values = [...row.#values];
+    for (const { index } of hidden) values[index] = null;
+    const copy = new (rowClassOf(space))(values);
+    copy.#used = row.#used;
+    copy.#hidden = hidden;
+    return copy;
+  }
+
+  /** True if the row is a copy without the value of this field. */
+  static hides(row: Row, { index }: SpaceField): boolean {
+    return row.#hidden !== null && row.#hidden.some((field) => field.index === index);
   }
 
   static #valueOf(row: Row, index: number): unknown {
@@ -62,11 +79,12 @@ export class Row {
 
   /** The value that clients see: a row that is older than a field has its default. */
   static readOrDefault(row: Row, field: SpaceField): unknown {
-    return Row.read(row, field) ?? field.default;
+    return Row.read(row, field) ?? (Row.hides(row, field) ? null : field.default);
   }
 
   /** The value of a key field or a reference, for the nodes. @throws InvalidStoredValueError */
   static idPart(row: Row, field: SpaceField): StoredValue {
+    if (Row.hides(row, field)) return null;
     const value = Row.#valueOf(row, field.index) ?? field.default;
     if (value === null || (field.isSerial && !field.isExisting && typeof value === 'number')) return value;
     if (!fits(Row.readOrDefault(row, field), field)) throw new InvalidStoredValueError(field);
@@ -87,6 +105,7 @@ export function isSentAsStored(field: SpaceField): boolean {
 
 /** The value of a field for its scalar. @throws InvalidStoredValueError */
 export function outputOf(row: Row, field: SpaceField): unknown {
+  if (Row.hides(row, field)) return null;
   const value = Row.readOrDefault(row, field);
   if (value === null && field.defaultsToNow) throw new InvalidStoredValueError(field, 'has no time yet');
   if (isSentAsStored(field) || (value === null && (field.isNullable || field.type === 'any'))) return value;
@@ -141,5 +160,6 @@ function createRowClass(space: Space): typeof Row {
   if (!hasSerialIds(space)) define('id', (row) => formatId(idOf(space, row)));
   else if (space.key[0].index > 0) define('id', Row.readerOf(space.key[0]));
   for (const field of fields) if (!isId(field)) define(field.graphqlName, (row) => outputOf(row, field));
+  for (const [former, present] of formerNamesIn(space)) define(former, (row) => Reflect.get(row, present));
   return SpaceRow;
 }

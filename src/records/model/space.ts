@@ -1,6 +1,6 @@
 import { fieldTypes, type TypeName } from '../values/field-types.js';
 import type { Limits, StoredValue } from '../values/stored-value.js';
-import { avoiding, camelCase, snakeCase, type SpaceNames } from './names.js';
+import { avoiding, snakeCase, type SpaceNames } from './names.js';
 import type { Rule } from './rule.js';
 
 export interface SpaceField extends Required<Limits> {
@@ -115,15 +115,13 @@ export interface Referrer {
 export const declaredOf = (spaces: readonly Space[]): readonly Space[] =>
   spaces.filter(({ renamedTo }) => renamedTo === null);
 
-/** The field with the names that it had before it was renamed; itself if it was not. */
-export const formerOf = (field: SpaceField): SpaceField =>
-  field.renamedFrom === null || isId(field)
-    ? field
-    : { ...field, name: field.renamedFrom, graphqlName: avoiding(camelCase(field.renamedFrom), ['id']) };
+/** A former name leads to the former API of a renamed space, or to the present API if that has kept its names. */
+export const lookUpSpace = (name: string, spaces: readonly Space[]): Space | undefined =>
+  spaces.find((space) => space.name === name) ?? spaces.find(({ renamedFrom }) => renamedFrom === name);
 
-/** @throws Error if no space has this name */
+/** Like `lookUpSpace`. @throws Error if no space has this name */
 export function findSpace(name: string, spaces: readonly Space[]): Space {
-  const found = spaces.find((space) => space.name === name);
+  const found = lookUpSpace(name, spaces);
   if (found === undefined) throw new Error(`There is no space ${name}`);
   return found;
 }

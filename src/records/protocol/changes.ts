@@ -13,7 +13,7 @@ import type { Reply } from '../../tarantool/reply.js';
 import { parseRows, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import type { Conditions } from '../query/filter.js';
-import type { Author, HistoryFilter, Reach } from '../query/history.js';
+import type { Author, HistoryFilter } from '../query/history.js';
 import { parsePosition, type Position } from '../query/position.js';
 import { argumentsOf } from './declaration.js';
 import { targetOf, type Target } from './reads.js';
@@ -34,6 +34,8 @@ export interface Entry extends Position {
 /** An entry that a search has found. */
 export interface LoggedChange extends Entry {
   readonly transaction: string;
+  /** Ascends among the transactions that a leader has recorded with the same time. */
+  readonly transactionNumber: number;
   readonly author: Author | null;
 }
 
@@ -117,7 +119,8 @@ export interface SearchResult {
   readonly changes: LoggedChange[];
   /** For the next call; 0 at the beginning of the log. */
   readonly before: number;
-  readonly reach: Reach;
+  /** The oldest position of the log. */
+  readonly start: Position;
 }
 
 /** One call of changes/history.lua. Rejects like `getEnd`. */
@@ -141,10 +144,11 @@ export async function searchLog(
     const author = typeof subject === 'string' ? { subject, operation: String(operation) } : null;
     return Object.assign(entry, {
       transaction: `${entry.at.toString(36)}-${Number(number).toString(36)}`,
+      transactionNumber: Number(number),
       author,
     });
   });
-  return { changes, before, reach: { at: new Date(start.at / 1000), isWhole: start.number === 1 } };
+  return { changes, before, start };
 }
 
 /** The time that the id of a transaction begins with; null for any other text. */
@@ -165,6 +169,21 @@ export async function testTexts(log: Log, tests: readonly TextTest[]): Promise<M
     if (error instanceof NodeOutdatedError) return undefined;
     throw error;
   }
+}
+
+/** Like `testTexts`, with one call. Rejects like `getEnd`. */
+export async function testTextsOnce(
+  replicaSet: Pick<ReplicaSet, 'read'>,
+  { space, tests }: { readonly space: Space; readonly tests: readonly TextTest[] },
+  options: WriteOptions,
+): Promise<Matches> {
+  const request: ChangesRequest = {
+    ...targetOf(space),
+    changes: { tests },
+    ...(space.shardingKey !== null && { buckets: true }),
+  };
+  const reply = await askLeader(replicaSet, argumentsOf(space, request), options);
+  return parseFields(matchFields, reply, 'records.get').matches;
 }
 
 /** Reads from the leader, and tries again for as long as there is none. Rejects like `ReplicaSet.read` otherwise. */

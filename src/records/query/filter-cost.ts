@@ -1,4 +1,5 @@
 import { asObject } from '../../json.js';
+import { withPresentKeys } from '../model/former-names.js';
 import { findSpace, type Space } from '../model/space.js';
 import { filterKeysOf } from './filter-keys.js';
 import { filterLimits } from './parse-filter.js';
@@ -13,9 +14,10 @@ const valuesPerUnit = 10;
 export function filterCostOf(given: unknown, root: Space, spaces: readonly Space[]): number {
   let left: number = filterLimits.filters;
   function costInside(filter: unknown, space: Space): number {
+    const keys = withPresentKeys(space, asObject(filter), null);
     let sum = 0;
     for (const key of filterKeysOf(space)) {
-      const value = asObject(filter)[key.name];
+      const value = keys[key.name];
       if (value == null) continue;
       if (key.kind === 'relation') sum += relation + costOf(value, findSpace(key.space, spaces));
       else if (key.kind === 'search') sum += search;

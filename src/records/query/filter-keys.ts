@@ -1,6 +1,7 @@
 import { GraphQLID } from 'graphql';
 import { avoiding } from '../model/names.js';
-import { formerOf, isId, relationNameOf, type Space, type SpaceField } from '../model/space.js';
+import { formerOf } from '../model/former-names.js';
+import { isId, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 import { fieldTypeOf } from '../values/field-types.js';
 
 /** A filter by the rows of another space, or of the same. */

@@ -4,7 +4,7 @@ import { fits, Row } from '../model/row.js';
 import { findField, type Space, type SpaceField } from '../model/space.js';
 import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
 import { isFloat } from '../values/number-types.js';
-import { operators } from '../values/operators.js';
+import { operators, sameSymbols } from '../values/operators.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { searchableOf, searchFor } from '../values/words.js';
 import { hasIdType } from './filter-keys.js';
@@ -179,7 +179,7 @@ function wordsMatcherOf(space: Space, { text }: Search): Matcher {
 
 function fieldsMatcherOf({ fields }: Space, filter: RowFilter): (row: Row) => boolean {
   const conditions = fields.flatMap((field) =>
-    operators.flatMap(({ name, group, test, isNegation = false }) => {
+    [...operators, sameSymbols].flatMap(({ name, group, test, isNegation = false }) => {
       const operand = filter[field.name]?.[name];
       return operand === undefined
         ? []

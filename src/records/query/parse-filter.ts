@@ -1,6 +1,7 @@
 import { GraphQLInt } from 'graphql';
 import { BadInputError } from '../../errors.js';
 import { asObject } from '../../json.js';
+import { withPresentKeys } from '../model/former-names.js';
 import { formatId, splitId } from '../model/ids.js';
 import { findSpace, type Space, type SpaceField } from '../model/space.js';
 import { parseOperand } from '../model/values.js';
@@ -28,6 +29,8 @@ const maxExcessLength = 10_000;
 
 /** Characters of a `search`. Each of its words costs lookups in the index. */
 const maxSearchLength = 200;
+
+const operatorNames = namedOperators.map(({ graphqlName }) => graphqlName);
 
 /** Where a filter stands in the argument. */
 interface Place {
@@ -60,10 +63,17 @@ const hasOperand = (conditions: unknown): boolean =>
   Object.values(asObject(conditions)).some((operand) => operand != null);
 
 /** Null if a nested filter has only empty inputs: then the `not`, the relation or the part of `or` around it is ignored too. */
-function parseKeys(given: Input, outer: Place): RowFilter | null {
+function parseKeys(input: Input, outer: Place): RowFilter | null {
+  const given = withPresentKeys(outer.space, input, outer.path);
+  const keys = filterKeysOf(outer.space);
+  assertKnown(
+    given,
+    keys.map(({ name }) => name),
+    outer,
+  );
   const fields: Record<string, Conditions> = {};
   const others: (RowFilter | null)[] = [];
-  for (const key of filterKeysOf(outer.space)) {
+  for (const key of keys) {
     const value = given[key.name];
     if (value == null) continue;
     const place = { ...outer, path: `${outer.path}.${key.name}` };
@@ -75,6 +85,13 @@ function parseKeys(given: Input, outer: Place): RowFilter | null {
   const isIgnored =
     outer.depth > 0 && Object.keys(given).length > 0 && !Object.values(fields).some(hasOperand);
   return isIgnored ? null : fields;
+}
+
+/** Custom code can pass any key. A dropped condition would match too many rows. @throws BadInputError */
+function assertKnown(given: Input, known: readonly string[], { path }: Place): void {
+  const unknown = Object.keys(given).find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new BadInputError(`${path}.${unknown}`, `is unknown: use ${known.join(', ')}`);
 }
 
 function parseOther(
@@ -171,6 +188,7 @@ function parseIds(given: Input, place: Place): RowFilter {
 }
 
 function parseConditions(given: Input, field: SpaceField, place: Place): Conditions {
+  assertKnown(given, operatorNames, place);
   const conditions: Record<string, Conditions[string]> = {};
   const parse = (value: unknown, path: string) => parseValue(value, field, { ...place, path });
   for (const { name, graphqlName, group, operand } of namedOperators) {

@@ -1,5 +1,6 @@
 import { GraphQLError } from 'graphql';
 import { BadInputError } from '../../errors.js';
+import { isNameOfSpace } from '../model/former-names.js';
 import type { Space } from '../model/space.js';
 import { decodeList, encodeList } from './cursor.js';
 
@@ -48,14 +49,11 @@ export function encodeChangesCursor({ name }: Space, position: Position | Positi
 }
 
 /** @throws BadInputError, or CursorExpiredError for several positions without their shards */
-export function decodeChangesCursor(
-  { name, names, renamedFrom, renamedTo }: Space,
-  cursor: string,
-): Position | Positions {
-  const [space, ...values] = decodeList(cursor);
+export function decodeChangesCursor(space: Space, cursor: string): Position | Positions {
+  const [name, ...values] = decodeList(cursor);
   const position = parsePosition(values[0]) ?? parsePositions(values);
-  if ((space !== name && space !== (renamedFrom ?? renamedTo ?? name)) || position === null) {
-    const reason = `must be the changesCursor of a list of ${names.many}, or the cursor of one of their changes`;
+  if (!isNameOfSpace(name, space) || position === null) {
+    const reason = `must be the changesCursor of a list of ${space.names.many}, or the cursor of one of their changes`;
     throw new BadInputError('after', reason);
   }
   if ('number' in position && values.length > 1) throw new CursorExpiredError();

@@ -57,12 +57,12 @@ export type Read<Kind extends ReadKind = ReadKind> = {
   [K in Kind]: Selection & { readonly kind: K } & Wanted[K];
 }[Kind];
 
-export interface Results {
+export interface Results<Found extends Row = Row> {
   /** Null if the row does not exist, or does not match the rule. */
-  row: Row | null;
+  row: Found | null;
   page: {
     /** Fewer than the limit only if no more rows match. */
-    readonly rows: readonly Row[];
+    readonly rows: readonly Found[];
     /** The node that returned the last rows, or one for each shard. Null if no node was asked. */
     readonly answeredBy: string | null;
     /** The end of the change log when the first rows were read. Null if it is not known. With shards, it can cost a read. */
@@ -73,8 +73,8 @@ export interface Results {
   groups: readonly Group[];
 }
 
-export interface Readable {
-  read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results[Kind]>;
+export interface Readable<Found extends Row = Row> {
+  read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results<Found>[Kind]>;
 }
 
 /** The kinds that a transaction can repeat. */

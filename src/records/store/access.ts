@@ -35,6 +35,7 @@ import {
   type Write,
 } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
+import { FieldMask } from './masks.js';
 
 export interface Caller {
   readonly subject: string;
@@ -43,15 +44,24 @@ export interface Caller {
   readonly claims: Claims | null;
 }
 
+export interface Declaration {
+  readonly spaces: readonly Space[];
+  /** True if the nodes lack the role. */
+  readonly isPlain?: boolean | undefined;
+}
+
 /** The rules of a declaration for one caller, as filters. Its methods throw for a space whose rules have a mistake. */
 export class Access {
   readonly #spaces: readonly Space[];
+  readonly #isPlain: boolean;
   readonly #caller: Caller;
   readonly #isRestricted: boolean;
   readonly #filters = new Map<string, RowFilter>();
+  readonly #masks = new Map<Space, FieldMask>();
 
   /** With `all` rows, the caller has only its presets. */
-  constructor(spaces: readonly Space[], caller: Caller, rows: 'all' | 'own' = 'own') {
+  constructor({ spaces, isPlain = false }: Declaration, caller: Caller, rows: 'all' | 'own' = 'own') {
+    this.#isPlain = isPlain;
     this.#spaces = spaces;
     this.#caller = caller;
     this.#isRestricted = rows === 'own' && caller.claims !== null;
@@ -75,8 +85,8 @@ export class Access {
     const { permissions, claims } = this.#caller;
     const rule = path === null ? undefined : space.rules.get(path);
     if (path === null || rule === undefined || claims === null || !this.#isRestricted) return everyRow;
-    const filter =
-      this.#filters.get(path) ?? filterOfRule(rule, space, { permissions, claims, spaces: this.#spaces });
+    const scope = { permissions, claims, spaces: this.#spaces, isPlain: this.#isPlain };
+    const filter = this.#filters.get(path) ?? filterOfRule(rule, space, scope);
     this.#filters.set(path, filter);
     return filter;
   }
@@ -84,6 +94,12 @@ export class Access {
   /** The rows that exist for the caller. */
   rowsOf(space: Space): RowFilter {
     return this.filterOf(space, rulePathOf(space, 'read'));
+  }
+
+  maskFor(space: Space): FieldMask {
+    const mask = this.#masks.get(space) ?? new FieldMask(space, this);
+    this.#masks.set(space, mask);
+    return mask;
   }
 
   /** The names of the spaces whose rows decide what the caller sees of a space. */

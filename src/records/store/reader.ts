@@ -13,9 +13,10 @@ import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part
 import { skipRows } from './offsets.js';
 import type { Operation } from './operation.js';
 import { ReadTally } from './read-tally.js';
-import { compile } from './row-tests.js';
+import { compile, matchRow } from './row-tests.js';
 import { ShardReader, type Found, type ListRead } from './shard-reader.js';
 import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js';
+import { createTextJudge, type TextJudge } from './text-judge.js';
 
 export interface Cluster {
   readonly spaces: readonly Space[];
@@ -38,6 +39,7 @@ type Readers = {
 
 /** Answers the reads of all callers, in batches. Rejects like the calls of the protocol, like `BucketRouter.retry`, and with model/errors.ts. */
 export class Reader {
+  readonly judge: TextJudge;
   readonly #home: ShardReader;
   readonly #clock: Clock;
   readonly #sharded: ShardedReads | null;
@@ -46,6 +48,7 @@ export class Reader {
 
   constructor({ spaces, home, router, clock, isPlain = false }: Cluster) {
     this.#home = new ShardReader(home, { clock, target: {}, shardName: () => homeNameOf(router) });
+    this.judge = createTextJudge({ home, clock, isPlain });
     this.#clock = clock;
     this.#sharded = router && new ShardedReads(router, { clock });
     this.#reach = router !== null || isPlain ? new Reach(spaces, { isPlain }) : null;
@@ -71,11 +74,12 @@ export class Reader {
     row: (read, operation) => {
       const { space, rule = everyRow } = read;
       if (rule === everyRow) return this.#find(read, operation);
-      const { matches, relations } = compile(space, rule);
       // Callers with different rules share a read by id, but only a node sees a row and its relations at one moment.
-      return relations.length === 0
-        ? this.#find(read, operation).then((row) => (row !== null && matches(row) ? row : null))
-        : this.read(asPage(read), operation).then(({ rows }) => rows[0] ?? null);
+      if (compile(space, rule).relations.length > 0)
+        return this.read(asPage(read), operation).then(({ rows }) => rows[0] ?? null);
+      return this.#find(read, operation).then(async (row) =>
+        row !== null && (await matchRow(row, { space, filter: rule }, this.judge)) ? row : null,
+      );
     },
     page: async (given, operation) => {
       const join = this.#joinFor(given, operation);
@@ -122,6 +126,7 @@ export class Reader {
     if (this.#sharded !== null) assertNotLinearizable(selection);
     return new Join({
       reach,
+      judge: this.judge,
       operation,
       mode: selection.mode,
       read: (read, inner) => this.read(Object.assign({ tally: selection.tally }, read), inner),

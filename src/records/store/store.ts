@@ -2,8 +2,9 @@ import type { ClosableGenerator } from '../../closable-generator.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { attachToShards } from '../../shards/shards.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
-import type { Row } from '../model/row.js';
+import { rowClassOf, type Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
+import type { Entry } from '../protocol/changes.js';
 import { digestOf } from '../protocol/reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
@@ -20,33 +21,42 @@ import {
 import type { Step, Write, Written } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { Access, type Caller } from './access.js';
+import { CallerView } from './changes/caller-view.js';
 import { followDependent } from './changes/dependent-feed.js';
 import { ChangeFeed, waitLimitMs, type LogSource } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
 import { changeOf, type RowChange } from './changes/row-change.js';
-import { rowMatcherOf, type PrepareRow } from './changes/row-matcher.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
 import type { AttachSources } from './live/followed-space.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
 import { LiveScope } from './live/live-scope.js';
+import { FieldMask, maskLike, storedRowBehind, type MaskedRow } from './masks.js';
 import type { Operation } from './operation.js';
 import { homeNameOf, Reader, type Cluster } from './reader.js';
 import { testRow, type TestScope } from './row-tests.js';
 import { ShardedWrites, type IdDrawer } from './sharded/sharded-writes.js';
+import type { TextJudge } from './text-judge.js';
 import { createWriter, type Writer } from './writer.js';
 
 /** What the stores of one declaration have in common. */
 interface Shared extends Pick<Cluster, 'spaces' | 'clock'> {
   readonly reader: Pick<Reader, 'read'>;
+  readonly judge: TextJudge;
   readonly cluster: Cluster;
   readonly writer: Writer;
   readonly shardedWrites: ShardedWrites | null;
   readonly feed: ChangeFeed;
   readonly shardedFeed: ShardedFeed | null;
   readonly live: LiveScope;
+  readonly spacesWithFieldRules: readonly Space[];
   readonly permissions: readonly string[];
   /** Those of single fields. */
   readonly privatePermissions: readonly string[];
+}
+
+/** The result of a write, as its caller may see it. */
+export interface MaskedWritten extends Written {
+  readonly rows: readonly MaskedRow[] | null;
 }
 
 interface StoreOptions extends Pick<LogSource, 'isReplaced'> {
@@ -64,7 +74,8 @@ export function createStores(
   const openUnrestricted = (operation: Operation): Readable => ({
     read: (read) => reader.read(read, operation),
   });
-  const shardedWrites = router && new ShardedWrites(router, { spaces, openUnrestricted });
+  const shardedWrites =
+    router && new ShardedWrites(router, { spaces, openUnrestricted, judge: reader.judge });
   const feed = new ChangeFeed({ replicaSet: home, clock, isReplaced });
   const shardedFeed = router && new ShardedFeed(router, clock, isReplaced);
   const attachSources: AttachSources = (space, attach) =>
@@ -78,12 +89,14 @@ export function createStores(
     spaces,
     clock,
     reader,
+    judge: reader.judge,
     cluster,
     writer: createWriter(cluster, shardedWrites),
     shardedWrites,
     feed,
     shardedFeed,
     live: new LiveScope({ reader, spaces, clock, attachSources, countOthers: () => opened }),
+    spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
     permissions,
     privatePermissions: spaces.flatMap(({ fields }) => privatePermissionsOf(fields)),
   };
@@ -95,7 +108,7 @@ export function createStores(
   const known = new WeakMap<Caller, Access>();
   return (caller, operation) => {
     opened += 1;
-    const access = needsAccess ? (known.get(caller) ?? new Access(spaces, caller)) : null;
+    const access = needsAccess ? (known.get(caller) ?? new Access(cluster, caller)) : null;
     if (access !== null) known.set(caller, access);
     return new Store(shared, caller, access, operation);
   };
@@ -103,8 +116,8 @@ export function createStores(
 
 /**
  * The rows as one caller has them during one operation, and the only way to them. Callers share a call to a node only for the
- * reads that their stores pass on, and share anything made from rows only if their stores have the same `key`. A row has all its
- * fields: ask `shows` before you pass one on.
+ * reads that their stores pass on, and share anything made from rows only if their stores have the same `key`. Each row that leaves
+ * it is a `MaskedRow`.
  */
 export class Store {
   readonly #shared: Shared;
@@ -161,7 +174,7 @@ export class Store {
       ...this.#caller,
       permissions: { has: (name: string) => permissions.has(name) && !isPartial(name) },
     };
-    return new Store(this.#shared, caller, new Access(spaces, caller, 'all'), this.#operation);
+    return new Store(this.#shared, caller, new Access(this.#shared.cluster, caller, 'all'), this.#operation);
   }
 
   /** The filter of the rows that exist for the caller. Throws like `Access`. */
@@ -170,8 +183,19 @@ export class Store {
   }
 
   /** Throws like `Access`, and rejects like `Reader.read`. */
-  read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results[Kind]> {
-    return this.#read(this.#access?.restrictRead(read) ?? read, this.#operation);
+  read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results<MaskedRow>[Kind]>;
+  read(given: Read): Promise<Results[ReadKind]> {
+    if (this.#access === null) return this.#read(given, this.#operation);
+    const read: Read = this.#access.restrictRead(given);
+    const mask = this.#access.maskFor(read.space);
+    if (mask.rules.size === 0 || read.kind === 'count' || read.kind === 'groups')
+      return this.#read(read, this.#operation);
+    if (read.kind === 'row')
+      return this.#read(read, this.#operation).then((row) => row && mask.withhold(row));
+    return this.#read(read, this.#operation).then((page) => ({
+      ...page,
+      rows: page.rows.map((row) => mask.withhold(row)),
+    }));
   }
 
   #read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
@@ -195,17 +219,39 @@ export class Store {
     return result;
   }
 
-  /** False if its rule hides a field in this row. Its `permission` is checked by GraphQL. */
-  shows(space: Space, field: SpaceField, row: Row, mode = leaderMode): boolean | Promise<boolean> {
-    const rule = this.#access?.filterOf(space, field.readRule) ?? everyRow;
-    return rule === everyRow || this.matches(space, rule, row, mode);
+  /** True if a rule can hide a field of the space from the caller. */
+  hasFieldRules(space: Space): boolean {
+    return space.hasRules && this.#maskFor(space).rules.size > 0;
   }
 
-  /** The fields of a row that `shows` denies. */
-  async hiddenIn(space: Space, row: Row): Promise<readonly SpaceField[]> {
-    const ruled = space.fields.filter(({ readRule }) => readRule !== null);
-    const shown = await Promise.all(ruled.map(async (field) => this.shows(space, field, row)));
-    return ruled.filter((_, at) => shown[at] === false);
+  /** Masks a row that custom code has made. If it is a copy of a revealed row, it hides the same fields as that `original`. */
+  mask(space: Space, row: Row, original?: MaskedRow): MaskedRow {
+    return original === undefined ? this.#maskFor(space).withhold(row) : maskLike(space, row, original);
+  }
+
+  /** The row with those of its fields that their rules show; `Row.hides` tells the others. A promise only if a node must be asked. */
+  reveal(
+    space: Space,
+    row: MaskedRow,
+    { fields = space.fields, mode = leaderMode }: { fields?: readonly SpaceField[]; mode?: ReadMode } = {},
+  ): MaskedRow | Promise<MaskedRow> {
+    return this.#maskFor(space).reveal(row, fields, (rule, stored) =>
+      this.matches(space, rule, stored, mode),
+    );
+  }
+
+  /** Like `reveal`, for all rows at once, so that the rows that their rules relate to are read in batches. */
+  async revealAll(
+    space: Space,
+    rows: readonly MaskedRow[],
+    fields: readonly SpaceField[] = space.fields,
+  ): Promise<readonly MaskedRow[]> {
+    if (fields.every(({ readRule }) => readRule === null)) return rows;
+    return Promise.all(rows.map(async (row) => this.reveal(space, row, { fields })));
+  }
+
+  #maskFor(space: Space): FieldMask {
+    return this.#access?.maskFor(space) ?? new FieldMask(space, null);
   }
 
   /** The value that a new row of the caller gets if none is given. Throws like `Access.presetOf`. */
@@ -221,13 +267,14 @@ export class Store {
   /** Tests a rule on a row, which need not be stored. */
   matches(space: Space, rule: RowFilter, row: Row, mode = leaderMode): boolean | Promise<boolean> {
     const scope = this.#scope(() => this.#operation, mode);
-    return testRow(space, rule, row, scope);
+    return testRow(space, rule, storedRowBehind(row), scope);
   }
 
   /**
    * A retry with the same key changes nothing, and gets the first outcome. `operation` names the write in the history. Throws like
    * `Access`, and rejects like `Writer`.
    */
+  write(given: Write, idempotencyKey: string, operation: string): Promise<MaskedWritten>;
   write(given: Write, idempotencyKey: string, operation: string): Promise<Written> {
     const { subject, permissions } = this.#caller;
     const { writer, privatePermissions } = this.#shared;
@@ -236,11 +283,20 @@ export class Store {
     const isPersonal = this.#access?.isPersonal(write) === true;
     const repeatableBy =
       !isPersonal && privatePermissions.every((each) => permissions.has(each)) ? null : subject;
-    return writer(
+    const writing = writer(
       write,
       { idempotencyKey, repeatableBy, permissions, author: { subject, operation } },
       this.#operation,
     );
+    return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
+  }
+
+  #maskWritten(written: Written): Written {
+    const withhold = (row: Row): Row => {
+      const space = this.#shared.spacesWithFieldRules.find((each) => row instanceof rowClassOf(each));
+      return space === undefined ? row : this.#maskFor(space).withhold(row);
+    };
+    return { ...written, rows: written.rows?.map(withhold) ?? null };
   }
 
   /** For the random ids of one write, whose `steps` can still grow. */
@@ -253,15 +309,22 @@ export class Store {
   follow(space: Space, filter: RowFilter, after: Position | Positions | null): ClosableGenerator<RowChange> {
     const { feed, shardedFeed, clock } = this.#shared;
     const scope = this.#scope(() => ({ deadlineAt: clock.now() + waitLimitMs }), leaderMode);
-    const { prepare, applyRules, rules, ...visible } = this.#viewOf(space, filter, scope);
-    const eventOf = (entry: Parameters<typeof changeOf>[0], all?: Positions) => changeOf(entry, visible, all);
+    const view = new CallerView(space, filter, {
+      permissions: this.#caller.permissions,
+      access: this.#access,
+    });
+    const prepare = view.createPreparer(scope);
+    const eventOf = (entry: Entry, all?: Positions) => changeOf(entry, view, all);
     const dependencies = this.#access?.dependenciesOf(space) ?? [];
-    if (dependencies.length > 0 && prepare !== undefined && applyRules !== undefined)
+    if (dependencies.length > 0 && prepare !== undefined) {
+      const applyRules = (row: Row, rules: readonly RowFilter[]) => view.applyRules(row, rules, scope);
+      const { rules } = view;
       return followDependent(
         feed,
         { space, filter, rules, dependencies, after, prepare, applyRules, eventOf },
         scope,
       );
+    }
     return shardedFeed !== null && space.shardingKey !== null
       ? shardedFeed.subscribe(space, after, eventOf, prepare)
       : feed.subscribe(space, after && onlyPosition(after), eventOf, prepare);
@@ -270,16 +333,12 @@ export class Store {
   /** Past changes. The rules are tested on each version of a row. Rejects like `readHistory`. */
   history(space: Space, read: HistoryRead): Promise<HistoryPage> {
     const operation = this.#operation;
-    const { applyRules, rules, ...visible } = this.#viewOf(
-      space,
-      everyRow,
-      this.#scope(() => operation, leaderMode),
-    );
-    return readHistory(this.#shared.cluster, read, {
-      visible,
-      operation,
-      prepare: (row) => applyRules?.(row, rules),
+    const view = new CallerView(space, everyRow, {
+      permissions: this.#caller.permissions,
+      access: this.#access,
     });
+    const scope = this.#scope(() => operation, leaderMode);
+    return readHistory(this.#shared.cluster, read, { view, scope, operation });
   }
 
   /** Makes a query that calls `execute` with a new store whenever what it has read can differ. */
@@ -296,43 +355,8 @@ export class Store {
     });
   }
 
-  /** What a subscriber sees of the rows of a space, once `prepare` has resolved for them. */
-  #viewOf(space: Space, filter: RowFilter, scope: TestScope) {
-    const { matches, prepare } = rowMatcherOf(space, filter);
-    const fields = space.fields.filter(
-      ({ permission }) => permission === null || this.#caller.permissions.has(permission),
-    );
-    const ruleOf = ({ readRule }: SpaceField) => this.#access?.filterOf(space, readRule) ?? everyRow;
-    const ruled = fields.filter((field) => ruleOf(field) !== everyRow);
-    const rules = [this.ruleOf(space), ...ruled.map(ruleOf)] as const;
-    if (rules.every((rule) => rule === everyRow)) return { space, fields, matches, prepare, rules };
-    const hidden = new WeakMap<Row, readonly SpaceField[]>();
-    const applyRules = async (row: Row, filters: readonly RowFilter[]): Promise<void> => {
-      const [exists, ...shown] = await Promise.all(
-        filters.map(async (rule) => testRow(space, rule, row, scope)),
-      );
-      const fieldsToHide = ruled.filter((_, at) => !shown[at]);
-      if (exists) hidden.set(row, fieldsToHide);
-      else hidden.delete(row);
-    };
-    const prepareRules: PrepareRow = async (row, testText) => {
-      await prepare?.(row, testText);
-      await applyRules(row, rules);
-    };
-    const hiddenIn = (row: Row) => hidden.get(row) ?? null;
-    return {
-      space,
-      fields,
-      matches,
-      prepare: prepareRules,
-      applyRules,
-      rules,
-      hiddenIn,
-      hidesRows: rules[0] !== everyRow,
-    };
-  }
-
   #scope(operationOf: () => Operation, mode: ReadMode): TestScope {
-    return { spaces: this.#shared.spaces, mode, source: { read: (read) => this.#read(read, operationOf()) } };
+    const { spaces, judge } = this.#shared;
+    return { spaces, judge, mode, source: { read: (read) => this.#read(read, operationOf()) } };
   }
 }

@@ -19,6 +19,15 @@ let collator: Intl.Collator | undefined;
 export const compareCollated = (a: string, b: string): number =>
   (collator ??= new Intl.Collator('en', { sensitivity: 'base' })).compare(a, b);
 
+/** The usual Latin, Greek and Cyrillic letters. All versions of ICU compare these, and ASCII, alike. */
+const portableLetters = 'A-Za-zÀ-ÖØ-öø-ľŁ-ňŌ-žΆΈ-ΊΌΎ-ΡΣ-ώЀ-џ';
+
+export const isPortable = new RegExp(`^[ -~${portableLetters}]*$`);
+
+const eachPortableLetter = new RegExp(`[${portableLetters}]`, 'g');
+
+export const removePortableLetters = (text: string): string => text.replace(eachPortableLetter, '');
+
 /** Greater than the texts that start with the prefix: ICU sorts U+FFFF last for this purpose. */
 export const endOfPrefix = (prefix: string): string => `${prefix}\uffff`;
 

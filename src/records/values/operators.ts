@@ -1,4 +1,4 @@
-import { exactSearch } from './collation.js';
+import { exactSearch, removePortableLetters } from './collation.js';
 import type { Comparison, TextSearch } from './stored-value.js';
 import { formsOfPart } from './texts.js';
 
@@ -117,3 +117,18 @@ export const operators: readonly Operator[] = [
     },
   },
 ];
+
+/**
+ * Not for clients or nodes. Without the role, no node can confirm that a text equals a claim, and the ICU of the gateway can take more
+ * texts for equal than that of the nodes. So the characters on which versions of ICU can differ must be the same.
+ */
+export const sameSymbols: Operator = {
+  name: 'same_symbols',
+  group: 'equality',
+  operand: 'value',
+  description: 'Differs from this text only in Latin, Greek and Cyrillic letters.',
+  test: (operand) => {
+    const symbols = removePortableLetters(String(operand));
+    return (value) => removePortableLetters(String(value)) === symbols;
+  },
+};

@@ -124,8 +124,8 @@ describe('the documented declarations', () => {
   });
 });
 
-test('a claim with more than 100 values exceeds a limit, only where it is tested', async () => {
-  const caller = await gateway.as({ sub: 'ann', tenant: Array.from({ length: 101 }, (_, at) => `t${at}`) });
+test('a claim with more than 500 values exceeds a limit, only where it is tested', async () => {
+  const caller = await gateway.as({ sub: 'ann', tenant: Array.from({ length: 501 }, (_, at) => `t${at}`) });
   expect(await caller.codesOf('{ project(id: 1) { id } employee(id: 1) { id } }')).toEqual([
     'LIMIT_EXCEEDED',
   ]);

@@ -7,6 +7,8 @@ import {
   decodeChangesCursor,
   onlyPosition,
 } from '../../../src/records/query/position.js';
+import { everyRow } from '../../../src/records/query/filter.js';
+import { CallerView } from '../../../src/records/store/changes/caller-view.js';
 import { changeOf } from '../../../src/records/store/changes/row-change.js';
 import { ShardedFeed } from '../../../src/records/store/changes/sharded-feed.js';
 import { BucketRouter } from '../../../src/shards/bucket-router.js';
@@ -40,7 +42,7 @@ test('a shard that the gateway does not know ends a subscription, and the calls 
 test('subscribers at different positions on another shard each get their own cursor', () => {
   const space = findSpace('employees', spaces);
   const entry = { number: 5, at: 6, previous: null, row: new Row([7, 'Ann', 'Developer', 1]), bytes: 1 };
-  const visible = { space, fields: space.fields, matches: () => true };
+  const visible = new CallerView(space, everyRow, { permissions: new Set(), access: null });
   for (const number of [1, 2, 1]) {
     const positions = new Map([['a', { number: 5, at: 6 }]]).set('b', { number, at: 3 });
     expect(decodeChangesCursor(space, changeOf(entry, visible, positions)?.cursor ?? '')).toEqual(positions);

@@ -5,7 +5,7 @@ import { createClient, type Client } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { parse, stringify } from 'yaml';
-import { isPortable } from '../../../src/records/store/changes/row-matcher.js';
+import { isPortable } from '../../../src/records/values/collation.js';
 import { compareCollated } from '../../../src/records/values/collation.js';
 import { waitForList } from '../../support/changes.js';
 import { useCluster, withSettings } from '../../support/cluster.js';

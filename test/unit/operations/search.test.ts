@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkFilter } from '../../../src/operations/inputs.js';
+import { checkFilter } from '../../../src/operations/database/inputs.js';
 import { printSpaceTypes } from '../../../src/operations/space-types.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
@@ -28,7 +28,7 @@ test('a search is a text', () => {
 });
 
 test('a search in a field that a rule hides is refused', () => {
-  const access = new Access(spaces, { subject: 'ann', permissions: new Set(), claims: { sub: 'ann' } });
+  const access = new Access({ spaces }, { subject: 'ann', permissions: new Set(), claims: { sub: 'ann' } });
   const filter = parseFilter(notes, { not: { search: 'night' } });
   expect(() => access.restrictRead({ kind: 'count', space: notes, filter, mode: leaderMode })).toThrow(
     'Note.text needs a token for which the rule',

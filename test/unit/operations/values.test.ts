@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkNewRow, checkValues, idOf } from '../../../src/operations/inputs.js';
+import { checkNewRow, checkValues, idOf } from '../../../src/operations/database/inputs.js';
 import { printSpaceTypes } from '../../../src/operations/space-types.js';
 import { fromPlainRow, toPlainRow } from '../../../src/operations/values.js';
 import { rowClassOf } from '../../../src/records/model/row.js';

@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
 import { valueIn } from '../../../src/operator/history/selection.js';
 import { decideRow } from '../../../src/operator/history/undo-plan.js';
-import { parseRows } from '../../../src/records/model/row.js';
+import { Row } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import type { PastChange } from '../../../src/records/store/changes/history.js';
+import { hideFields } from '../../../src/records/store/masks.js';
 import { spaces } from '../../support/spaces.js';
 
 const employees = findSpace('employees', spaces);
-const rowOf = (name = '-') => (name === '-' ? null : (parseRows(employees, [[1, name]])[0] ?? null));
+const rowOf = (name = '-') => (name === '-' ? null : hideFields(employees, new Row([1, name]), null));
 
 /** A story has the names of one row, with the author of each change in between. `-` is no row. */
 function changesOf(story: string): readonly PastChange[] {

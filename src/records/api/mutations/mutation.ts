@@ -21,8 +21,8 @@ import {
   type Step,
   type StepKind,
   type Write,
-  type Written,
 } from '../../query/write.js';
+import type { MaskedWritten } from '../../store/store.js';
 import { fieldTypeOf } from '../../values/field-types.js';
 import {
   callCost,
@@ -63,7 +63,7 @@ export const limitsOf = (field: SpaceField): string | null =>
 export interface MutationCall {
   readonly idempotencyKey: string;
   /** Rejects like `Store.write`. */
-  readonly apply: (write: Write) => Promise<Written>;
+  readonly apply: (write: Write) => Promise<MaskedWritten>;
 }
 
 /** Call it before anything else in a resolver, so that a retried operation gets the same keys. @throws BadInputError */

@@ -1,6 +1,7 @@
 import { privatePermissionsOf, readOf } from '../../model/permissions.js';
 import { avoiding, Names } from '../../model/names.js';
-import { formerOf, orderNameOf, type Fields, type Space, type SpaceField } from '../../model/space.js';
+import { formerOf } from '../../model/former-names.js';
+import { orderNameOf, type Fields, type Space, type SpaceField } from '../../model/space.js';
 import { parseNewRow, parseNewRows } from '../../query/inputs.js';
 import { parseUpserts, upsertKeysOf } from '../../query/upserts.js';
 import { newRowsOf } from './add.js';

@@ -1,5 +1,6 @@
 import { createGenerator, type ClosableGenerator } from '../../../closable-generator.js';
 import { NotAvailableError } from '../../../replicaset/errors.js';
+import { presentSpaceName } from '../../model/former-names.js';
 import type { Row } from '../../model/row.js';
 import { findSpace, type Space } from '../../model/space.js';
 import type { Entry } from '../../protocol/changes.js';
@@ -23,6 +24,9 @@ import type { PrepareRow } from './row-matcher.js';
  * while no related change alters what the subscriber sees, so each round proves this before it yields, or ends with CURSOR_EXPIRED.
  * The cursor has a position in each log, so that the proof also covers the time without a connection. A parent that comes or goes
  * with its children needs no proof: their changes are tested as if it were still there.
+ *
+ * A client can edit its cursor, so its positions need not belong to one moment. The proof begins no later than the first change
+ * that the subscriber gets.
  */
 
 export interface Subscription<T> {
@@ -66,6 +70,22 @@ export function followDependent<T>(
   );
 }
 
+/** The parents that were removed, while changes of their children can be unsent. */
+interface GoneParents {
+  /** For the key of each, whether it has mattered to the subscriber. */
+  readonly keys: Map<string, boolean>;
+  /** The removals that have mattered. */
+  readonly changes: RelatedChange[];
+  /** The changes of their children have numbers up to this one. */
+  lastChild: number;
+}
+
+const noneGone = (): GoneParents => ({ keys: new Map(), changes: [], lastChild: 0 });
+
+/** A cursor from before a release has the former name of a related space. */
+const withPresentLogs = (positions: Positions, spaces: readonly Space[]): Positions =>
+  new Map([...positions].map(([name, position]) => [presentSpaceName(name, spaces), position]));
+
 class Follower<T> {
   readonly #subscription: Subscription<T>;
   readonly #scope: TestScope;
@@ -74,15 +94,18 @@ class Follower<T> {
   /** Of what the subscriber has got. */
   readonly #positions: Map<string, Position>;
   readonly #parents: ReadonlySet<string>;
-  /** The parents that were removed while changes are unsent: the keys of all, and the changes that can matter. */
-  readonly #gone = { keys: new Set<string>(), changes: Array.of<RelatedChange>() };
+  readonly #feed: ChangeFeed;
+  #gone = noneGone();
   #wake = (): void => {};
   #isClosed = false;
 
   constructor(feed: ChangeFeed, subscription: Subscription<T>, scope: TestScope) {
     const { space, dependencies, after, prepare } = subscription;
     [this.#subscription, this.#scope] = [subscription, scope];
-    this.#positions = new Map(after === null || 'number' in after ? [] : after);
+    this.#feed = feed;
+    this.#positions = new Map(
+      after === null || 'number' in after ? [] : withPresentLogs(after, scope.spaces),
+    );
     this.#parents = parentsIn(space, subscription.rules, scope.spaces);
     // The cursor is from other rules.
     if (after !== null && [ownLog, ...dependencies].some((name) => !this.#positions.has(name)))
@@ -94,9 +117,7 @@ class Follower<T> {
 
   async *run(): ClosableGenerator<T> {
     try {
-      // The related logs first, so that no change falls between the two.
-      for (const log of this.#related) await this.#open(log, log.space.name);
-      await this.#open(this.#own, ownLog);
+      await (this.#subscription.after === null ? this.#openAtEnd() : this.#openAtCursor());
       while (!this.#isClosed) {
         if (![this.#own, ...this.#related].some((log) => log.hasNews))
           await new Promise<void>((resolve) => (this.#wake = resolve));
@@ -104,10 +125,10 @@ class Follower<T> {
         const { length } = this.#own.entries;
         await this.#checkRelated();
         const entries = this.#own.entries.splice(0, length);
-        this.#advanceRelated(entries.length);
-        for (const [at, entry] of entries.entries()) {
+        this.#advanceRelated();
+        for (const entry of entries) {
           this.#positions.set(ownLog, entry);
-          this.#advanceRelated(entries.length - at - 1);
+          this.#advanceRelated();
           const event = this.#isClosed ? null : this.#subscription.eventOf(entry, this.#positions);
           if (event !== null) yield event;
         }
@@ -126,15 +147,34 @@ class Follower<T> {
     this.#wake();
   }
 
+  async #openAtEnd(): Promise<void> {
+    // The related logs first, so that no change falls between the two.
+    for (const log of this.#related) await this.#open(log, log.space.name);
+    await this.#open(this.#own, ownLog);
+  }
+
+  async #openAtCursor(): Promise<void> {
+    await this.#open(this.#own, ownLog);
+    await this.#own.readToEnd(1);
+    const at = this.#own.entries[0]?.at ?? Infinity;
+    for (const log of this.#related) {
+      const { space } = log;
+      const from = this.#positions.get(space.name);
+      if (from !== undefined && from.at >= at)
+        this.#positions.set(space.name, await this.#feed.findPositionBefore(space, { at, from }));
+      await this.#open(log, space.name);
+    }
+  }
+
   async #open(log: LogReader, name: string): Promise<void> {
     this.#positions.set(name, await log.open(this.#positions.get(name)));
   }
 
   /** A subscriber that resumes must find the removal of a parent again, until it has all earlier changes of the children. */
-  #advanceRelated(unsent: number): void {
-    if (this.#gone.keys.size > 0 && unsent + this.#own.entries.length > 0) return;
-    this.#gone.keys.clear();
-    this.#gone.changes = [];
+  #advanceRelated(): void {
+    const lastSent = this.#positions.get(ownLog)?.number ?? 0;
+    if (lastSent < this.#gone.lastChild) return;
+    if (this.#gone.keys.size > 0) this.#gone = noneGone();
     for (const log of this.#related) this.#positions.set(log.space.name, log.position);
   }
 
@@ -155,30 +195,41 @@ class Follower<T> {
   async #readRelated(): Promise<RelatedChange[]> {
     const { space, rules } = this.#subscription;
     const changes: RelatedChange[] = [];
+    let hasRemovals = false;
     for (const log of this.#related) {
       for (let isAtEnd = false; !isAtEnd;) {
         isAtEnd = await log.readToEnd(maxEntries);
         for (const { previous, row } of log.entries.splice(0)) {
           const change = { space: log.space, previous, row };
-          const isParent = this.#noteParent(change);
-          if (!rules.some((rule) => canAffect(space, rule, change, this.#scope.spaces))) continue;
-          if (!isParent) changes.push(change);
-          else if (row === null) this.#gone.changes.push(change);
+          const matters = rules.some((rule) => canAffect(space, rule, change, this.#scope.spaces));
+          const parent = this.#findParentKey(change);
+          if (parent !== null) this.#noteParent(parent, change, { matters });
+          else if (matters) changes.push(change);
+          hasRemovals ||= parent !== null && row === null;
         }
         if (changes.length + this.#gone.keys.size > maxUnsent) throw new CursorExpiredError();
       }
     }
+    if (hasRemovals) this.#gone.lastChild = (await this.#feed.endOf(space)).number;
     return changes;
   }
 
-  /** True if a parent is added or removed, unless it has the id of a removed one, whose children are not its own. */
-  #noteParent({ space, previous, row }: RelatedChange): boolean {
-    const only = previous === null ? row : row === null ? previous : null;
-    if (only === null || !this.#parents.has(space.name)) return false;
-    const key = `${space.name} ${only.id}`;
-    const isFirst = !this.#gone.keys.has(key);
-    if (row === null) this.#gone.keys.add(key);
-    return isFirst;
+  /** Null unless the change adds or removes a parent. */
+  #findParentKey({ space, previous, row }: RelatedChange): string | null {
+    const parent = previous ?? row;
+    const isUpdate = previous !== null && row !== null;
+    return parent === null || isUpdate || !this.#parents.has(space.name)
+      ? null
+      : `${space.name} ${parent.id}`;
+  }
+
+  /** @throws CursorExpiredError if the children of two parents with one id could be confused */
+  #noteParent(key: string, change: RelatedChange, { matters }: { readonly matters: boolean }): void {
+    const hasMattered = this.#gone.keys.get(key);
+    if (hasMattered !== undefined && (hasMattered || matters)) throw new CursorExpiredError();
+    if (change.row !== null) return;
+    this.#gone.keys.set(key, matters);
+    if (matters) this.#gone.changes.push(change);
   }
 
   async #restoreParents(): Promise<void> {

@@ -4,15 +4,17 @@ import type { Space } from '../../model/space.js';
 import {
   getEnd,
   getSegment,
+  searchLog,
   testTexts,
   type Entry,
   type Log,
   type SegmentRequest,
 } from '../../protocol/changes.js';
 import { CursorExpiredError, DeclarationReplacedError, type Position } from '../../query/position.js';
+import type { TestText } from '../collated-conditions.js';
 import { ChangeLog } from './change-log.js';
 import type { PrepareRow } from './row-matcher.js';
-import { textTesterOf, type TestText } from './text-tests.js';
+import { textTesterOf } from './text-tests.js';
 import { Turns } from './turns.js';
 
 export interface LogSource extends Omit<Log, 'space' | 'signal'> {
@@ -94,6 +96,24 @@ export class ChangeFeed {
     const reading = this.#ends.get(space) ?? read();
     this.#ends.set(space, reading);
     return reading;
+  }
+
+  /**
+   * The last position up to `from` that is older than a time in microseconds. Not for sharded spaces. Rejects like `searchLog`, and
+   * with CursorExpiredError if the log begins later.
+   */
+  async findPositionBefore(space: Space, { at, from }: { at: number; from: Position }): Promise<Position> {
+    const { replicaSet, clock } = this.#source;
+    const search = { space, isShard: false, filter: { until: new Date(at / 1000) }, limit: 100 };
+    const options = { deadlineAt: clock.now() + waitLimitMs };
+    for (let before = from.number; ;) {
+      const result = await searchLog(replicaSet, { ...search, before }, options);
+      const found = result.changes.find((change) => change.at < at);
+      if (found !== undefined) return found;
+      if (result.start.at >= at) throw new CursorExpiredError();
+      if (result.before === 0) return result.start;
+      before = result.before;
+    }
   }
 
   async *#eventsOf<T>(

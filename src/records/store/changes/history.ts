@@ -1,17 +1,21 @@
-import { searchLog, type LoggedChange, type SearchResult } from '../../protocol/changes.js';
-import type { Row } from '../../model/row.js';
-import type { Author, HistoryCursor, HistoryRead, Reach } from '../../query/history.js';
+import type { LoggedChange } from '../../protocol/changes.js';
+import type { Author, HistoryCursor, HistoryFilter, HistoryRead, Reach } from '../../query/history.js';
+import { beginning, type Position } from '../../query/position.js';
+import type { MaskedRow } from '../masks.js';
 import { countBytes, type Operation } from '../operation.js';
-import { homeNameOf, type Cluster } from '../reader.js';
-import { kindOf, type ChangeKind, type Visible } from './row-change.js';
+import type { Cluster } from '../reader.js';
+import type { TestScope } from '../row-tests.js';
+import type { CallerView, ChangeKind } from './caller-view.js';
+import { PastRules } from './past-rules.js';
+import { findCommonStart, findLogs, toReach, type SearchableLog } from './shard-logs.js';
 
 /** A change as one caller sees it. */
 export interface PastChange {
   readonly kind: ChangeKind;
   readonly id: string;
   readonly at: Date;
-  readonly previous: Row | null;
-  readonly row: Row | null;
+  readonly previous: MaskedRow | null;
+  readonly row: MaskedRow | null;
   readonly transaction: string;
   readonly author: Author | null;
   /** Its entry. */
@@ -28,10 +32,10 @@ export interface HistoryPage {
   readonly reach: Reach;
 }
 
-interface Viewer {
-  readonly visible: Visible;
-  /** Must resolve for a row before `visible` is asked about it. */
-  readonly prepare: (row: Row) => Promise<void> | undefined;
+interface Reading {
+  readonly view: CallerView;
+  /** For the rules of the view. */
+  readonly scope: TestScope;
   readonly operation: Operation;
 }
 
@@ -40,22 +44,22 @@ const limits = { calls: 400, entries: 10_000, bytes: 8 * 2 ** 20 };
 /** Rules can hide most entries, so a call asks for no fewer. */
 const minEntries = 100;
 
-type Search = (before: number | undefined) => Promise<SearchResult>;
-
 /** The log of one shard, from `before` backwards. */
 class ShardLog {
-  readonly name: string;
   /** Read, and not yet taken. */
   pending: LoggedChange[] = [];
-  reach: Reach = { at: new Date(0), isWhole: true };
+  start: Position = beginning;
   /** 0 at the end. */
   #before: number | undefined;
-  readonly #search: Search;
+  readonly #log: SearchableLog;
 
-  constructor(name: string, before: number | undefined, search: Search) {
-    this.name = name;
+  constructor(log: SearchableLog, before: number | undefined) {
+    this.#log = log;
     this.#before = before;
-    this.#search = search;
+  }
+
+  get name(): string {
+    return this.#log.shard;
   }
 
   get position(): number {
@@ -66,36 +70,37 @@ class ShardLog {
     return this.pending.length === 0 && this.#before !== 0;
   }
 
-  async read(): Promise<void> {
-    ({ changes: this.pending, before: this.#before, reach: this.reach } = await this.#search(this.#before));
+  async read(filter: HistoryFilter, limit: number): Promise<void> {
+    const result = await this.#log.search({ filter, limit, before: this.#before });
+    this.pending = result.changes;
+    this.#before = result.before;
+    this.start = result.start;
   }
 }
 
-/** Merges the logs of all shards by their times. Rejects like `searchLog`, and with BytesExceededError. */
+/** Merges the logs of all shards by their times. Rejects like `searchLog`, like a read, and with BytesExceededError. */
 export async function readHistory(
-  { home, router }: Cluster,
+  cluster: Cluster,
   { filter, limit, after }: HistoryRead,
-  viewer: Viewer,
+  { view, scope, operation }: Reading,
 ): Promise<HistoryPage> {
-  const [{ space }, { operation }] = [viewer.visible, viewer];
-  const isShard = router !== null && space.shardingKey !== null;
-  const logs = (isShard ? router.shards.all : [{ name: homeNameOf(router), replicaSet: home }]).map(
-    ({ name, replicaSet }) =>
-      new ShardLog(name, after?.get(name), (before) =>
-        searchLog(
-          replicaSet,
-          { space, isShard, filter, before, limit: Math.max(limit, minEntries) },
-          operation,
-        ),
-      ),
+  const logs = findLogs(cluster, view.space, operation).map(
+    (log) => new ShardLog(log, after?.get(log.shard)),
   );
-  await Promise.all(logs.map((log) => log.read()));
-  const [changes, left]: [PastChange[], typeof limits] = [[], { ...limits }];
+  const rules = new PastRules(view, scope, (space) => findLogs(cluster, space, operation));
+  const read = async (some: readonly ShardLog[]): Promise<void> => {
+    await Promise.all(some.map((log) => log.read(filter, Math.max(limit, minEntries))));
+    await rules.apply(some.flatMap(({ pending }) => pending));
+  };
+
+  await read(logs);
+  const changes: PastChange[] = [];
+  const left = { ...limits };
   while (changes.length < limit && Math.min(left.calls, left.entries, left.bytes) > 0) {
     const unread = logs.filter((log) => log.needsRead);
     if (unread.length > 0) {
       left.calls -= 1;
-      await Promise.all(unread.map((log) => log.read()));
+      await read(unread);
       continue;
     }
     const newest = logs.reduce((a, b) => ((b.pending[0]?.at ?? 0) > (a.pending[0]?.at ?? 0) ? b : a));
@@ -103,31 +108,29 @@ export async function readHistory(
     if (entry === undefined) break;
     left.entries -= 1;
     left.bytes -= entry.bytes;
-    changes.push(...(await show(entry, newest.name, viewer)));
+    const change = show(entry, newest.name, view);
+    if (change !== null) changes.push(change);
   }
   const excess = countBytes(operation, limits.bytes - left.bytes);
   if (excess !== null) throw excess;
+
   const next = logs.some((log) => log.position > 0)
     ? new Map(logs.map((log) => [log.name, log.position]))
     : null;
-  return { changes, next, reach: logs.map((log) => log.reach).reduce(commonReach) };
+  const ownStart = findCommonStart(logs.map((log) => log.start));
+  const start = rules.starts.reduce((a, b) => (b.at > a.at ? b : a), ownStart);
+  return { changes, next, reach: toReach(start) };
 }
 
-/** A shard that was added later has lost nothing. */
-function commonReach(a: Reach, b: Reach): Reach {
-  if (a.isWhole !== b.isWhole) return a.isWhole ? b : a;
-  const [earlier, later] = a.at < b.at ? [a, b] : [b, a];
-  return a.isWhole ? earlier : later;
-}
-
-/** Empty if the caller sees no difference. */
-async function show(entry: LoggedChange, shard: string, { visible, prepare }: Viewer): Promise<PastChange[]> {
-  for (const row of [entry.previous, entry.row]) if (row !== null) await prepare(row);
-  const variant = kindOf(entry, visible);
-  if (variant === null) return [];
+/** Null if the caller sees no difference. */
+function show(entry: LoggedChange, shard: string, view: CallerView): PastChange | null {
+  const variant = view.classify(entry);
+  if (variant === null) return null;
   const kind = variant === 'GONE' ? 'REMOVED' : variant;
-  const [previous, row] = [kind === 'ADDED' ? null : entry.previous, kind === 'REMOVED' ? null : entry.row];
+  const previous = kind === 'ADDED' ? null : view.mask(entry.previous);
+  const row = kind === 'REMOVED' ? null : view.mask(entry.row);
   const { number, bytes, transaction, author } = entry;
-  const [id, at] = [String((row ?? previous)?.id), new Date(entry.at / 1000)];
-  return [{ kind, id, at, previous, row, transaction, author, shard, number, bytes }];
+  const id = String((row ?? previous)?.id);
+  const at = new Date(entry.at / 1000);
+  return { kind, id, at, previous, row, transaction, author, shard, number, bytes };
 }

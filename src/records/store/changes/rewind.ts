@@ -8,7 +8,6 @@ import {
   anyOf,
   combined,
   endsOf,
-  matcherOf,
   noRow,
   notOf,
   relationsIn,
@@ -18,6 +17,7 @@ import {
   type RowFilter,
 } from '../../query/filter.js';
 import { linkOf, testRow, type TestScope } from '../row-tests.js';
+import { lenientMatcherOf } from './row-matcher.js';
 
 /* What changes of related rows mean for the filter of a rule. */
 
@@ -39,7 +39,7 @@ export function canAffect(
     const tested = [endsOf(space, related, other)[1], ...fieldsIn(other, related.filter, spaces)];
     const [before, after] = rows.map((row) => row && tested.map((field) => Row.readOrDefault(row, field)));
     const { $and: _and, $or: _or, $not: _not, $related: _related, ...plain } = related.filter;
-    const matches = matcherOf(other, plain);
+    const matches = lenientMatcherOf(other, plain);
     return !isDeepStrictEqual(before, after) && rows.some((row) => row !== null && matches(row));
   });
 }

@@ -1,7 +1,5 @@
 import type { Matches, TextTest } from '../../protocol/changes.js';
-
-/** Resolves to whether the text matches; to null if the node is too old to tell. Rejects like `testTexts`. */
-export type TestText = (test: TextTest) => Promise<boolean | null>;
+import type { TestText } from '../collated-conditions.js';
 
 /** Characters of one call. */
 const maxLength = 2 ** 16;

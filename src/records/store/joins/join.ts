@@ -6,6 +6,7 @@ import type { ReadMode } from '../../query/read-mode.js';
 import { firstRows, type Read, type ReadKind, type Results, type Selection } from '../../query/read.js';
 import { groupRows } from '../groups.js';
 import { countBytes, type Operation } from '../operation.js';
+import type { TextJudge } from '../text-judge.js';
 import type { Reach } from './reach.js';
 import { Relation } from './relation.js';
 import { batchRows, Scan, type Batch } from './scan.js';
@@ -17,6 +18,7 @@ const maxRows = 250_000;
 
 export interface JoinScope {
   readonly reach: Reach;
+  readonly judge: TextJudge;
   /** For a read that the nodes can answer alone. */
   readonly read: <Kind extends ReadKind>(read: Read<Kind>, operation: Operation) => Promise<Results[Kind]>;
   readonly operation: Operation;
@@ -40,6 +42,7 @@ export class Join {
     this.#scope = scope;
     this.#searchScope = {
       reach: scope.reach,
+      judge: scope.judge,
       readPage: (read) => this.#readPage(read),
       relationOf: (...link) => this.relationOf(...link),
     };

@@ -1,16 +1,9 @@
 import type { Row } from '../../model/row.js';
-import {
-  combined,
-  everyRow,
-  matcherOf,
-  noRow,
-  relationsIn,
-  type Related,
-  type RowFilter,
-} from '../../query/filter.js';
+import { combined, everyRow, noRow, relationsIn, type Related, type RowFilter } from '../../query/filter.js';
 import type { Read, Selection } from '../../query/read.js';
 import type { StoredValue } from '../../values/stored-value.js';
-import { linkOf } from '../row-tests.js';
+import { linkOf, matchRow } from '../row-tests.js';
+import type { TextJudge } from '../text-judge.js';
 import type { Reach } from './reach.js';
 import type { Relation } from './relation.js';
 import { isRefusal, Scan, type Batch, type ReadPage } from './scan.js';
@@ -21,6 +14,7 @@ const maxValues = 1_000;
 
 export interface SearchScope {
   readonly reach: Reach;
+  readonly judge: TextJudge;
   /** For a read that the nodes can answer alone. */
   readonly readPage: ReadPage;
   readonly relationOf: (...link: Parameters<Reach['linkOf']>) => Relation;
@@ -47,14 +41,16 @@ export interface Plan {
 export class Search {
   readonly #list: Read<'page'>;
   readonly #scan: Scan;
+  readonly #judge: TextJudge;
   readonly #clauses: readonly Clause[];
   /** Those that the nodes cannot test. */
   readonly #relations: ReadonlyMap<Related, Relation>;
   #isRefused = false;
 
   /** The limit of the list is the size of its first batch. */
-  constructor(list: Read<'page'>, { reach, readPage, relationOf }: SearchScope) {
+  constructor(list: Read<'page'>, { reach, judge, readPage, relationOf }: SearchScope) {
     const { space } = list;
+    this.#judge = judge;
     [this.#list, this.#scan] = [list, new Scan(list, readPage)];
     this.#clauses = (['rule', 'filter'] as const).flatMap((place) =>
       clausesOf(list[place] ?? everyRow)
@@ -99,14 +95,19 @@ export class Search {
   }
 
   async #test({ filter, relations }: Clause, rows: readonly Row[]): Promise<readonly Row[]> {
-    const [matches, all] = [matcherOf(this.#list.space, filter), [...relations]];
+    const { space } = this.#list;
+    const all = [...relations];
     await Promise.all(
       all.map(([, relation]) => relation.probe(rows.map((row) => linkOf(row, relation.link.near)))),
     );
-    return rows.filter((row) => {
-      const holding = all.filter(([, relation]) => relation.holdsFor(linkOf(row, relation.link.near)));
-      return matches(row, new Set(holding.map(([related]) => related)));
-    });
+    const results = await Promise.all(
+      rows.map(async (row) => {
+        const held = all.filter(([, relation]) => relation.holdsFor(linkOf(row, relation.link.near)));
+        const holding = new Set(held.map(([related]) => related));
+        return matchRow(row, { space, filter, holding }, this.#judge);
+      }),
+    );
+    return rows.filter((_, at) => results[at]);
   }
 
   /** One relation can have any number of values if all rows must have it: each part of them then has its own rows. */

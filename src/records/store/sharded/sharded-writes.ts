@@ -15,6 +15,7 @@ import { isComputed, type Write } from '../../query/write.js';
 import { Join, type JoinScope } from '../joins/join.js';
 import { Reach } from '../joins/reach.js';
 import type { Operation } from '../operation.js';
+import type { TextJudge } from '../text-judge.js';
 import { bucketOfRead, bucketOfRow, bucketOfStep } from './bucket-of.js';
 import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
@@ -28,6 +29,7 @@ type SendOptions = WriteOptions & Pick<Attempt, 'author'>;
 interface Source {
   readonly spaces: readonly Space[];
   readonly openUnrestricted: (operation: Operation) => Readable;
+  readonly judge: TextJudge;
 }
 
 /** Sends each write to the bucket that stores its outcome, by the rules of write/placement.lua. */
@@ -65,9 +67,10 @@ export class ShardedWrites {
   }
 
   async #solveRules({ access, steps }: Write, options: WriteOptions) {
-    const [{ spaces, openUnrestricted }, reach] = [this.#source, this.#reach];
+    const { spaces, openUnrestricted, judge } = this.#source;
+    const reach = this.#reach;
     const read: JoinScope['read'] = (wanted, operation) => openUnrestricted(operation).read(wanted);
-    const join = new Join({ reach, read, operation: { ...options }, mode: leaderMode });
+    const join = new Join({ reach, judge, read, operation: { ...options }, mode: leaderMode });
     const store = openUnrestricted({ ...options });
     return access && encodeAccess(await solveRules(access, steps, { spaces, reach, join, store }));
   }

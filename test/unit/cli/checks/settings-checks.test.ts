@@ -61,6 +61,12 @@ describe('the checks of the settings', () => {
     const config = await readFile(own, 'utf8');
     const declare = (rule: string) => writeFile(own, config.replace(/^( +)fields:/m, `$1read: ${rule}\n$&`));
     await declare('{ name: { claim: name } }');
+    expect(await problemsOf(production())).toEqual({
+      rules: expect.stringMatching(
+        /^warning: a rule compares employees.name with a claim, and unicode_ci also ignores accents/,
+      ),
+    });
+    await declare('{ id: { claim: number } }');
     expect(await problemsOf(production())).toEqual({});
     expect((await problemsOf({ CLUSTER_CONFIG: own }))['rules']).toMatch(/^warning: the rules of employees/);
     await declare('{ nmae: { claim: name } }');
@@ -70,7 +76,7 @@ describe('the checks of the settings', () => {
   });
 
   test.each([
-    ['read: { name: { claim: name } }', /cannot read employees.position can still set it/],
+    ['read: { id: { claim: number } }', /cannot read employees.position can still set it/],
     ['default: { claim: job }', /can give employees.position another value/],
   ])('report a field with %s, unless it has a write rule', async (keys, problem) => {
     const config = await readFile(own, 'utf8');

@@ -109,7 +109,8 @@ test.each<[Format, Record<string, string>, Options]>([
 ])('what an export wrote as %s with %j comes back equal', async (format, parameters, options) => {
   await fc.assert(
     fc.asyncProperty(tables, async ({ columns, rows, chunkSize }) => {
-      const encoder = encoders[format](columns, new Map(Object.entries(parameters)));
+      const titled = columns.map((field) => ({ field, title: field.graphqlName }));
+      const encoder = encoders[format](titled, new Map(Object.entries(parameters)));
       const content =
         encoder.head +
         encoder.rows(rows.map((row) => columns.map((field) => toOutput(row[field.index], field))));

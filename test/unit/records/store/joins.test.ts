@@ -61,6 +61,7 @@ class Nodes {
   join(): Join {
     return new Join({
       reach,
+      judge: () => async () => null,
       read: (read) => this.read(read),
       operation: { deadlineAt: Infinity },
       mode: leaderMode,

@@ -7,8 +7,8 @@ local values = require('records.values.values')
 
 local conditions = {}
 
--- The gateway has the same limit. Each value can cost an index lookup.
-local MAX_VALUES = 100
+-- The gateway has the same limit for the values of a claim, and a lower one for filters. Each value can cost an index lookup.
+local MAX_VALUES = 500
 
 -- A number that the field cannot have, such as -1 for an unsigned one, is kept: it can still be compared.
 local function parse_value(field, value)

@@ -1,15 +1,16 @@
-import { BadInputError } from '../errors.js';
-import { asObject } from '../json.js';
-import { formatId, keyOfId, parseId, type Id } from '../records/model/ids.js';
-import { findSpace, hasSerialIds, type Space, type SpaceField } from '../records/model/space.js';
-import { keyOfValue } from '../records/model/values.js';
-import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter-keys.js';
-import { operatorsOf } from '../records/query/filter.js';
-import type { Input } from '../records/query/inputs.js';
-import { filterLimits } from '../records/query/parse-filter.js';
-import { fieldTypeOf } from '../records/values/field-types.js';
-import { isAcceptedBy } from '../records/values/scalars.js';
-import { toPlain } from './values.js';
+import { BadInputError } from '../../errors.js';
+import { asObject } from '../../json.js';
+import { formerNamesIn, withPresentKeys } from '../../records/model/former-names.js';
+import { formatId, keyOfId, parseId, type Id } from '../../records/model/ids.js';
+import { findSpace, hasSerialIds, type Space, type SpaceField } from '../../records/model/space.js';
+import { keyOfValue } from '../../records/model/values.js';
+import { filterKeysOf, idFieldOf, type FilterKey } from '../../records/query/filter-keys.js';
+import { operatorsOf } from '../../records/query/filter.js';
+import type { Input } from '../../records/query/inputs.js';
+import { filterLimits } from '../../records/query/parse-filter.js';
+import { fieldTypeOf } from '../../records/values/field-types.js';
+import { isAcceptedBy } from '../../records/values/scalars.js';
+import { toPlain } from '../values.js';
 
 /* GraphQL validates the inputs of clients, but not those of a function. An ignored typo in a filter would match every row. */
 
@@ -109,14 +110,12 @@ export function checkValues(space: Space, values: Input, id: Id): Input {
 /** Stops where the parser will refuse the filter for its size. */
 export function checkFilter(root: Space, given: Input, spaces: readonly Space[]): Input {
   const queue = [{ space: root, filter: given }];
-  for (const [index, { space, filter }] of queue.entries()) {
+  for (const [index, { space, filter: part }] of queue.entries()) {
     if (index > filterLimits.filters) break;
     const keys = filterKeysOf(space);
-    assertKeys(
-      filter,
-      keys.map(({ name }) => name),
-      `field of ${space.name}`,
-    );
+    const names = [...keys.map(({ name }) => name), ...formerNamesIn(space).keys()];
+    assertKeys(part, names, `field of ${space.name}`);
+    const filter = withPresentKeys(space, part, 'filter');
     for (const key of keys.filter(({ name }) => name in filter)) {
       const value = filter[key.name];
       if (value == null) throw missingValue(key.name);
@@ -125,7 +124,7 @@ export function checkFilter(root: Space, given: Input, spaces: readonly Space[])
       else if (key.kind === 'search') checkSearch(value, key.name);
       else {
         const inner = key.kind === 'relation' ? findSpace(key.space, spaces) : space;
-        for (const part of partsOf(value, key)) queue.push({ space: inner, filter: part });
+        for (const each of partsOf(value, key)) queue.push({ space: inner, filter: each });
       }
     }
   }

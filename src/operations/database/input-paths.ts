@@ -1,7 +1,7 @@
-import { BadInputError } from '../errors.js';
-import type { Space } from '../records/model/space.js';
-import type { Input } from '../records/query/inputs.js';
-import type { Shape, Shapes } from './declaration.js';
+import { BadInputError } from '../../errors.js';
+import type { Space } from '../../records/model/space.js';
+import type { Input } from '../../records/query/inputs.js';
+import type { Shape, Shapes } from '../declaration.js';
 
 /** What a function has passed to a method of `db`. */
 export interface GivenRow {

@@ -1,25 +1,27 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { GraphQLError } from 'graphql';
-import { BadInputError } from '../errors.js';
-import { callCost } from '../records/api/feature.js';
-import { countCost } from '../records/api/lists.js';
-import { parsePageRequest, readPage } from '../records/api/page.js';
-import type { RecordContext } from '../records/context.js';
-import { hasSerialIds, orderNameOf, rulePathOf, type Space } from '../records/model/space.js';
-import { filterCostOf } from '../records/query/filter-cost.js';
-import { firstGroups, parseGroupOrder } from '../records/query/group-order.js';
-import { groupKeysOf, parseGroupKeys, totalFieldsOf } from '../records/query/grouping.js';
-import type { Input } from '../records/query/inputs.js';
-import { keyOf, ordersBy, type OrderBy } from '../records/query/order.js';
-import { parseFilter } from '../records/query/parse-filter.js';
-import { leaderMode } from '../records/query/read-mode.js';
-import { rowById } from '../records/query/read.js';
-import { asChild, maxSteps, type InputAt, type Step } from '../records/query/write.js';
-import { utc } from '../records/values/periods.js';
-import { maxRows, type OwnOperation } from './declaration.js';
+import { BadInputError } from '../../errors.js';
+import { callCost } from '../../records/api/feature.js';
+import { countCost } from '../../records/api/lists.js';
+import { parsePageRequest, readPage } from '../../records/api/page.js';
+import { isNameOfSpace, listSpaceNames, presentName } from '../../records/model/former-names.js';
+import { findSpace, hasSerialIds, orderNameOf, rulePathOf, type Space } from '../../records/model/space.js';
+import { filterCostOf } from '../../records/query/filter-cost.js';
+import { firstGroups, parseGroupOrder } from '../../records/query/group-order.js';
+import { groupKeysOf, parseGroupKeys, totalFieldsOf } from '../../records/query/grouping.js';
+import type { Input } from '../../records/query/inputs.js';
+import { keyOf, ordersBy, type OrderBy } from '../../records/query/order.js';
+import { parseFilter } from '../../records/query/parse-filter.js';
+import { leaderMode } from '../../records/query/read-mode.js';
+import { rowById } from '../../records/query/read.js';
+import { asChild, maxSteps, type InputAt, type Step } from '../../records/query/write.js';
+import { utc } from '../../records/values/periods.js';
+import type { CallContext } from '../call.js';
+import { maxRows, type OwnOperation } from '../declaration.js';
 import { InputPaths, type GivenRow } from './input-paths.js';
 import { assertKeys, checkFilter, findAll, idOf, withAllArguments } from './inputs.js';
-import { fromPlainRow, toPlainKey, toPlainRows } from './values.js';
+import { withFormerProperties, withPresentProperties } from './plain-rows.js';
+import { fromPlainRow, toPlainKey } from '../values.js';
 import { writesOf, type Parent } from './writes.js';
 
 interface OrderStep {
@@ -39,7 +41,7 @@ interface FindOptions {
 
 type GroupsOptions = { readonly filter?: Input } & Partial<Record<'by' | 'sum', readonly string[]>>;
 
-type Source = Pick<RecordContext, 'spaces' | 'store'>;
+type Source = Pick<CallContext, 'spaces' | 'store' | 'plainRows'>;
 
 /** The reads and writes of one call of a function. */
 export class UnitOfWork {
@@ -66,7 +68,12 @@ export class UnitOfWork {
           newId: () => drawId(space, () => newIdOf(space)),
         }),
       );
-    this.db = Object.fromEntries(context.spaces.map((space) => [space.name, methodsOf(space)]));
+    // Under either name of a renamed space, a mutation writes to the one that it has declared.
+    const findDeclared = (name: string) => operation.writes.find((space) => isNameOfSpace(name, space));
+    const names = new Set(context.spaces.flatMap(listSpaceNames));
+    this.db = Object.fromEntries(
+      [...names].map((name) => [name, methodsOf(findDeclared(name) ?? findSpace(name, context.spaces))]),
+    );
   }
 
   /** Names an input in a rejection. A retry gets that of the first attempt, which can have had more writes. */
@@ -132,13 +139,13 @@ function warnOfPartialCount(operation: OwnOperation, space: Space): void {
 }
 
 function readsOf(space: Space, context: Source, { operation, read, paths }: Reading) {
-  const { spaces, store } = context;
+  const { spaces, store, plainRows } = context;
   return {
     get: (id: unknown) =>
       read(1, async () => {
         const key = paths.parse({ space, values: { id } }, () => idOf(space, id));
         const row = await store.read(rowById(space, key, leaderMode));
-        return row && (await toPlainRows(space, [row], store))[0];
+        return row && (await plainRows.toPlain(space, [row], store))[0];
       }),
     find: (options: FindOptions = {}) =>
       read(callCost + filterCostOf(options.filter, space, spaces), () => find(space, options, context)),
@@ -170,12 +177,15 @@ async function find(space: Space, options: FindOptions, context: Source): Promis
     orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
   };
   const request = parsePageRequest(space, args, context);
-  const key = after == null ? null : keyOf(fromPlainRow(space, after), request.scope.order);
+  const key =
+    after == null
+      ? null
+      : keyOf(fromPlainRow(space, withPresentProperties(space, after)), request.scope.order);
   const page = await readPage({ ...request, after: key }, context.store, leaderMode);
   // A part of the rows would look like all of them.
   if (first == null && (await page.pageInfo.hasNextPage()))
     throw limitExceeded(`More than ${maxRows} ${space.names.many} match`, 'foundRows', maxRows);
-  return toPlainRows(space, page.nodes, context.store);
+  return context.plainRows.toPlain(space, page.nodes, context.store);
 }
 
 const toOrderBy = (space: Space, steps: readonly OrderStep[]): OrderBy | null =>
@@ -186,7 +196,7 @@ const toOrderBy = (space: Space, steps: readonly OrderStep[]): OrderBy | null =>
 
 function findOrderName(space: Space, name: string): string {
   if (name === 'id') return 'ID';
-  const field = space.fields.find(({ graphqlName }) => graphqlName === name);
+  const field = space.fields.find(({ graphqlName }) => graphqlName === presentName(space, name));
   if (field !== undefined && ordersBy(space, field).length > 0) return orderNameOf(field);
   throw new TypeError(`${space.name} has no index on ${name}`);
 }
@@ -195,18 +205,25 @@ async function readGroups(space: Space, options: GroupsOptions, { spaces, store 
   assertKeys(options, ['filter', 'by', 'sum'], 'option of groups');
   const filter = parseFilter(space, checkFilter(space, options.filter ?? {}, spaces), spaces);
   const keys = groupKeysOf(space).filter(({ period }) => period === null);
-  const names = findAll(options.by, keys, 'field to group by').map(({ name }) => name);
+  const toPresent = (given: readonly string[] = []) => given.map((name) => presentName(space, name));
+  const names = findAll(toPresent(options.by), keys, 'field to group by').map(({ name }) => name);
   const [by, sum] = [
     parseGroupKeys(names, keys),
-    findAll(options.sum, totalFieldsOf(space, 'sum'), 'number'),
+    findAll(toPresent(options.sum), totalFieldsOf(space, 'sum'), 'number'),
   ];
   const grouping = { by, sum, min: [], max: [], offsets: utc };
   const all = await store.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
   const order = parseGroupOrder(space, null, by);
   return firstGroups(all, { order, grouping, limit: all.length }).map((group) => ({
-    by: Object.fromEntries(by.map(({ field }, at) => [field.graphqlName, toPlainKey(field, group.by[at])])),
+    by: withFormerProperties(
+      space,
+      Object.fromEntries(by.map(({ field }, at) => [field.graphqlName, toPlainKey(field, group.by[at])])),
+    ),
     count: group.count,
-    sum: Object.fromEntries(sum.map(({ graphqlName }, at) => [graphqlName, group.sum[at]])),
+    sum: withFormerProperties(
+      space,
+      Object.fromEntries(sum.map(({ graphqlName }, at) => [graphqlName, group.sum[at]])),
+    ),
   }));
 }
 

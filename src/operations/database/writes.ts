@@ -1,18 +1,25 @@
-import { asObject } from '../json.js';
-import type { Id } from '../records/model/ids.js';
-import { incrementableFieldsOf, type Fields, type Space, type SpaceField } from '../records/model/space.js';
-import { childKinds, childrenOf, type Children } from '../records/query/children.js';
+import { asObject } from '../../json.js';
+import { presentName } from '../../records/model/former-names.js';
+import type { Id } from '../../records/model/ids.js';
+import {
+  incrementableFieldsOf,
+  type Fields,
+  type Space,
+  type SpaceField,
+} from '../../records/model/space.js';
+import { childKinds, childrenOf, type Children } from '../../records/query/children.js';
 import {
   parseExpected,
   parseIncrement,
   parseNewRow,
   parseNewValues,
   type Input,
-} from '../records/query/inputs.js';
-import { parseUpserts, upsertKeysOf } from '../records/query/upserts.js';
-import type { Step } from '../records/query/write.js';
+} from '../../records/query/inputs.js';
+import { parseUpserts, upsertKeysOf } from '../../records/query/upserts.js';
+import type { Step } from '../../records/query/write.js';
 import type { GivenRow } from './input-paths.js';
 import { assertKeys, checkNewRow, checkValues, idOf } from './inputs.js';
+import { withPresentProperties } from './plain-rows.js';
 
 /* The methods of `db` that write. */
 
@@ -36,21 +43,25 @@ export interface Queue {
 /** With a `parent`, they write its children. */
 export function writesOf(space: Space, queue: Queue, parent?: Parent) {
   const { one } = space.names;
+  const present = (values: Input) => withPresentProperties(space, values);
   const push = (values: Input, parse: () => Step) => queue.add({ space, values }, parse, parent);
   const expectedIn = ({ expected }: WriteOptions, id: Id) =>
-    parseExpected(space, checkValues(space, expected ?? {}, id), one);
-  const amountsIn = ({ increment = {} }: WriteOptions, id: Id) => {
+    parseExpected(space, checkValues(space, present(expected ?? {}), id), one);
+  const amountsIn = (options: WriteOptions, id: Id) => {
+    const increment = present(options.increment ?? {});
     const names = incrementableFieldsOf(space).map(({ graphqlName }) => graphqlName);
     assertKeys(increment, names, `number of ${space.name}`);
     return checkValues(space, increment, id);
   };
   return {
-    add(given: Input): void {
+    add(input: Input): void {
+      const given = present(input);
       const [row, lists] = splitChildren(space, given, queue);
       const place = push({ ...row }, () => parseNewRow(space, checkNewRow(space, row), one, parent?.field));
       for (const children of lists) writeChildren(children, { add: given[children.name] }, place, queue);
     },
-    update(givenId: unknown, given: Input, options: WriteOptions = {}): void {
+    update(givenId: unknown, input: Input, options: WriteOptions = {}): void {
+      const given = present(input);
       const [values, lists] = splitChildren(space, given, queue);
       if (space.incrementName in asObject(values))
         throw new TypeError(`Amounts are an option: db.${space.name}.update(id, changes, { increment })`);
@@ -71,7 +82,8 @@ export function writesOf(space: Space, queue: Queue, parent?: Parent) {
       });
       for (const children of lists) writeChildren(children, given[children.name], place, queue);
     },
-    upsert(input: Input, options: { readonly by?: unknown } = {}): void {
+    upsert(given: Input, options: { readonly by?: unknown } = {}): void {
+      const input = present(given);
       assertKeys(options, ['by'], 'option of an upsert');
       const by = findKey(space, options.by);
       push({ ...input }, () => {
@@ -118,7 +130,8 @@ const textOf = (names: readonly unknown[]): string => names.map(String).toSorted
 function findKey(space: Space, by: unknown): Fields {
   if (by === undefined || by === 'id') return space.key;
   const keys = new Map(upsertKeysOf(space).map((key) => [textOf(key.map((each) => each.graphqlName)), key]));
-  const found = keys.get(textOf([by].flat()));
+  const names = [by].flat().map((name) => (typeof name === 'string' ? presentName(space, name) : name));
+  const found = keys.get(textOf(names));
   if (found !== undefined) return found;
   throw new TypeError(
     `by must have the fields of a unique key of ${space.name}: [${[...keys.keys()].join('], [')}]`,
