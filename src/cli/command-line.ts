@@ -1,6 +1,7 @@
 import { packageRoot } from '../package-root.js';
 import { alignColumns } from '../terminal.js';
 import { backupCommands } from './backup/commands.js';
+import { restoreOptions } from './backup/restore-options.js';
 import {
   environmentFileOf,
   environmentOption,
@@ -40,6 +41,7 @@ export const commands = {
         'Begin with the data of the backup that follows. DATA_DIR must have none',
         'the folder of a backup',
       ],
+      ...restoreOptions,
     },
     run: async (shutdown, args) => (await import('./start.js')).start(shutdown, args),
   },

@@ -1,13 +1,15 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type ClusterServiceFactory, launch } from '../local/launch.js';
+import { ConfigError } from '../errors.js';
+import { type ClusterServiceFactory, launch, type StartBackup } from '../local/launch.js';
 import { describeLoggedError } from '../local/messages.js';
 import type { Space } from '../records/model/space.js';
 import { problemsOfRequest } from '../replicaset/declaration-problems.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import { type ObservedShards, statusOfLeader, viewsOf, waitForViews } from '../shards/observed-shards.js';
+import { parseRestoreChoices, restoreOptions } from './backup/restore-options.js';
 import { type Arguments, valueOf } from './command.js';
-import type { Shutdown } from './run-command.js';
+import { readOrReport, type Shutdown } from './run-command.js';
 
 /** The gateway, in this process. Its code takes half a second to load, so it is loaded while the nodes start. */
 const gatewayFactory: ClusterServiceFactory = {
@@ -98,5 +100,16 @@ export async function waitForFirstResponse(
 const hasSchema = (view: ReplicaSetView): boolean => statusOfLeader(view)?.schemaVersion != null;
 
 /** `employee-gateway start`: the nodes and the gateway, on this machine. Resolves to the exit code. */
-export const start = (shutdown: Shutdown, args: Arguments): Promise<number> =>
-  launch(shutdown, gatewayFactory, { backup: valueOf(args, '--from') });
+export async function start(shutdown: Shutdown, args: Arguments): Promise<number> {
+  const options = await readOrReport(async () => ({ backup: parseBackup(args) }));
+  return options === null ? 2 : launch(shutdown, gatewayFactory, options);
+}
+
+/** @throws ConfigError */
+function parseBackup(args: Arguments): StartBackup | undefined {
+  const folder = valueOf(args, '--from');
+  if (folder !== undefined) return { folder, ...parseRestoreChoices(args) };
+  const misplaced = args.options.find((option) => Object.hasOwn(restoreOptions, option));
+  if (misplaced === undefined) return undefined;
+  throw new ConfigError(`${misplaced} is for a backup`, ['name one with --from']);
+}

@@ -12,7 +12,7 @@ import { writeSpaceTypes } from '../operations/space-types.js';
 import { type ObservedShards, viewsOf, waitForViews } from '../shards/observed-shards.js';
 import { type Terminal, openTerminal } from '../terminal.js';
 import { timeoutSignal } from '../clock.js';
-import { planRestoration } from './backup/restore-nodes.js';
+import { planRestoration, type RestoreChoices } from './backup/restore-nodes.js';
 import { checkIsolation } from './backup/targets.js';
 import { installTarantoolPackage } from './debian-package.js';
 import type { ExitedNode, LocalNodes } from './local-nodes.js';
@@ -61,6 +61,11 @@ interface Shutdown {
   onForced: () => void;
 }
 
+/** The backup from which the nodes get their data. */
+export interface StartBackup extends RestoreChoices {
+  readonly folder: string;
+}
+
 interface Launch {
   readonly configuration: Configuration;
   readonly plan: NodePlan;
@@ -69,8 +74,7 @@ interface Launch {
   readonly terminal: Terminal;
   readonly shutdown: Shutdown;
   readonly releases: DisposeStack;
-  /** The folder from which the nodes get their data. */
-  readonly backup: string | undefined;
+  readonly backup: StartBackup | undefined;
 }
 
 /**
@@ -80,14 +84,14 @@ interface Launch {
 export async function launch(
   shutdown: Shutdown,
   factory: ClusterServiceFactory,
-  { backup }: { backup?: string | undefined } = {},
+  { backup }: { backup?: StartBackup | undefined } = {},
 ): Promise<number> {
   // Into the environment of the process, which operations and nodes read, too.
   const dotEnvWarnings = await loadDotEnv(process.env);
   const terminal = openTerminal(process.stdout, process.env);
   for (const warning of dotEnvWarnings) terminal.say(terminal.paint('yellow', warning));
   const configuration = await readConfiguration(process.env);
-  checkOwnership(configuration, backup);
+  checkOwnership(configuration, backup?.folder);
   checkLogin(configuration);
   const plan = { configuration, gateway: factory.listensOn(configuration.settings) };
   const isServer = plan.gateway !== null;
@@ -151,18 +155,19 @@ async function run(context: Launch): Promise<void> {
   await runUntilShutdown(service, context);
 }
 
-async function planBackup({
-  backup: folder,
-  configuration,
-  tarantool,
-  terminal,
-  shutdown: { signal },
-}: Launch) {
-  if (folder === undefined) return null;
+async function planBackup({ backup, configuration, tarantool, terminal, shutdown: { signal } }: Launch) {
+  if (backup === undefined) return null;
   const { cluster, settings } = configuration;
   await checkIsolation(cluster);
   const names = cluster.nodes.map(({ name }) => name);
-  return planRestoration(names, { folder, cluster, dataDir: settings.dataDir, tarantool, terminal, signal });
+  return planRestoration(names, {
+    ...backup,
+    cluster,
+    dataDir: settings.dataDir,
+    tarantool,
+    terminal,
+    signal,
+  });
 }
 
 async function runUntilShutdown(

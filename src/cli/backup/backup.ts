@@ -2,9 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { OperatorError } from '../../errors.js';
+import { readBackup } from '../../local/backup/restore-nodes.js';
 import { checkEngine, openShard, withScratch } from '../../local/backup/scratch-copy.js';
 import { describeBackup } from '../../operator/backup/backup-text.js';
 import { type CopiedShard, copySnapshots } from '../../operator/backup/copy-snapshots.js';
+import { formatDeclaration } from '../../operator/backup/declaration-text.js';
 import {
   findBucketProblems,
   type Manifest,
@@ -24,11 +26,12 @@ type Files = LocalFiles & { readonly scratch: string };
 /** `employee-gateway backup`. Resolves to the exit code. */
 export const backup = (signal: AbortSignal, args: Arguments): Promise<number> =>
   withLocalFiles(signal, args, (local) =>
-    withScratch((scratch) =>
-      args.options.includes('--verify')
-        ? verify({ ...local, scratch })
-        : asOperator(signal, args, (operator) => create(operator, { ...local, scratch })),
-    ),
+    withScratch((scratch) => {
+      const files = { ...local, scratch };
+      if (args.options.includes('--declaration')) return printDeclaration(files);
+      if (args.options.includes('--verify')) return verify(files);
+      return asOperator(signal, args, (operator) => create(operator, files));
+    }),
   );
 
 async function create({ nodes, configuration: { cluster } }: Operator, local: Files): Promise<number> {
@@ -47,8 +50,11 @@ async function create({ nodes, configuration: { cluster } }: Operator, local: Fi
   });
   try {
     const shards = [];
-    for (const copied of await terminal.during('Copying snapshots', copySnapshots(nodes, folder)))
-      shards.push(await terminal.during(`Verifying ${copied.name}`, inspect(copied, local)));
+    for (const copied of await terminal.during('Copying snapshots', copySnapshots(nodes, folder))) {
+      const declaration = statuses.find(({ name }) => name === copied.node)?.declaration?.hash;
+      const shard = await terminal.during(`Verifying ${copied.name}`, inspect(copied, local));
+      shards.push({ ...shard, declaration });
+    }
     const manifest: Manifest = {
       format: 1,
       id: randomUUID(),
@@ -78,6 +84,19 @@ async function verify(local: Files): Promise<number> {
   for (const shard of manifest.shards)
     await local.terminal.during(`Verifying ${shard.name}`, openShard(shard, local));
   return report(manifest, local);
+}
+
+async function printDeclaration(local: Files): Promise<number> {
+  const { shards, tarantool } = await readBackup(local.folder);
+  checkEngine(local.tarantool, tarantool);
+  const [first] = shards;
+  const declaration = first && (await openShard(first, local)).declaration;
+  if (declaration === undefined)
+    throw new OperatorError(`${local.folder} has no declaration`, [
+      'nodes store it since version 0.5.0. Take the config.yaml of that time from version control',
+    ]);
+  local.terminal.say(formatDeclaration(declaration));
+  return 0;
 }
 
 /** The backup of a cluster with wrong buckets is kept: it is the first step of the repair. */

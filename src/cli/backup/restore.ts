@@ -5,11 +5,15 @@ import { planRestoration } from '../../local/backup/restore-nodes.js';
 import { createNodeDirectories } from '../../local/data-directory.js';
 import { lockDirectory } from '../../local/locks.js';
 import type { Arguments } from '../command.js';
+import { readOrReport } from '../run-command.js';
 import { withLocalFiles } from './local-files.js';
+import { parseRestoreChoices } from './restore-options.js';
 
 /** `employee-gateway restore`. Resolves to the exit code. */
 export const restore = (signal: AbortSignal, args: Arguments): Promise<number> =>
   withLocalFiles(signal, args, async (local) => {
+    const choices = await readOrReport(async () => parseRestoreChoices(args));
+    if (choices === null) return 2;
     const { clusterConfig, dataDir } = local.settings;
     const cluster = await readClusterConfig(clusterConfig);
     const all = cluster.nodes.map(({ name }) => name);
@@ -19,7 +23,7 @@ export const restore = (signal: AbortSignal, args: Arguments): Promise<number> =
       throw new OperatorError(`${cluster.path} has no node ${JSON.stringify(unknown)}`, [
         `use ${all.join(', ')}`,
       ]);
-    const write = await planRestoration(names, { ...local, cluster, dataDir });
+    const write = await planRestoration(names, { ...local, ...choices, cluster, dataDir });
     await createNodeDirectories(dataDir, names);
     const releases = new DisposeStack();
     try {

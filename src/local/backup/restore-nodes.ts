@@ -3,7 +3,19 @@ import { basename, join } from 'node:path';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { OperatorError } from '../../errors.js';
 import { describeBackup } from '../../operator/backup/backup-text.js';
+import {
+  type Comparison,
+  type Consent,
+  findRefusedLosses,
+  mergeComparisons,
+} from '../../operator/backup/comparison.js';
 import { type Manifest, measureFile, readManifest } from '../../operator/backup/manifest.js';
+import {
+  describeComparison,
+  describeNextIds,
+  explainLoss,
+  type NextId,
+} from '../../operator/backup/restore-text.js';
 import type { Terminal } from '../../terminal.js';
 import { readWriter } from '../data-directory.js';
 import { nodeDirectory } from '../node-command.js';
@@ -18,56 +30,106 @@ import {
 } from './scratch-copy.js';
 import { findTargets } from './targets.js';
 
-interface Restoration extends Opening {
+/** What the options of `restore` and `start --from` say. */
+export interface RestoreChoices {
+  readonly consent: Consent;
+  /** The number of generated ids to skip. */
+  readonly idGap: number;
+}
+
+interface Restoration extends Opening, RestoreChoices {
   readonly cluster: ClusterDefinition;
   readonly dataDir: string;
   readonly terminal: Terminal;
 }
 
+/** A shard in the scratch directory, as the nodes of its target need it. */
+interface PreparedShard {
+  readonly copies: readonly { readonly from: string; readonly to: string; readonly uuid: string }[];
+  readonly comparison: Comparison | undefined;
+  readonly nextIds: readonly NextId[];
+}
+
+/** Reads the manifest of a backup, or makes one for a bare snapshot. Rejects with OperatorError. */
+export const readBackup = (path: string): Promise<Manifest> =>
+  isBareSnapshot(path) ? manifestOf(path).catch(explainFileError) : readManifest(path);
+
 /**
  * Checks that these nodes can be restored, and changes nothing. Resolves to a function that writes their data, for which the
- * caller locks `dataDir`. Both reject with OperatorError.
+ * caller locks `dataDir`. That function first prints the plan from the backup to config.yaml, and writes nothing if the plan needs
+ * a consent that is missing. Both reject with OperatorError.
  */
 export async function planRestoration(
   names: readonly string[],
   restoration: Restoration,
 ): Promise<() => Promise<void>> {
-  const { folder, cluster, dataDir, tarantool, terminal } = restoration;
-  const manifest = await (isBareSnapshot(folder)
-    ? manifestOf(folder).catch(explainFileError)
-    : readManifest(folder));
+  const { folder, cluster, dataDir, tarantool, terminal, idGap } = restoration;
+  const manifest = await readBackup(folder);
   checkEngine(tarantool, manifest.tarantool);
-  const targets = await findTargets(manifest, cluster);
+  const targets = await findTargets(manifest, restoration);
   for (const name of names) await checkEmpty(nodeDirectory(dataDir, name));
 
-  const write = async (scratch: string): Promise<void> => {
-    const copies = [];
+  const prepare = async (scratch: string): Promise<readonly PreparedShard[]> => {
+    const prepared = [];
     for (const { shard, target } of targets) {
       const members = target.members.filter(({ name }) => names.includes(name));
       if (members.length === 0) continue;
-      const { files, buckets } = await openShard(shard, { ...restoration, scratch, target });
+      const { files, buckets, comparison, nextIds } = await openShard(shard, {
+        ...restoration,
+        scratch,
+        target,
+      });
       if (buckets.length > 0 && manifest.bucketCount === null)
         throw new OperatorError(`${folder} has only one shard of a cluster`, [
           'see "By hand" in docs/backup.md',
         ]);
-      for (const { name, uuid } of members)
-        for (const file of files)
-          copies.push({
-            from: join(scratch, shard.name, file),
-            to: join(nodeDirectory(dataDir, name), file),
-            uuid,
-          });
+      const copies = members.flatMap(({ name, uuid }) =>
+        files.map((file) => ({
+          from: join(scratch, shard.name, file),
+          to: join(nodeDirectory(dataDir, name), file),
+          uuid,
+        })),
+      );
+      prepared.push({ copies, comparison, nextIds });
     }
+    return prepared;
+  };
+  const write = async (copies: PreparedShard['copies']): Promise<void> => {
     // Again, because loading takes time.
     for (const name of names) await checkEmpty(nodeDirectory(dataDir, name));
     // No node must start with a part of its files. Tarantool lists the snapshot first.
     for (const { from, to, uuid } of copies) await copyDataFile(from, { to: `${to}.inprogress`, uuid });
     for (const { to } of copies.toReversed()) await rename(`${to}.inprogress`, to);
   };
-  return async () => {
-    if (!isBareSnapshot(folder)) terminal.say(describeBackup(manifest));
-    await terminal.during('Restoring', withScratch(write));
-  };
+  return () =>
+    withScratch(async (scratch) => {
+      if (!isBareSnapshot(folder)) terminal.say(describeBackup(manifest));
+      const prepared = await terminal.during('Loading the backup', prepare(scratch));
+      const comparison = mergeComparisons(prepared.flatMap((shard) => shard.comparison ?? []));
+      terminal.say(describeComparison(comparison, cluster.path));
+      checkConsent(comparison, restoration);
+      await terminal.during('Restoring', write(prepared.flatMap(({ copies }) => copies)));
+      terminal.say(
+        describeNextIds(
+          prepared.flatMap(({ nextIds }) => nextIds),
+          idGap,
+        ),
+      );
+    });
+}
+
+/** @throws OperatorError if the nodes would hide, erase or refuse data without an option that allows it */
+function checkConsent({ losses, obstacles }: Comparison, { consent, folder }: Restoration): void {
+  const problems = findRefusedLosses(losses, consent).map(explainLoss);
+  if (obstacles.length > 0 && !consent.ignoresObstacles)
+    problems.push(
+      'The backup does not fit config.yaml: see "In the way". Change the file. To restore all the same, give --ignore-obstacles',
+    );
+  if (problems.length === 0) return;
+  throw new OperatorError('Nothing was restored', [
+    ...problems,
+    `Or restore with the spaces that \`employee-gateway backup --declaration ${folder}\` prints, and release from there`,
+  ]);
 }
 
 async function manifestOf(snapshot: string): Promise<Manifest> {

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { z } from 'zod';
 import { messageOf, OperatorError } from '../../errors.js';
 import { asObject } from '../../json.js';
+import { comparison } from '../../operator/backup/comparison.js';
 import { measureFile, type ShardBackup } from '../../operator/backup/manifest.js';
 import { forNodes, ownApplication } from '../node-command.js';
 import type { TarantoolBinary } from '../tarantool-binary.js';
@@ -26,6 +27,11 @@ const content = z.object({
   rows: z.record(z.string(), z.number()),
   buckets: z.array(z.number()),
   files: z.array(z.string().transform((path) => normalize(path))),
+  /** `spaces` of config.yaml as JSON; absent from the data of versions before 0.5.0. */
+  declaration: z.string().optional(),
+  /** Only with a target, like `nextIds`. */
+  comparison: comparison.optional(),
+  nextIds: z.array(z.object({ space: z.string(), id: z.string().optional() })).default([]),
 });
 
 /** A backup that was made by hand is one file, without a manifest. */
@@ -59,7 +65,7 @@ export function explainFileError(cause: unknown): never {
  * resulting `files` belong to that replica set. Rejects with OperatorError.
  */
 export async function openShard(
-  shard: Pick<ShardBackup, 'name' | 'files'> & { shardIndex?: string | number },
+  shard: Pick<ShardBackup, 'name' | 'files' | 'time' | 'declaration'> & { shardIndex?: string | number },
   { folder, tarantool, signal, scratch, target }: Opening & { scratch: string; target?: Target },
 ): Promise<z.infer<typeof content>> {
   const cwd = join(scratch, shard.name);
@@ -90,6 +96,8 @@ export async function openShard(
   const request = {
     memory: Math.floor(totalmem() * 0.9),
     shardIndex: shard.shardIndex,
+    time: shard.time === '' ? undefined : Date.parse(shard.time) / 1000,
+    likelyHashes: [shard.declaration, target?.declarationHash].filter((hash) => hash !== undefined),
     target: target && { ...target, source },
   };
   running.child.stdin?.on('error', () => {}).end(JSON.stringify(request));

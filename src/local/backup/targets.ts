@@ -17,12 +17,18 @@ export interface Target {
   readonly logins: ReturnType<typeof loginsOf>;
   /** The new name of each shard of the backup. */
   readonly shards: Readonly<Record<string, string>>;
+  readonly sharding: { readonly bucketCount: number; readonly index: unknown } | undefined;
+  /** As config.yaml has them. */
+  readonly spaces: unknown;
+  readonly declarationHash: string;
+  /** The number of generated ids to skip. */
+  readonly idGap: number;
 }
 
 /** Pairs equal names, and the others in their order. Rejects with OperatorError if the sharding differs. */
 export async function findTargets(
   manifest: Manifest,
-  cluster: ClusterDefinition,
+  { cluster, idGap }: { cluster: ClusterDefinition; idGap: number },
 ): Promise<readonly { shard: ShardBackup; target: Target }[]> {
   const given = describeSharding(manifest.shards.length, manifest.bucketCount);
   const wanted = describeSharding(cluster.replicaSets.length, cluster.bucketCount);
@@ -37,11 +43,13 @@ export async function findTargets(
     return set === undefined ? [] : { shard, ...set };
   });
   const shards = Object.fromEntries(pairs.map(({ shard, name }) => [shard.name, name]));
+  const { given: spaces, hash: declarationHash } = cluster.declaration;
   return pairs.map(({ shard, name, instances }) => {
     const options = instances[0]?.options ?? {};
     const logins = loginsOf(options);
     // Hosts that restore different things must not form a replica set. On 2.6, tarantool2/config.lua expects UUIDs of names only.
-    const seed = [manifest.id, shard.name, namesOf(instances), ...Object.keys(logins.users)];
+    const content = [manifest.id, shard.name, declarationHash, String(idGap)];
+    const seed = [...content, namesOf(instances), ...Object.keys(logins.users)];
     const uuidOf = (configured: unknown, ...names: string[]) =>
       manifest.tarantool.startsWith('2.')
         ? deriveUuid(names)
@@ -51,7 +59,13 @@ export async function findTargets(
       uuid: uuidOf(valueAt(node.options, 'database', 'instance_uuid'), name, node.name),
     }));
     const uuid = uuidOf(valueAt(options, 'database', 'replicaset_uuid'), name);
-    return { shard, target: { name, uuid, members, logins, shards } };
+    const { bucketCount } = cluster;
+    const index = valueAt(options, 'sharding', 'shard_index');
+    const sharding = bucketCount === null ? undefined : { bucketCount, index };
+    return {
+      shard,
+      target: { name, uuid, members, logins, shards, sharding, spaces, declarationHash, idGap },
+    };
   });
 }
 

@@ -16,6 +16,8 @@ const shard = z.object({
   node: z.string(),
   /** By the clock of that node. */
   time: z.string(),
+  /** The hash of the declaration that the node served; absent from backups of version 0.5.0. */
+  declaration: z.string().optional(),
   buckets: z.string().regex(/^[\d,-]*$/),
   rows: z.record(z.string(), z.number()),
   files: z.array(z.object({ name: fileName, bytes: z.number(), sha256: z.string() })).min(1),

@@ -86,6 +86,34 @@ test('shards are restored under other names, and then move buckets among themsel
   expect(await cluster().ownerOf(2)).toBe('shard-a');
 });
 
+test('a renamed field is found on each shard, and its rows are counted together', async () => {
+  const renamed = {
+    notes: { ...spaces.notes, fields: [fields[0], { name: 'body', type: 'string', default: '-' }] },
+  };
+  const { nodes } = await ShardedCluster.prepare({ spaces: renamed });
+  onTestFinished(() => nodes.stop());
+  const refusal = await expectExit(commandFor(nodes, ['restore', folder()]), 1);
+  expect(refusal).toMatch(
+    /notes\.text would be hidden in \d+ rows\. If it is now body, write `renamed_from: text`/,
+  );
+  expect(refusal).not.toContain('In the way');
+});
+
+test('a bucket whose ids are ahead of the clock gets a gap', async () => {
+  const chosen = 4e15;
+  await gateway().ask(`mutation { addNote(input: { id: "${chosen}", text: "a" }) { __typename } }`);
+  await gateway().ask(`mutation { removeNote(input: { id: "${chosen}" }) { __typename } }`);
+  await expectExit(run('backup', folder('ahead')), 0);
+  const copy = await ShardedCluster.prepare({ spaces });
+  onTestFinished(() => copy.nodes.stop());
+  await expectExit(commandFor(copy.nodes, ['restore', folder('ahead'), '--id-gap', '100']), 0);
+  await startShardNodes(copy.nodes, copy.nodes.names);
+  const readAhead = `return box.space['records.bucket_ids']:pairs()
+    :map(function(row) return tonumber(row.last) - ${chosen} end):filter(function(ahead) return ahead >= 0 end):totable()`;
+  const found = await Promise.all(copy.shards.map((shard) => copy.evaluate(shard, readAhead)));
+  expect(found.flat()).toEqual([100 * 30]);
+});
+
 test('a project with another number of shards is told what it needs', async () => {
   const { nodes } = await ShardedCluster.prepare({ spaces, shards: ['shard-a'] });
   onTestFinished(() => nodes.stop());

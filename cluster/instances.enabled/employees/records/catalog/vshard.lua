@@ -60,6 +60,11 @@ function vshard.attach(on_event)
     end)
 end
 
+-- For backup/open.lua, which runs no vshard: the catalog then takes the data for that of a shard. No bucket can move.
+function vshard.assume(bucket_count, shard_index)
+    storage = {internal = {current_cfg = {bucket_count = bucket_count, shard_index = shard_index}}}
+end
+
 local function number_of(version)
     local major, minor, patch = version:match('(%d+)%.(%d+)%.(%d+)')
     return (major * 1000 + minor) * 1000 + patch
