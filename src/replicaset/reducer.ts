@@ -11,6 +11,8 @@
  * An observation is stale, and dropped, if its question was sent before the last observation of the same node was applied.
  * This covers late replies to polls, errors of an older connection, and rejected writes that a poll has overtaken.
  *
+ * The term falls only if the nodes are another replica set, as after a restore: replacement.ts.
+ *
  * A request that times out changes nothing here. A node that is silent for a whole poll timeout is `unreachable` although
  * its connection is open: by then the other nodes have elected another leader, or are about to.
  */
@@ -25,6 +27,7 @@ import {
   type ClaimBackoff,
   type Leadership,
 } from './leadership.js';
+import { addBoots, isReplaced, type KnownBoots } from './replacement.js';
 import type { LeadershipEvent, Member, NodeView, ReplicaSetView } from './view.js';
 
 /**
@@ -58,6 +61,7 @@ export interface ReplicaSetState {
   readonly observedAt: ReadonlyMap<string, number>;
   readonly leaderOfTerm: string | null;
   readonly claimBackoff: ClaimBackoff | null;
+  readonly boots: KnownBoots;
   /** Monotonic time of the last event; null before the first one. */
   readonly changedAt: number | null;
   /** The number of events so far. */
@@ -85,6 +89,7 @@ export function initialState(nodes: readonly Member[], date: Date): ReplicaSetSt
     observedAt: new Map(),
     leaderOfTerm: null,
     claimBackoff: null,
+    boots: new Map(),
     changedAt: null,
     sequence: 0,
   };
@@ -173,9 +178,18 @@ const compareClocks = ({ monotonicMs, wallMs }: NodeClocks, { now, date }: Momen
 
 function decide(state: ReplicaSetState, nodes: readonly NodeView[], { now, date }: Moment): Reduction {
   const last = state.view;
-  const { leaderOfTerm, claimBackoff } = state;
-  const leadership = decideLeadership(nodes, { term: last.term, leaderOfTerm, claimBackoff }, now);
-  const { term, leader } = leadership;
+  const startsOver = isReplaced(nodes, {
+    term: last.term,
+    leaderOfTerm: state.leaderOfTerm,
+    boots: state.boots,
+  });
+  const memory = startsOver
+    ? { term: 0, leaderOfTerm: null, claimBackoff: null }
+    : { term: last.term, leaderOfTerm: state.leaderOfTerm, claimBackoff: state.claimBackoff };
+  const leadership = decideLeadership(nodes, memory, now);
+  const { term, leader, leaderOfTerm } = leadership;
+  const hasLearned = term !== memory.term || leaderOfTerm !== memory.leaderOfTerm;
+  const boots = addBoots(hasLearned ? new Map() : state.boots, nodes);
   const hasChanged = leader !== last.leader || (leader !== null && term !== last.term);
   const previousLeader = (hasChanged ? last.leader : null) ?? last.previousLeader;
   const changedAt = hasChanged ? now : state.changedAt;
@@ -194,7 +208,7 @@ function decide(state: ReplicaSetState, nodes: readonly NodeView[], { now, date 
     ),
     observedAt: date,
   };
-  const next = { ...state, view, changedAt, leaderOfTerm: leadership.leaderOfTerm };
+  const next = { ...state, view, changedAt, leaderOfTerm, boots, claimBackoff: memory.claimBackoff };
   if (!hasChanged) return { state: next, event: null };
 
   const sequence = state.sequence + 1;

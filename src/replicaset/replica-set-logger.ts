@@ -26,6 +26,11 @@ export class ReplicaSetLogger {
     logNodes(this.#log, before.nodes, after.nodes);
     if (after.declarationProblems !== before.declarationProblems)
       logDeclarationProblems(this.#log, after.declarationProblems ?? []);
+    if (after.term < before.term)
+      this.#log.warn(
+        { term: after.term, previousTerm: before.term },
+        `The nodes are another replica set, as after a restore: starting over in term ${after.term}`,
+      );
     if (event !== null) {
       this.#cause = explainLoss(before, after) ?? this.#cause;
       logLeadership(this.#log, event, this.#cause);

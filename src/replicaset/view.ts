@@ -34,7 +34,7 @@ export type LeadershipState = 'led' | 'electing' | 'no-quorum' | 'split';
 /** The replica set as this gateway sees it. Immutable: each change makes a new view. */
 export interface ReplicaSetView {
   readonly state: LeadershipState;
-  /** Highest term that a leader or a majority has confirmed. Never falls. */
+  /** Highest term that a leader or a majority has confirmed. Falls only if the nodes are replaced, as by a restore. */
   readonly term: number;
   /** The writable leader; null unless `state` is `led`. */
   readonly leader: string | null;
