@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { systemClock, timeoutSignal } from '../clock.js';
 import type { ClusterDefinition, Login } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
+import { readConfiguredPassword } from '../config/context-password.js';
 import { readPasswordFile } from '../config/setting-files.js';
 import { ConfigError, messageOf, OperatorError } from '../errors.js';
 import { warnOfOtherProject } from '../local/locks.js';
@@ -88,10 +89,12 @@ async function readSettings(args: Arguments): Promise<Configuration> {
 async function readOperatorLogin(cluster: ClusterDefinition, args: Arguments): Promise<Login> {
   const [user = 'admin', passwordFile] = ['--user', '--password-file'].map((name) => valueOf(args, name));
   const password =
-    passwordFile === undefined ? cluster.users.get(user) : await readPasswordFile(passwordFile);
-  if (password != null) return { user, password };
+    passwordFile === undefined
+      ? await readConfiguredPassword(user, { cluster, environment: process.env })
+      : await readPasswordFile(passwordFile);
+  if (password !== null) return { user, password };
   throw new ConfigError(`No password for user ${JSON.stringify(user)}`, [
-    'give --password-file, and --user for another user with the role super',
+    'set the variable that config.yaml names for it, or give --password-file, and --user for another user with the role super',
   ]);
 }
 

@@ -39,7 +39,10 @@ export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise
   // The config.yaml of `adopt` has one user.
   const isUserImplied = cluster.isPlain && cluster.users.size === 1 && !environment['TARANTOOL_USER']?.trim();
   const [tarantoolUser = settings.tarantoolUser] = isUserImplied ? cluster.users.keys() : [];
-  const { login, warnings: loginWarnings } = await readLogin({ ...settings, tarantoolUser }, cluster);
+  const { login, warnings: loginWarnings } = await readLogin(
+    { ...settings, tarantoolUser },
+    { cluster, environment },
+  );
   validateConfiguration(settings, cluster);
   const trustedManifest = await readTrustedManifest(settings);
   // In a clone, the example is the project.

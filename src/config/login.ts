@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClusterDefinition, type Login, chooseLogin } from './cluster-config.js';
+import { readConfiguredPassword } from './context-password.js';
 import { bareValueOf } from './environment.js';
 import { readNextPasswordFile, readPasswordFile } from './setting-files.js';
 import type { Settings } from './settings.js';
@@ -10,7 +11,7 @@ const readTimeoutMs = 1_000;
 /** The login of the gateway, from the settings, their password files and config.yaml. Rejects with ConfigError. */
 export async function readLogin(
   settings: Settings,
-  cluster: ClusterDefinition,
+  { cluster, environment }: { cluster: ClusterDefinition; environment: NodeJS.ProcessEnv },
 ): Promise<{ readonly login: Login; readonly warnings: readonly string[] }> {
   const { tarantoolUser: user, tarantoolPasswordFile: file, tarantoolNextPasswordFile: nextFile } = settings;
   const readCurrent = async () => (file === null ? settings.tarantoolPassword : readPasswordFile(file));
@@ -19,7 +20,9 @@ export async function readLogin(
   const given = await readCurrent();
   // Only to report an invalid file before it is needed.
   await readNext();
-  const login = chooseLogin(cluster, { user, password: given && choose(given) });
+  const isFromContext = given === null && cluster.users.get(user) === null;
+  const ofContext = isFromContext ? await readConfiguredPassword(user, { cluster, environment }) : null;
+  const login = chooseLogin(cluster, { user, password: given === null ? ofContext : given && choose(given) });
   const warnings = warningsAboutPassword(given, login);
   if (file === null && nextFile === null) return { login, warnings };
 
