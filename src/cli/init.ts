@@ -10,7 +10,30 @@ import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
 
 const docs = 'node_modules/employee-gateway/docs/';
 const examples = ['operations/salaries.ts', 'test/salaries.test.mjs'];
-const gitignore = 'node_modules/\n.data/\nvar/\n*.env\n';
+/** The files of Tarantool begin with 0, unlike the snapshots of test runners. docs/backup.md uses the two folders. */
+const dataPatterns = [
+  '.data/',
+  'backups/',
+  'copy/',
+  '0*.snap',
+  '0*.run',
+  '0*.index',
+  '*.xlog',
+  '*.vylog',
+  '*.sortdata',
+  '*.inprogress',
+  '*.log',
+  'applied-config.yaml',
+  'development.key',
+];
+const gitignore = [
+  'node_modules/',
+  'var/',
+  '*.env',
+  '# Rows and hashes of passwords',
+  ...dataPatterns,
+  '',
+].join('\n');
 
 /** `employee-gateway init`: makes the working directory a project. Resolves to the exit code; rejects with OperatorError. */
 export async function init(): Promise<number> {
@@ -27,9 +50,15 @@ export async function init(): Promise<number> {
     await writeSpaceTypes(await readClusterConfig(path));
     say('Wrote operations/spaces.d.ts, the types of the spaces for editors and `tsc -p operations`');
   }
-  if (!(await create('.gitignore', gitignore))) say('      It should list .data/, the data of the nodes');
+  if (!(await create('.gitignore', gitignore))) await listMissingPatterns();
   say('\nNext: npx employee-gateway start');
   return 0;
+}
+
+async function listMissingPatterns(): Promise<void> {
+  const lines = (await readFile('.gitignore', 'utf8').catch(() => '')).split(/\r?\n/);
+  const missing = dataPatterns.filter((pattern) => !lines.includes(pattern));
+  if (missing.length > 0) say(`      It should list ${missing.join(' ')}, the data of the nodes`);
 }
 
 /** The spaces are what users edit. Blank lines separate the sections of the shipped file. */

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { OperatorError } from '../../errors.js';
 import { readBackup } from '../../local/backup/restore-nodes.js';
@@ -49,6 +49,8 @@ async function create({ nodes, configuration: { cluster } }: Operator, local: Fi
     throw error.code === 'EEXIST' ? new OperatorError(`${folder} exists`, ['name a new folder']) : error;
   });
   try {
+    // Also for projects whose own .gitignore does not know the folder.
+    await writeFile(join(folder, '.gitignore'), '*\n');
     const shards = [];
     for (const copied of await terminal.during('Copying snapshots', copySnapshots(nodes, folder))) {
       const declaration = statuses.find(({ name }) => name === copied.node)?.declaration?.hash;
