@@ -28,11 +28,12 @@ export const restore = (signal: AbortSignal, args: Arguments): Promise<number> =
     const releases = new DisposeStack();
     try {
       await lockDirectory(dataDir, { cluster, releases });
-      await write();
+      const restored = await write();
+      if (restored.length > 0)
+        local.terminal.say(`Restored ${restored.join(', ')} of ${cluster.path} in ${dataDir}`);
     } finally {
       await releases.releaseAll();
     }
-    local.terminal.say(`Restored ${names.join(', ')} of ${cluster.path} in ${dataDir}`);
     local.terminal.say('When every host has its data, start the nodes, and run check');
     return 0;
   });

@@ -56,24 +56,28 @@ export const readBackup = (path: string): Promise<Manifest> =>
 
 /**
  * Checks that these nodes can be restored, and changes nothing. Resolves to a function that writes their data, for which the
- * caller locks `dataDir`. That function first prints the plan from the backup to config.yaml, and writes nothing if the plan needs
+ * caller locks `dataDir`, and that resolves to the names without those of anonymous replicas.
+ * That function first prints the plan from the backup to config.yaml, and writes nothing if the plan needs
  * a consent that is missing. Both reject with OperatorError.
  */
 export async function planRestoration(
-  names: readonly string[],
+  wanted: readonly string[],
   restoration: Restoration,
-): Promise<() => Promise<void>> {
+): Promise<() => Promise<readonly string[]>> {
   const { folder, cluster, dataDir, tarantool, terminal, idGap } = restoration;
   const manifest = await readBackup(folder);
   checkEngine(tarantool, manifest.tarantool);
   const targets = await findTargets(manifest, restoration);
-  for (const name of names) await checkEmpty(nodeDirectory(dataDir, name));
+  const members = new Set(targets.flatMap(({ target }) => target.members.map(({ name }) => name)));
+  const names = wanted.filter((name) => members.has(name));
+  // An anonymous replica with the data of the former cluster could not follow the restored one.
+  for (const name of wanted) await checkEmpty(nodeDirectory(dataDir, name));
 
   const prepare = async (scratch: string): Promise<readonly PreparedShard[]> => {
     const prepared = [];
     for (const { shard, target } of targets) {
-      const members = target.members.filter(({ name }) => names.includes(name));
-      if (members.length === 0) continue;
+      const restored = target.members.filter(({ name }) => names.includes(name));
+      if (restored.length === 0) continue;
       const { files, buckets, comparison, nextIds } = await openShard(shard, {
         ...restoration,
         scratch,
@@ -83,7 +87,7 @@ export async function planRestoration(
         throw new OperatorError(`${folder} has only one shard of a cluster`, [
           'see "By hand" in docs/backup.md',
         ]);
-      const copies = members.flatMap(({ name, uuid }) =>
+      const copies = restored.flatMap(({ name, uuid }) =>
         files.map((file) => ({
           from: join(scratch, shard.name, file),
           to: join(nodeDirectory(dataDir, name), file),
@@ -103,6 +107,9 @@ export async function planRestoration(
   };
   return () =>
     withScratch(async (scratch) => {
+      for (const name of wanted.filter((each) => !members.has(each)))
+        terminal.say(`Skipped ${name}: it has replication.anon, and copies the data when it starts`);
+      if (names.length === 0) return names;
       if (!isBareSnapshot(folder)) terminal.say(describeBackup(manifest));
       const prepared = await terminal.during('Loading the backup', prepare(scratch));
       const comparison = mergeComparisons(prepared.flatMap((shard) => shard.comparison ?? []));
@@ -115,6 +122,7 @@ export async function planRestoration(
           idGap,
         ),
       );
+      return names;
     });
 }
 

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { messageOf, OperatorError } from '../../errors.js';
 import { asObject } from '../../json.js';
 import { comparison } from '../../operator/backup/comparison.js';
-import { measureFile, type ShardBackup } from '../../operator/backup/manifest.js';
+import { measureFile, selectSnapshotFiles, type ShardBackup } from '../../operator/backup/manifest.js';
 import { forNodes, ownApplication } from '../node-command.js';
 import type { TarantoolBinary } from '../tarantool-binary.js';
 import type { Target } from './targets.js';
@@ -26,7 +26,7 @@ const timeoutMs = 3_600_000;
 const content = z.object({
   rows: z.record(z.string(), z.number()),
   buckets: z.array(z.number()),
-  files: z.array(z.string().transform((path) => normalize(path))),
+  files: z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles),
   /** `spaces` of config.yaml as JSON; absent from the data of versions before 0.5.0. */
   declaration: z.string().optional(),
   /** Only with a target, like `nextIds`. */

@@ -44,7 +44,8 @@ export async function findTargets(
   });
   const shards = Object.fromEntries(pairs.map(({ shard, name }) => [shard.name, name]));
   const { given: spaces, hash: declarationHash } = cluster.declaration;
-  return pairs.map(({ shard, name, instances }) => {
+  return pairs.map(({ shard, name, instances: all }) => {
+    const instances = all.filter((instance) => !isAnonymous(instance));
     const options = instances[0]?.options ?? {};
     const logins = loginsOf(options);
     // Hosts that restore different things must not form a replica set. On 2.6, tarantool2/config.lua expects UUIDs of names only.
@@ -68,6 +69,9 @@ export async function findTargets(
     };
   });
 }
+
+/** An anonymous replica is no member: it must not count for the quorum, and copies the data when it starts. */
+const isAnonymous = ({ options }: Instance): boolean => valueAt(options, 'replication', 'anon') === true;
 
 const describeSharding = (shards: number, bucketCount: number | null): string =>
   bucketCount === null

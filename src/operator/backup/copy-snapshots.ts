@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { OperatorError } from '../../errors.js';
 import type { NodeSteps } from '../node-steps.js';
-import { fileName } from './manifest.js';
+import { fileName, selectSnapshotFiles } from './manifest.js';
 
 export type CopiedShard = Record<'name' | 'node', string> & z.infer<typeof snapshotReply>;
 
@@ -16,7 +16,7 @@ const maxAttempts = 3;
 
 const snapshotReply = z.object({
   time: z.number().transform((seconds) => new Date(seconds * 1000).toISOString()),
-  files: z.array(fileName),
+  files: z.array(z.string()).transform(selectSnapshotFiles),
   shardIndex: z.union([z.string(), z.number()]),
 });
 
@@ -44,7 +44,7 @@ export async function copySnapshots(nodes: NodeSteps, folder: string): Promise<r
 async function copyLeased(leases: readonly Lease[], folder: string): Promise<readonly CopiedShard[]> {
   await Promise.all(leases.map(({ run }) => run('wait_for_moves')));
   const snapshots = await Promise.all(
-    leases.map(async (lease) => ({ lease, ...snapshotReply.parse(await lease.run('snapshot')) })),
+    leases.map(async (lease) => ({ lease, ...(await takeSnapshot(lease)) })),
   );
   await Promise.all(leases.map(({ run }) => run('release_buckets')));
   for (const { lease, files } of snapshots) {
@@ -56,6 +56,15 @@ async function copyLeased(leases: readonly Lease[], folder: string): Promise<rea
     }
   }
   return snapshots.map(({ lease: { name, node }, ...snapshot }) => ({ name, node, ...snapshot }));
+}
+
+async function takeSnapshot({ run, node }: Lease): Promise<z.infer<typeof snapshotReply>> {
+  const snapshot = snapshotReply.parse(await run('snapshot'));
+  const unknown = snapshot.files.find((name) => !fileName.safeParse(name).success);
+  if (unknown === undefined) return snapshot;
+  throw new OperatorError(`The snapshot of ${node} has an unknown kind of file, ${unknown}`, [
+    'upgrade this package, or see "By hand" in docs/backup.md',
+  ]);
 }
 
 async function* chunksOf({ run }: Lease, name: string): AsyncGenerator<Buffer> {

@@ -10,6 +10,13 @@ import { BucketSet } from '../../shards/bucket-set.js';
 /** A file of Tarantool, relative to a data directory. */
 export const fileName = z.string().regex(/^(\d+\/\d+\/)?\d+\.(snap|vylog|run|index)$/);
 
+/**
+ * Leaves out the files of `box.backup.start()` that a snapshot does not need. Since 3.5 it can list `.sortdata`, which only
+ * speeds up loading. Since 3.8 it lists the logs after the snapshot, whose writes would undo the check of the buckets.
+ */
+export const selectSnapshotFiles = (names: readonly string[]): string[] =>
+  names.filter((name) => !/\.(xlog|sortdata)$/.test(name));
+
 const shard = z.object({
   /** Also that of its folder. */
   name: z.string().regex(/^\w[\w.-]*$/),

@@ -77,6 +77,19 @@ end
 
 steps.wait_for_moves = leased(wait_for_moves)
 
+-- Since Tarantool 3.8, box.backup.start() waits for a majority: it can fail by a failover, or outlast the lease.
+local function hold_files(own)
+    local done, paths = pcall(box.backup.start)
+    if done and lease == own then
+        return paths
+    elseif done then
+        box.backup.stop()
+    elseif has_kept_leading(own) then
+        error(paths, 0)
+    end
+    return nil
+end
+
 -- Returns {time, files, shardIndex}. Tarantool 3 completes a snapshot only when its synchronous transactions are confirmed.
 steps.snapshot = leased(function(own)
     -- Again: a bucket can have left another shard after this one had no moves.
@@ -90,7 +103,10 @@ steps.snapshot = leased(function(own)
     elseif not done then
         error(('cannot write a snapshot: %s'):format(err), 0)
     end
-    local paths = box.backup.start()
+    local paths = hold_files(own)
+    if paths == nil then
+        return nil
+    end
     own.paths = {}
     for i, path in ipairs(paths) do
         -- vinyl has a folder for each space and index.
