@@ -1,10 +1,11 @@
-import { cp, mkdir, readdir, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { buildGatewaySchema, printGatewaySchema } from '../../src/graphql/build-schema.js';
 import { type RecordedType, employees, record } from './record.js';
 import { employees as followed, follow, waitForList } from '../support/changes.js';
+import { commandFor, expectExit } from '../support/backups.js';
 import { findTestTarantool } from '../support/tarantool.js';
 import { releasedFile } from './releases.js';
 import { node, startStage } from './stage.js';
@@ -99,7 +100,12 @@ test.runIf(version !== '')('this version is recorded', async () => {
   await writeFile(releasedFile(version, 'surface.txt'), `${(await stage.readSurface()).join('\n')}\n`);
   await writeFile(join(directory, 'operations.json'), `${JSON.stringify(recorded, null, 1)}\n`);
   await cp(cluster.definition.path, join(directory, 'config.yaml'));
+  // Before the backup, whose snapshot would leave no log to read.
   await cluster.kill(node, 'SIGTERM');
   await copyData(cluster.dataDirectory(node), join(directory, 'data'));
+  await cluster.restart(node);
+  await cluster.waitForLeader();
+  await expectExit(commandFor(cluster, ['backup', join(directory, 'backup')]), 0);
+  await rm(join(directory, 'backup/.gitignore'), { force: true });
   await stage.stop();
 });
