@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { systemClock, timeoutSignal } from '../clock.js';
 import type { ClusterDefinition, Login } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
-import { readConfiguredPassword } from '../config/context-password.js';
+import { readConfiguredPassword } from '../config/login.js';
 import { readPasswordFile } from '../config/setting-files.js';
 import { ConfigError, messageOf, OperatorError } from '../errors.js';
 import { warnOfOtherProject } from '../local/locks.js';

@@ -3,11 +3,12 @@ import { Document, isScalar, type Pair, parse, stringify, visit } from 'yaml';
 /** Lua has lost the order of the keys. These come first, as in the docs, and the others follow by name. */
 const firstKeys: readonly unknown[] = ['name', 'type'];
 
+function rank({ key }: Pair): number {
+  const position = firstKeys.indexOf(isScalar(key) ? key.value : key);
+  return position === -1 ? firstKeys.length : position;
+}
+
 function compareKeys(a: Pair, b: Pair): number {
-  const rank = ({ key }: Pair): number => {
-    const position = firstKeys.indexOf(isScalar(key) ? key.value : key);
-    return position === -1 ? firstKeys.length : position;
-  };
   return rank(a) - rank(b) || String(a.key).localeCompare(String(b.key));
 }
 
