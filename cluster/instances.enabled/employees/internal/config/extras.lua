@@ -29,7 +29,8 @@ local function start(options)
         -- exits.
         options.read_only = true
         box.cfg(options)
-        box.cfg({read_only = false})
+        -- Tarantool refuses to make an anonymous replica writable.
+        box.cfg({read_only = options.replication_anon == true})
         return
     end
     local timeout = options.replication_connect_timeout
