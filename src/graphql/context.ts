@@ -21,6 +21,10 @@ export interface GatewayContext
   extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
   readonly shards: Shards;
+  /** The identity as the authenticator has made it. `identity` adds the permissions that this declaration implies. */
+  readonly authenticated: Identity;
+  /** True if the operation has begun before a release. */
+  readonly isResumed: boolean;
 }
 
 /** What a transport knows of an operation before it is parsed. */
@@ -93,10 +97,13 @@ export function createContextFactory(
     // Without a spread, which V8 does not optimize: this runs for every operation.
     const tracker =
       begun ?? new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
-    const deadlineAt = tracker.startedAt + requestTimeoutMs;
+    const isResumed = begun !== undefined;
+    const deadlineAt = (isResumed ? clock.now() : tracker.startedAt) + requestTimeoutMs;
     return {
       tracker,
       identity,
+      authenticated: given,
+      isResumed,
       clock,
       deniedFields: new DeniedFields(),
       transport,

@@ -37,7 +37,8 @@ import {
   type PrepareOptions,
 } from './prepare-operation.js';
 import { resolvers as ownResolvers } from './resolvers.js';
-import { createSubscribe, resuming, type Resume, type Subscribe } from './subscriptions.js';
+import { resuming, type Resume, type Resumption } from './resuming.js';
+import { createSubscribe, type Subscribe } from './subscriptions.js';
 
 export interface PipelineOptions extends ContextOptions, PrepareOptions, Pick<SchemaOptions, 'federation'> {
   readonly logger: Logger;
@@ -68,10 +69,11 @@ export class Pipeline {
   /** Must be called when the operation is received: its deadline counts from here. */
   readonly createContext: (source: OperationSource) => GatewayContext;
   readonly prepare: Prepare;
-  readonly subscribe: Subscribe;
+  readonly subscribe: (prepared: PreparedOperation) => ReturnType<Subscribe>;
   readonly handleErrors: ErrorHandler;
   readonly #options: PipelineOptions;
   readonly #subscribe: Subscribe;
+  readonly #replaced = new AbortController();
 
   constructor(options: PipelineOptions) {
     const { spaces, resolvers = ownResolvers, operations = [], served = async () => this } = options;
@@ -89,12 +91,17 @@ export class Pipeline {
     this.createContext = createContextFactory(options, async () => (await served()) !== this);
     this.handleErrors = createErrorHandler(schema, { ...options, permissions });
     this.prepare = createPrepare(schema, { ...options, permissions, handleErrors: this.handleErrors });
-    this.#subscribe = createSubscribe(this.#format.bind(this), options);
+    this.#subscribe = createSubscribe(this.#format.bind(this), options, this.#replaced.signal);
     this.subscribe = async (prepared) => {
       const results = await this.#subscribe(prepared);
       if (!(Symbol.asyncIterator in results)) return results;
-      return resuming(results, async (after) => (await served()).#resume(prepared, after));
+      return resuming(results, async (resumption) => (await served()).#resume(prepared, resumption));
     };
+  }
+
+  /** Moves the open operations to the pipeline that is served now. */
+  retire(): void {
+    this.#replaced.abort();
   }
 
   /** Executes a query or a mutation over HTTP, or formats its refusal. */
@@ -111,15 +118,24 @@ export class Pipeline {
   }
 
   /** Continues a subscription of an earlier pipeline, if it still passes all checks. */
-  async #resume(earlier: PreparedOperation, resumeAfter: Parameters<Resume>[0]): ReturnType<Resume> {
+  async #resume(earlier: PreparedOperation, { after = null, events }: Resumption): ReturnType<Resume> {
     const { operationName, variableValues: variables, contextValue: begun } = earlier;
-    const { tracker, identity } = begun;
-    const context = this.createContext({ ...begun, requestId: tracker.requestId, idempotencyKey: null });
+    const { tracker, transport, byGet, signal } = begun;
+    const context = this.createContext({
+      tracker,
+      transport,
+      byGet,
+      signal,
+      identity: begun.authenticated,
+      requestId: tracker.requestId,
+      idempotencyKey: null,
+    });
+    const { identity } = context;
     const prepared = this.prepare(
       { query: tracker.text, operationName, variables },
-      { ...context, resumeAfter },
+      { ...context, resumeAfter: after },
     );
-    const results = 'document' in prepared ? await this.#subscribe(prepared) : { errors: prepared };
+    const results = 'document' in prepared ? await this.#subscribe(prepared, events) : { errors: prepared };
     if (Symbol.asyncIterator in results) return results;
     return JSON.stringify(
       this.formatResult(results, { tracker, identity, document: earlier.document, variables }),

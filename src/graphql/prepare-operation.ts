@@ -68,11 +68,11 @@ export function createPrepare(
   schema: GraphQLSchema,
   options: PrepareOptions & { readonly permissions: FieldPermissions; readonly handleErrors: ErrorHandler },
 ): Prepare {
-  const { rateLimiter, trustedDocuments, permissions, handleErrors } = options;
+  const { trustedDocuments, permissions, handleErrors } = options;
   const persistedQueries = new PersistedQueries(trustedDocuments);
   const prepareDocument = createDocumentCache(schema, options);
   const plan = createPlanner(schema);
-  const checkCost = createCostCheck(schema, { max: options.limits.cost, rateLimiter, plan });
+  const checkCost = createCostCheck(schema, { max: options.limits.cost, plan });
   const authorize = createOperationAuthorizer(schema, permissions);
   const inspectLive = createLiveInspector(schema, {
     spaces: options.spaces,
@@ -81,6 +81,9 @@ export function createPrepare(
 
   return ({ query, operationName, variables, extensions }, contextValue) => {
     const { tracker, identity } = contextValue;
+    // An operation is charged once, at its start.
+    const rateLimiter = contextValue.isResumed ? null : options.rateLimiter;
+    const charge = (tokens: number) => rateLimiter?.charge(identity.subject, tokens);
     const waitMs = rateLimiter?.take(identity.subject) ?? 0;
     if (waitMs > 0) return [rateLimited(waitMs)];
     const tooDeep = checkVariableDepth(variables);
@@ -91,7 +94,7 @@ export function createPrepare(
     tracker.text = found.text;
     const prepared = prepareDocument(found.text);
     if (prepared.isNew || options.hasPlugins === true) {
-      rateLimiter?.charge(identity.subject, Math.floor(found.text.length / charactersPerToken));
+      charge(Math.floor(found.text.length / charactersPerToken));
     }
     if ('errors' in prepared) {
       const { document, errors } = prepared;
@@ -105,7 +108,7 @@ export function createPrepare(
     const valid = { document, operation, variables, extensions };
     const live = checkOperationType(kindOf(operation), contextValue) ?? inspectLive(valid);
     if (live instanceof GraphQLError) return [live];
-    const budget = checkCost(valid, identity.subject);
+    const budget = checkCost(valid, charge);
     if (budget instanceof GraphQLError) return [budget];
     const error =
       authorize(valid, identity) ??

@@ -26,7 +26,7 @@ interface Api {
 
 /**
  * The API of all transports. Each operation reads `current` once, so a replacement ends no operation and no connection.
- * Subscriptions to changes pause during it, and continue with the new API.
+ * Subscriptions and live queries continue with the new API: resuming.ts.
  */
 export class ServedApi {
   readonly #options: ApiOptions;
@@ -55,6 +55,7 @@ export class ServedApi {
     const serve = async (): Promise<void> => {
       await beforeServing();
       [this.#current, unused] = [unused, this.#current];
+      unused.pipeline.retire();
     };
     const replacing = serve();
     this.#replacing = Promise.allSettled([replacing]);

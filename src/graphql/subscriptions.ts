@@ -11,7 +11,6 @@ import {
 } from 'graphql';
 import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
 import { extensionsIn } from '../records/api/feature.js';
-import { DeclarationReplacedError } from '../records/query/position.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import type { ContextOptions } from './context.js';
 import type { FailedOperation } from './errors/error-handler.js';
@@ -20,9 +19,16 @@ import { collectFields, fragmentsOf } from './execution/collect-fields.js';
 import { createLiveResults } from './live/live-results.js';
 import { cacheKeyOf } from './plugins.js';
 import type { PreparedOperation } from './prepare-operation.js';
+import { ApiReplacedError, startingWith } from './resuming.js';
 
-/** Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. */
-export type Subscribe = (prepared: PreparedOperation) => Promise<ClosableGenerator<string> | ExecutionResult>;
+/**
+ * Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. `openEvents` is the source
+ * of a subscription that has begun before a release.
+ */
+export type Subscribe = (
+  prepared: PreparedOperation,
+  openEvents?: AsyncIterator<unknown>,
+) => Promise<ClosableGenerator<string> | ExecutionResult>;
 
 interface SharedResult {
   readonly json: string;
@@ -47,10 +53,11 @@ const maxSharedLength = 32 * 2 ** 20;
 export function createSubscribe(
   format: (result: ExecutionResult, operation: FailedOperation) => FormattedExecutionResult,
   { clock, requestTimeoutMs }: Pick<ContextOptions, 'clock' | 'requestTimeoutMs'>,
+  replaced: AbortSignal,
 ): Subscribe {
   let resultsByEvent = new WeakMap<object, EventResults>();
   let sharedLength = 0;
-  const openLive = createLiveResults({ format, requestTimeoutMs });
+  const openLive = createLiveResults({ format, requestTimeoutMs, replaced });
 
   function resultOf(event: unknown, prepared: PreparedOperation, key: string): Promise<SharedResult> {
     if (typeof event !== 'object' || event === null) return executeEvent(event, prepared);
@@ -82,7 +89,32 @@ export function createSubscribe(
     return { json, errors: formatted.errors };
   }
 
-  return async (prepared) => {
+  function followEvents(
+    events: AsyncIterator<unknown>,
+    prepared: PreparedOperation,
+  ): ClosableGenerator<string> {
+    const { tracker } = prepared.contextValue;
+    let key: string | undefined;
+    let lastCursor: string | null = null;
+    const next = async (): Promise<IteratorResult<string, undefined>> => {
+      // A subscriber that is behind would get its remaining changes by the former rules.
+      if (replaced.aborted && lastCursor !== null) {
+        await events.return?.();
+        throw new ApiReplacedError({ after: lastCursor });
+      }
+      const { done, value } = await events.next();
+      if (done === true) return end;
+      if (value instanceof RowChange) lastCursor = value.cursor;
+      else if (replaced.aborted) throw new ApiReplacedError({ events: startingWith(value, events) });
+      key ??= keyOf(prepared, value);
+      const { json, errors } = await resultOf(value, prepared, key);
+      tracker.reportResult(errors);
+      return { done: false, value: json };
+    };
+    return createGenerator(next, () => events.return?.());
+  }
+
+  return async (prepared, openEvents) => {
     if (prepared.live !== null) {
       const { schema, variableValues, contextValue } = prepared;
       const definitions = contextValue.tracker.definition?.variableDefinitions ?? [];
@@ -91,49 +123,10 @@ export function createSubscribe(
       });
       return errors === undefined ? openLive(prepared, prepared.live) : { errors };
     }
+    if (openEvents !== undefined) return followEvents(openEvents, prepared);
     const source = await createSourceEventStream(prepared);
-    if (!(Symbol.asyncIterator in source)) return source;
-    const { tracker } = prepared.contextValue;
-    let key: string | undefined;
-    const events = source[Symbol.asyncIterator]();
-    const next = async (): Promise<IteratorResult<string, undefined>> => {
-      const { done, value } = await events.next();
-      if (done === true) return end;
-      key ??= keyOf(prepared, value);
-      const { json, errors } = await resultOf(value, prepared, key);
-      tracker.reportResult(errors);
-      return { done: false, value: json };
-    };
-    return createGenerator(next, () => events.return?.());
+    return Symbol.asyncIterator in source ? followEvents(source[Symbol.asyncIterator](), prepared) : source;
   };
-}
-
-/** Resolves to the further results, or to the last one if the subscription is invalid now. */
-export type Resume = (
-  after: DeclarationReplacedError['after'],
-) => Promise<ClosableGenerator<string> | string>;
-
-/** Continues a subscription to changes, or a live query, whenever the declaration is replaced, without a gap. */
-export function resuming(first: ClosableGenerator<string>, resume: Resume): ClosableGenerator<string> {
-  let [results, isOpen] = [first, true];
-  const next = async (): Promise<IteratorResult<string, undefined>> => {
-    try {
-      return await (isOpen ? results.next() : results.return(undefined));
-    } catch (error) {
-      if (!(error instanceof DeclarationReplacedError)) throw error;
-      const resumed = await resume(error.after);
-      if (typeof resumed === 'string') {
-        isOpen = false;
-        return { done: false, value: resumed };
-      }
-      results = resumed;
-      return next();
-    }
-  };
-  return createGenerator(next, () => {
-    isOpen = false;
-    return results.return(undefined);
-  });
 }
 
 /** Equal for subscriptions of one document that have the same results. */

@@ -19,6 +19,6 @@ export interface RecordContext {
   transaction: { payloadOf(responseKey: string, context: RecordContext): Promise<object> } | null;
   /** By the response key of each root field that does not read from the leader in the default mode. */
   readonly readModes: Map<string | number, ReadMode>;
-  /** Replaces `after` for a subscription that has begun with an earlier declaration. */
-  readonly resumeAfter?: Position | Positions | null;
+  /** Replaces `after` for a subscription that has begun with an earlier declaration. A string is a cursor. */
+  readonly resumeAfter?: Position | Positions | string | null;
 }

@@ -7,16 +7,17 @@ import type { CostBudget } from './cost-meter.js';
 import { createCostEstimator, createCostItemizer } from './cost.js';
 import { createIntrospectionMeter } from './introspection-size.js';
 import { limitExceeded } from './limits.js';
-import type { RateLimiter } from './rate-limiter.js';
 
 // For the rate limit, large operations count as several: one for each 1 to 2 ms of CPU time.
 const costPerToken = 1_000;
 // The schema of 100 spaces must fit in the default limit of one second.
 const introspectedPerToken = 5_000;
 
+/** Takes tokens from the rate limit of the caller. */
+type Charge = (tokens: number) => void;
+
 interface CostCheckOptions {
   readonly max: number;
-  readonly rateLimiter: RateLimiter | null;
   readonly plan: ReturnType<typeof createPlanner>;
 }
 
@@ -26,19 +27,19 @@ interface CostCheckOptions {
  */
 export function createCostCheck(
   schema: GraphQLSchema,
-  { max, rateLimiter, plan }: CostCheckOptions,
-): (operation: ValidOperation, subject: string) => GraphQLError | CostBudget | null {
+  { max, plan }: CostCheckOptions,
+): (operation: ValidOperation, charge: Charge) => GraphQLError | CostBudget | null {
   const [costOf, itemize] = [createCostEstimator(schema), createCostItemizer(schema)];
   const introspectionOf = createIntrospectionMeter(schema, { plan, costOf, leastMax: max });
 
-  function budgetOf(valid: ValidOperation, subject: string): GraphQLError | CostBudget {
+  function budgetOf(valid: ValidOperation, charge: Charge): GraphQLError | CostBudget {
     const itemized = itemize(valid);
     if (!(itemized.base <= max)) return withAdvice(refusal(valid, itemized.base, max));
     let charged = 0;
     const onSpent = (cost: number): void => {
       const tokens = Math.max(0, Math.floor(cost / costPerToken) - charged);
       charged += tokens;
-      rateLimiter?.charge(subject, tokens);
+      charge(tokens);
     };
     const kind = kindOf(valid.operation);
     // A subscription is charged once, for its most expensive event.
@@ -46,17 +47,17 @@ export function createCostCheck(
     return { ...itemized, max, canStop: kind !== OperationTypeNode.MUTATION, onSpent };
   }
 
-  return (valid, subject) => {
+  return (valid, charge) => {
     const introspection = introspectionOf(valid);
     if (introspection !== null) {
       const { size, max: allowed } = introspection;
       // Also if it is refused: measuring introspection is work.
-      rateLimiter?.charge(subject, Math.floor(Math.min(size, allowed) / introspectedPerToken));
+      charge(Math.floor(Math.min(size, allowed) / introspectedPerToken));
       return size <= allowed ? null : refusal(valid, size, allowed);
     }
     const estimate = costOf(valid);
-    if (!(estimate <= max)) return budgetOf(valid, subject);
-    rateLimiter?.charge(subject, Math.floor(estimate / costPerToken));
+    if (!(estimate <= max)) return budgetOf(valid, charge);
+    charge(Math.floor(estimate / costPerToken));
     return null;
   };
 }

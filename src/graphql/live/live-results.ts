@@ -5,11 +5,14 @@ import type { FailedOperation } from '../errors/error-handler.js';
 import { executeShared } from '../execute-prepared.js';
 import { cacheKeyOf } from '../plugins.js';
 import type { PreparedOperation } from '../prepare-operation.js';
+import { ApiReplacedError } from '../resuming.js';
 import type { LiveOperation } from './live-operation.js';
 
 interface LiveOptions {
   readonly format: (result: ExecutionResult, operation: FailedOperation) => FormattedExecutionResult;
   readonly requestTimeoutMs: number;
+  /** Aborted when the gateway serves another API. */
+  readonly replaced: AbortSignal;
 }
 
 /** Makes the function that opens a live query. Equal ones of callers with equal access share their runs and their JSON. */
@@ -17,6 +20,9 @@ export function createLiveResults(
   options: LiveOptions,
 ): (prepared: PreparedOperation, live: LiveOperation) => ClosableGenerator<string> {
   const open = new Map<string, SharedQuery>();
+  options.replaced.addEventListener('abort', () => {
+    for (const shared of open.values()) shared.endForRelease();
+  });
   return (prepared, live) => {
     const { operationName, variableValues, contextValue: context } = prepared;
     const caller = live.isPersonal ? cacheKeyOf(context) : context.store.key;
@@ -24,6 +30,7 @@ export function createLiveResults(
     const shared =
       open.get(key) ?? new SharedQuery(prepared, live, { ...options, onEnd: () => open.delete(key) });
     open.set(key, shared);
+    if (options.replaced.aborted) shared.endForRelease();
     return shared.subscribe(prepared);
   };
 }
@@ -71,6 +78,7 @@ class SharedQuery {
       spaces,
       subject: identity.subject,
       timeoutMs: options.requestTimeoutMs,
+      waitsForNodesUntil: contextValue.isResumed ? contextValue.deadlineAt : -Infinity,
       onResult,
       onError,
     };
@@ -79,6 +87,11 @@ class SharedQuery {
       this.#runs += 1;
       return executeShared(prepared, { store: ofRun, deadlineAt });
     });
+  }
+
+  /** Makes each subscriber continue in the new API. */
+  endForRelease(): void {
+    this.#query.fail(new ApiReplacedError());
   }
 
   subscribe({ contextValue: { tracker } }: PreparedOperation): ClosableGenerator<string> {

@@ -30,12 +30,15 @@ export const changes: Feature = (space, { spaces, names }) => {
     members: {
       [coordinate]: {
         ...limits,
-        subscribe: (_source, { after, filter }: ChangesArgs, { store, resumeAfter }: RecordContext) =>
-          store.follow(
+        subscribe(_source, { after, filter }: ChangesArgs, { store, resumeAfter }: RecordContext) {
+          const rows = parseFilter(space, filter, null);
+          const start = resumeAfter ?? after ?? null;
+          return store.follow(
             space,
-            parseFilter(space, filter, null),
-            resumeAfter ?? (after == null ? null : decodeChangesCursor(space, after)),
-          ),
+            rows,
+            typeof start === 'string' ? decodeChangesCursor(space, start) : start,
+          );
+        },
         resolve: (change: RowChange) => change,
       },
       [`${name}.${changedRow}`]: { resolve: ({ row }: RowChange) => row },

@@ -19,6 +19,8 @@ export interface Source {
 export type AttachSources = (space: Space, attach: (source: Source) => () => void) => () => void;
 
 export interface Listener {
+  /** True if a leader that lacks the declaration is a pause, also before the log has begun. */
+  readonly waitsForNodes: boolean;
   /** Its result can differ now. */
   invalidate(): void;
   /** The index has found one of its watches for a change. */
@@ -75,11 +77,18 @@ export class FollowedSpace {
         await this.#read(source, signal);
       } catch (error) {
         if (signal.aborted) break;
-        if (error instanceof CursorExpiredError || isPause(error, this.hasBegun)) await delay(retryDelayMs);
-        else return this.listeners.forEach((listener) => listener.fail(error));
+        if (!(error instanceof CursorExpiredError)) this.#failListeners(error);
+        await delay(retryDelayMs);
       }
     }
     return void this.#ends.delete(source);
+  }
+
+  /** Ends each query for which the error is no pause. The last listener that leaves stops all sources. */
+  #failListeners(error: unknown): void {
+    for (const listener of this.listeners) {
+      if (!isPause(error, this.hasBegun || listener.waitsForNodes)) listener.fail(error);
+    }
   }
 
   /** From the end of the log on. Whatever was before, every query runs again. */

@@ -13,6 +13,8 @@ export interface LiveRequest<T> extends Pick<Operation, 'observer'> {
   readonly spaces: readonly Space[];
   readonly subject: string;
   readonly timeoutMs: number;
+  /** Until this time, a leader that lacks the declaration causes a pause: after a release, it can need a moment. */
+  readonly waitsForNodesUntil?: number;
   readonly execute: (reader: Pick<Reader, 'read'>, deadlineAt: number) => Promise<T>;
   /** Gets each result, also an unchanged one. Returns its size in characters. */
   readonly onResult: (result: T, isSnapshot: boolean) => number;
@@ -55,6 +57,11 @@ export class LiveQuery<T> implements Listener {
   constructor(scope: LiveScope, request: LiveRequest<T>) {
     [this.#scope, this.#request] = [scope, request];
     this.#follow(request.spaces);
+  }
+
+  get waitsForNodes(): boolean {
+    const { waitsForNodesUntil = -Infinity } = this.#request;
+    return this.#scope.environment.clock.now() < waitsForNodesUntil;
   }
 
   /** Asks for a run that begins after this call. */
@@ -160,7 +167,8 @@ export class LiveQuery<T> implements Listener {
   ): void {
     const isIncomplete = this.#keep(questions);
     this.#isLong = run.isLong;
-    if (run.errors.some((error) => isPause(error, this.#hasResult))) return this.#pause();
+    if (run.errors.some((error) => isPause(error, this.#hasResult || this.waitsForNodes)))
+      return this.#pause();
     this.#pausedAt = null;
     if (isIncomplete || !(isSnapshot || this.#hasTriedEnough())) return this.#schedule(0);
     const characters = this.#request.onResult(result, isSnapshot);
