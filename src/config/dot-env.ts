@@ -6,7 +6,7 @@ import { type Environment, bareValueOf, maxEnvironmentBytes } from './environmen
 import { findNearestProject } from './project-config.js';
 import { isPathSetting } from './settings.js';
 
-interface DotEnv {
+export interface EnvironmentFile {
   readonly variables: Readonly<Record<string, string>>;
   /** They quote no value, which can be a secret. */
   readonly warnings: readonly string[];
@@ -17,8 +17,7 @@ export async function loadDotEnv(environment: NodeJS.ProcessEnv): Promise<readon
   const path = await findDotEnv(environment);
   if (path === null) return [];
   const { variables, warnings } = await readDotEnv(path);
-  for (const [name, value] of Object.entries(variables))
-    environment[name] ??= isPathSetting(name, value) ? resolve(dirname(path), value) : value;
+  for (const [name, value] of Object.entries(variables)) environment[name] ??= value;
   return warnings.map((warning) => `${path}: ${warning}`);
 }
 
@@ -47,23 +46,34 @@ async function findDotEnv(environment: Environment): Promise<string | null> {
   return null;
 }
 
-const readDotEnv = (path: string): Promise<DotEnv> =>
-  readTextFile(path, maxEnvironmentBytes).then(parseDotEnv, (error: unknown) => {
+/** Rejects with ConfigError. */
+export const readEnvironmentText = (path: string): Promise<string> =>
+  readTextFile(path, maxEnvironmentBytes).catch((error: unknown) => {
     throw new ConfigError(`Invalid environment file ${path}`, [messageOf(error)]);
   });
+
+/** Relative paths of settings start at the folder of the file. Rejects with ConfigError. */
+export async function readDotEnv(path: string): Promise<EnvironmentFile> {
+  const { variables, warnings } = parseDotEnv(await readEnvironmentText(path));
+  const resolved = Object.entries(variables).map(([name, value]) => [
+    name,
+    isPathSetting(name, value) ? resolve(dirname(path), value) : value,
+  ]);
+  return { variables: Object.fromEntries(resolved), warnings };
+}
 
 /** An assignment with an optional comment, or any other line that is neither blank nor a comment. */
 const entry =
   /^[^\S\n]*(?:(?:export[ \t]+)?([\w.-]+)[^\S\n]*=(?:[^\S\n]*(?:'([^']*)'|`([^`]*)`|"((?:\\[^]|[^"\\])*)")[^\S\n]*(?:#.*)?|(?![^\S\n]*['"`])(.*))$|[^#\s].*)/gm;
 
 /** `util.parseEnv` differs between versions of Node.js, ends a password at `#`, and reports no invalid line. */
-export function parseDotEnv(saved: string): DotEnv {
+export function parseDotEnv(saved: string): EnvironmentFile {
   const text = saved.replaceAll(/\r\n?/g, '\n');
   const variables = new Map<string, string>();
   const warnings: string[] = [];
   for (const { index, 1: name, 2: single, 3: backticks, 4: double, 5: bare = '' } of text.matchAll(entry)) {
     if (name === undefined) {
-      warnings.push(`line ${text.slice(0, index).split('\n').length} is ignored: write NAME=value`);
+      warnings.push(describeSkippedLine(text, index));
       continue;
     }
     const value = double === undefined ? bare.replace(/\s#.*/, '').trim() : unescape(double);
@@ -73,6 +83,9 @@ export function parseDotEnv(saved: string): DotEnv {
   }
   return { variables: Object.fromEntries(variables), warnings };
 }
+
+export const describeSkippedLine = (text: string, index: number): string =>
+  `line ${text.slice(0, index).split('\n').length} is ignored: write NAME=value`;
 
 const unescape = (text: string): string =>
   text.replaceAll(/\\([n"\\])/g, (_, char: string) => (char === 'n' ? '\n' : char));

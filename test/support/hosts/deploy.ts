@@ -29,7 +29,7 @@ export async function readYaml(path: string): Promise<unknown[]> {
 
 /** Names and values of a file as systemd and docker read it: `NAME=value`, one a line. */
 export async function readEnvironment(path: string): Promise<Readonly<Record<string, string>>> {
-  return parseEnvironmentFile(await readDeployed(path));
+  return parseEnvironmentFile(await readDeployed(path)).variables;
 }
 
 /** Sections of a unit, each a list of what is set in it; throws for a line that is none. */

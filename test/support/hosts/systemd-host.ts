@@ -43,7 +43,9 @@ export class SystemdHost {
       defaults: all('SetCredential'),
     });
     const files = await Promise.all(all('EnvironmentFile').map((path) => readFile(path, 'utf8')));
-    const variables = Object.entries(parseEnvironmentFile([...all('Environment'), ...files].join('\n')));
+    const variables = Object.entries(
+      parseEnvironmentFile([...all('Environment'), ...files].join('\n')).variables,
+    );
     const [program = '', ...args] = all('ExecStart').join().split(' ');
     const service = new Launched(
       [
