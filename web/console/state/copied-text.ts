@@ -1,6 +1,6 @@
 import type { FieldDescription } from '../../spaces.js';
 import { fieldValueOf, isInvalid, type Row } from '../graphql/records.js';
-import { declaredText, formatValue, isNumber, relatedLabel } from './values.js';
+import { declaredText, formatValue, inputText, isNumber, relatedLabel } from './values.js';
 
 /* Cells as a spreadsheet takes them from the clipboard. All functions are pure. */
 
@@ -30,6 +30,16 @@ export function copiedCell(row: Row, field: FieldDescription): string {
 
 /** The clipboard has the copied text in this type too. A paste then knows that `1.250` has a decimal point. */
 export const ownCopyType = 'text/x-employee-gateway';
+
+/** The clipboard has the values for the inputs of a console in this type. */
+export const copiedValuesType = 'text/x-employee-gateway-values';
+
+/** The text that gives an input the value of this cell; empty if the value is null or hidden. */
+export function copiedValue(row: Row, field: FieldDescription): string {
+  const value = fieldValueOf(row, field);
+  if (value === null) return '';
+  return field.input === 'time' ? inputText(row, field) : declaredText(String(value), field);
+}
 
 export const copiedText = (cells: readonly (readonly string[])[]): string =>
   cells.map((line) => line.join('\t')).join('\n');

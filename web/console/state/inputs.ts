@@ -78,6 +78,7 @@ const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
     control: 'choice',
     operator: 'eq',
     parse: (text) => (['true', 'false'].includes(text) ? text === 'true' : null),
+    problem: () => 'Must be Yes or No.',
   },
   integer: numberInput((text) => (Number.isSafeInteger(Number(text)) ? Number(text) : null), explainInteger),
   bigInteger: numberInput(toBigInteger, explainInteger),

@@ -6,6 +6,9 @@ interface Props extends AriaAttributes {
   readonly value: string;
   readonly options: Options;
   readonly onInput: (value: string) => void;
+  readonly onKeyDown?: (event: KeyboardEvent) => void;
+  readonly onKeyPress?: (event: KeyboardEvent) => void;
+  readonly onBlur?: () => void;
 }
 
 /** Also shows a value that is no option, such as one of an old address or draft, but does not offer it. */

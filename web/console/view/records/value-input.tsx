@@ -2,7 +2,8 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { knownSpace } from '../../api/known-spaces.js';
 import { inputOf } from '../../state/inputs.js';
 import { declaredText, parseValue } from '../../state/values.js';
-import { type Options, Select } from '../select.js';
+import type { Options } from '../select.js';
+import { ChoiceInput } from './choice-input.js';
 import { ReferencePicker } from './reference-picker.js';
 import type { ValueInputProps } from './value-input-props.js';
 
@@ -23,10 +24,8 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
     onInput(currentTarget.value);
   if (control === 'choice' || field.values !== null) {
     const options = field.values?.map((each) => [each, declaredText(each, field)] as const) ?? yesOrNo;
-    const { placeholder, ...others } = attributes;
-    const none = placeholder === undefined ? '' : `(${placeholder})`;
     const chosen = String(parseValue(value, field) ?? value);
-    return <Select {...others} value={chosen} options={[['', none], ...options]} onInput={onInput} />;
+    return <ChoiceInput {...attributes} value={chosen} options={options} onInput={onInput} />;
   }
   // Filters look for a part of a line.
   if ((field.isMultiline || control === 'lines' || hadLines) && type === 'text')

@@ -1,5 +1,11 @@
 import type { Row } from '../../graphql/records.js';
-import { copiedCell, copiedText, ownCopyType } from '../../state/copied-text.js';
+import {
+  copiedCell,
+  copiedText,
+  copiedValue,
+  copiedValuesType,
+  ownCopyType,
+} from '../../state/copied-text.js';
 import { stateOf } from './cell-edits.js';
 import { cellSelector } from './grid-focus.js';
 import type { Grid } from './grid.js';
@@ -25,11 +31,14 @@ export function copyCells(event: ClipboardEvent, table: HTMLElement, { space, co
   // A marked text begins and ends within a row. Whole columns keep the values below each other.
   const fields = columns.filter(({ name }) => cells.some(({ dataset }) => dataset['field'] === name));
   const ids = new Set(cells.map(({ parentElement }) => parentElement?.dataset['id']));
-  const lines = rows
-    .filter(({ id }) => ids.has(id))
-    .map((row) => fields.map((field) => copiedCell(stateOf({ space, row, field }).row, field)));
-  const text = copiedText(lines);
+  const copiedRows = rows.filter(({ id }) => ids.has(id));
+  const textBy = (format: typeof copiedCell) =>
+    copiedText(
+      copiedRows.map((row) => fields.map((field) => format(stateOf({ space, row, field }).row, field))),
+    );
+  const text = textBy(copiedCell);
   for (const type of ['text/plain', ownCopyType]) event.clipboardData?.setData(type, text);
+  event.clipboardData?.setData(copiedValuesType, textBy(copiedValue));
   event.preventDefault();
 }
 
