@@ -50,5 +50,8 @@ ADD https://github.com/tarantool/vshard.git#0.1.42:vshard ./vshard
 RUN mkdir -p var && chown 1000:1000 var
 USER 1000:1000
 EXPOSE 3301
+# The check of the base image asks a socket that this node does not have.
+HEALTHCHECK --interval=5s --timeout=5s --start-period=10m --retries=3 \
+  CMD ["env", "-u", "TT_INSTANCE_NAME", "tarantool", "container/probe.lua"]
 ENTRYPOINT ["tarantool"]
 CMD ["--config", "/etc/employees/config.yaml"]

@@ -53,15 +53,13 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
           envFrom: [{ secretRef: { name: passwords } }]
           ports: [{ name: iproto, containerPort: 3301 }]
-          # It listens when it has read its data. No liveness probe: a process that dies is started again anyway, and one
-          # that is frozen is no longer leader after a second; a probe would only kill nodes that read a large log.
-          startupProbe:
-            tcpSocket: { port: iproto }
-            periodSeconds: 2
-            failureThreshold: 300
+          # Tarantool listens before it has read its data, so the probe asks whether the node runs and replicates. No startup or
+          # liveness probe: a process that dies is started again anyway, and one that is frozen is no longer leader after a
+          # second; such a probe would only kill nodes that read a large snapshot.
           readinessProbe:
-            tcpSocket: { port: iproto }
+            exec: { command: [env, -u, TT_INSTANCE_NAME, tarantool, container/probe.lua] }
             periodSeconds: 2
+            timeoutSeconds: 5
           resources:
             # memtx.memory of config.yaml, and as much again for the process, its logs and replication.
             requests: { cpu: 500m, memory: 1Gi }

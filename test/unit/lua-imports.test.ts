@@ -9,6 +9,7 @@ const order = [
   'tarantool2',
   'internal/config',
   'roles',
+  'container',
   'records/operator',
   'records',
   'records/schema',

@@ -132,5 +132,6 @@ describe('deploy/compose/haproxy.cfg', () => {
     const { requestTimeoutMs } = parseSettings({}, { cwd: '/', packageRoot });
     expect(seconds('server') * 1000).toBeGreaterThan(requestTimeoutMs + 5_000);
     expect(seconds('tunnel')).toBeGreaterThan(24);
+    expect(text).toMatch(/^ +http-request set-timeout server 1h if \{ path_beg \/import\/ \}$/m);
   });
 });

@@ -18,7 +18,7 @@ const labels = z.record(z.string(), z.string());
 const port = z.union([z.string(), z.number()]);
 const probe = z.looseObject({
   httpGet: z.object({ path: z.string(), port }).optional(),
-  tcpSocket: z.object({ port }).optional(),
+  exec: z.object({ command: z.array(z.string()) }).optional(),
 });
 const named = z.object({ name: z.string() });
 const container = z.looseObject({
@@ -136,9 +136,13 @@ describe.each([
     const [{ name, containerPort } = { name: '', containerPort: 0 }] = only.ports;
     expect(dockerfile).toMatch(new RegExp(`^EXPOSE ${containerPort}$`, 'm'));
     const probes = [only.startupProbe, only.livenessProbe, only.readinessProbe];
-    for (const { httpGet, tcpSocket } of probes.filter((each) => each !== undefined)) {
-      expect((httpGet ?? tcpSocket)?.port).toBe(name);
-      if (httpGet !== undefined) expect(healthPaths).toContain(httpGet.path);
+    for (const { httpGet, exec } of probes.filter((each) => each !== undefined)) {
+      if (exec !== undefined) {
+        expect(dockerfile).toContain(`CMD ["${exec.command.join('", "')}"]`);
+        continue;
+      }
+      expect(httpGet?.port).toBe(name);
+      expect(healthPaths).toContain(httpGet?.path);
     }
     expect(
       door.spec.ports.every(

@@ -1,0 +1,66 @@
+-- The health check of a Tarantool 3 node in a container. Exits with 0 if the node has loaded its data, and leads or follows the
+-- leader. Otherwise it prints the reason, and exits with 1. In the working directory of the node:
+--
+--     env -u TT_INSTANCE_NAME tarantool container/probe.lua
+--
+-- With that variable, Tarantool would start as a node. The probe asks the console socket, which needs no password: during a
+-- change of passwords, the one in the environment is not valid yet.
+local fio = require('fio')
+local socket = require('socket')
+local yaml = require('yaml')
+
+local TIMEOUT_SECONDS = 1
+local GREETING_BYTES = 128
+-- A follower that is further behind still reads the log of its downtime. The clocks of two hosts differ by far less.
+local MAX_LAG_SECONDS = 5
+local QUESTION = '{status = box.info.status, is_read_only = box.info.ro, election = box.info.election,'
+    .. ' leader = box.info.replication[box.info.election.leader]}\n'
+
+---@class ProbedState
+---@field status string
+---@field is_read_only boolean
+---@field election {state: string}
+---@field leader? {upstream?: {status: string, lag?: number}}
+
+---@param path string
+---@return ProbedState? state nil if the node does not reply
+local function read_state(path)
+    local console = socket.tcp_connect('unix/', path, TIMEOUT_SECONDS)
+    if console == nil then
+        return nil
+    end
+    console:read(GREETING_BYTES, TIMEOUT_SECONDS)
+    console:write(QUESTION, TIMEOUT_SECONDS)
+    local reply = console:read('\n...\n', TIMEOUT_SECONDS)
+    console:close()
+    if reply == nil or reply == '' then
+        return nil
+    end
+    return yaml.decode(reply)[1]
+end
+
+---@param state ProbedState?
+---@return string? problem
+local function find_problem(state)
+    if state == nil then
+        return 'the node does not reply on its console socket'
+    elseif state.status ~= 'running' then
+        return ('the status of the node is %s'):format(state.status or 'unknown')
+    elseif state.election.state == 'leader' then
+        return state.is_read_only and 'the node is elected, but not writable yet' or nil
+    elseif state.leader == nil then
+        return 'the node knows no leader'
+    end
+    local upstream = state.leader.upstream or {status = 'missing'}
+    if upstream.status ~= 'follow' then
+        return ('the replication from the leader is %s'):format(upstream.status)
+    elseif upstream.lag > MAX_LAG_SECONDS then
+        return ('the node is %d s behind the leader'):format(upstream.lag)
+    end
+    return nil
+end
+
+local path = fio.glob('var/run/*/tarantool.control')[1]
+local problem = find_problem(path and read_state(path))
+print(problem or 'ready')
+os.exit(problem == nil and 0 or 1)
