@@ -2,10 +2,12 @@ import { ApolloClient, ApolloLink, CombinedGraphQLErrors, HttpLink, InMemoryCach
 import { ServerError, ServerParseError } from '@apollo/client/errors';
 import { RetryLink } from '@apollo/client/link/retry';
 import { GraphQLWsLink } from '@apollo/client/link/subscriptions';
-import { getMainDefinition, relayStylePagination } from '@apollo/client/utilities';
+import { getMainDefinition } from '@apollo/client/utilities';
 import { type DocumentNode, OperationTypeNode } from 'graphql';
 import type { Client } from 'graphql-ws';
 import { map } from 'rxjs';
+import { createLiveLink } from './apollo-live.js';
+import { listPolicy as employees } from './apollo-pages.js';
 import { dataIdFromObject, documentTransform } from './apollo-previous.js';
 
 declare module '@apollo/client' {
@@ -21,14 +23,12 @@ const isLive = (query: DocumentNode): boolean =>
 
 /** Queries and mutations over HTTP, repeated while that is safe; subscriptions and live queries over the WebSocket of socket.ts. */
 export function createApolloClient(url: string, socket: Client): ApolloClient {
-  const http = new HttpLink({ uri: url, fetch: fetchInTime });
   const link = ApolloLink.split(
     ({ operationType, query }) => operationType === OperationTypeNode.SUBSCRIPTION || isLive(query),
-    new GraphQLWsLink(socket),
-    ApolloLink.from([giveKey, retry, throwRetryable, http]),
+    ApolloLink.split(({ query }) => isLive(query), createLiveLink()).concat(new GraphQLWsLink(socket)),
+    ApolloLink.from([giveKey, retry, throwRetryable, new HttpLink({ uri: url, fetch: fetchInTime })]),
   );
-  const typePolicies = { Query: { fields: { employees: relayStylePagination(['filter', 'orderBy']) } } };
-  const cache = new InMemoryCache({ typePolicies, dataIdFromObject });
+  const cache = new InMemoryCache({ typePolicies: { Query: { fields: { employees } } }, dataIdFromObject });
   // A live query must reach the gateway although the cache has an answer, and go on after an error.
   const defaultOptions = { watchQuery: { fetchPolicy: 'cache-and-network', errorPolicy: 'all' } } as const;
   return new ApolloClient({ link, cache, documentTransform, defaultOptions });

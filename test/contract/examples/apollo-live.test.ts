@@ -1,0 +1,117 @@
+import { gql, type TypedDocumentNode } from '@apollo/client';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { WebSocket } from 'ws';
+import { createApolloClient } from '../../../examples/clients/apollo.js';
+import { createSocketClient } from '../../../examples/clients/socket.js';
+import { withoutPermissions } from '../../support/fakes/identities.js';
+import { declare } from '../../support/spaces.js';
+import { startGateway, type GatewayUnderTest } from '../http/gateway-under-test.js';
+
+interface List {
+  readonly page: { readonly nodes?: readonly { readonly name: string }[] };
+}
+
+let gateway: GatewayUnderTest;
+let client: ReturnType<typeof createApolloClient>;
+let socket: ReturnType<typeof createSocketClient>;
+let openQueries: number;
+beforeEach(async () => {
+  vi.stubGlobal('WebSocket', WebSocket);
+  openQueries = 0;
+  gateway = await startGateway({
+    rows: ['A', 'B', 'C', 'D'].map((name, at) => [at + 1, name, 'Worker', 1]),
+    authenticator: withoutPermissions(),
+    observer: { received: () => void (openQueries += 1), completed: () => void (openQueries -= 1) },
+  });
+  socket = createSocketClient(gateway.socketUrl, { webSocketImpl: WebSocket });
+  client = createApolloClient(`${gateway.url}/graphql`, socket);
+});
+afterEach(async () => {
+  client.stop();
+  await socket.dispose();
+  await gateway.stop();
+  vi.unstubAllGlobals();
+});
+
+const poll = <Value>(read: () => Value) => expect.poll(read, { timeout: 10_000 });
+
+function watch(text: string, variables: Record<string, unknown> = {}) {
+  const query: TypedDocumentNode<List> = gql(text);
+  const watcher = client.watchQuery({ query, variables });
+  const subscription = watcher.subscribe(() => {});
+  onTestFinished(() => subscription.unsubscribe());
+  const names = () =>
+    watcher
+      .getCurrentResult()
+      .data?.page?.nodes?.map((row) => row?.name)
+      .join('');
+  return { query, watcher, subscription, names };
+}
+
+function rename(id: number, name: string): void {
+  const space = gateway.replicaSet.records.space('employees');
+  const previous = space.rows.get(id) ?? null;
+  const row = [id, name, 'Worker', 1];
+  space.put(row);
+  space.log.append(previous, row);
+}
+
+test('pages that differ in one argument each show their own rows', async () => {
+  const pages = ['first: 2, offset: 0', 'first: 2, offset: 2', 'first: 1', 'first: 3', 'last: 1'].map(
+    (args) => watch(`{ page: employees(${args}) { nodes { id name } } }`),
+  );
+  await poll(() => pages.map(({ names }) => names())).toEqual(['AB', 'CD', 'A', 'ABC', 'D']);
+});
+
+test('fetchMore joins pages with edges', async () => {
+  const { watcher } = watch(
+    'query ($after: String) { page: employees(first: 2, after: $after) { edges { node { id name } } pageInfo { endCursor } } }',
+  );
+  const { data } = await watcher.refetch();
+  await watcher.fetchMore({ variables: { after: Object(data).page.pageInfo.endCursor } });
+  await poll(() => Object(watcher.getCurrentResult().data).page.edges.length).toBe(4);
+});
+
+const liveList = 'query List($first: Int) @live { page: employees(first: $first) { nodes { id name } } }';
+const mutation = gql('mutation { removeEmployee(input: { id: 4 }) { bookmark } }');
+type Watched = ReturnType<typeof watch>;
+
+test.each([
+  ['refetch', ({ watcher }: Watched) => watcher.refetch()],
+  ['fetchMore', ({ watcher }: Watched) => watcher.fetchMore({ variables: { first: 3 } })],
+  ['resetStore', () => client.resetStore()],
+  ['query', ({ query }: Watched) => client.query({ query, variables: { first: 1 } })],
+  ['a mutation', () => client.mutate({ mutation, refetchQueries: ['List'], awaitRefetchQueries: true })],
+])('%s resolves, and leaves one query that is still live', async (_, act) => {
+  const list = watch(liveList, { first: 2 });
+  await poll(list.names).toBe('AB');
+  await act(list);
+  rename(1, 'X');
+  await poll(list.names).toBe('XB');
+  await poll(() => openQueries).toBe(1);
+});
+
+test('a live list grows with first, and ends with its last watcher', async () => {
+  const { watcher, subscription, names } = watch(liveList, { first: 2 });
+  await poll(names).toBe('AB');
+  await watcher.setVariables({ first: 4 });
+  rename(4, 'X');
+  await poll(names).toBe('ABCX');
+  subscription.unsubscribe();
+  await poll(() => openQueries).toBe(0);
+});
+
+test('a watcher gets the error that ends its live query', async () => {
+  const { watcher, names } = watch(liveList, { first: 2 });
+  await poll(names).toBe('AB');
+  const spaces = declare({
+    employees: {
+      fields: [
+        { name: 'id', type: 'unsigned' },
+        { name: 'title', type: 'string' },
+      ],
+    },
+  });
+  await gateway.server.api.replace({ spaces }, async () => {});
+  await poll(() => watcher.getCurrentResult().error?.message).toContain('Cannot query field "name"');
+});
