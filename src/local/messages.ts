@@ -1,4 +1,5 @@
 import { OperatorError } from '../errors.js';
+import { pageNames, type PageName } from '../http/pages/page-names.js';
 import type { ErrorLine } from '../observability/log.js';
 import type { LeadershipEvent, ReplicaSetView } from '../replicaset/view.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
@@ -16,6 +17,8 @@ export interface NamedView extends ReplicaSetView {
 export interface Summary {
   /** The URL of the gateway; null without one. */
   readonly url: string | null;
+  /** The pages that the gateway serves. Default: all. */
+  readonly pages?: readonly PageName[];
   readonly views: readonly NamedView[];
   /** Process ids by node. */
   readonly pids: ReadonlyMap<string, number>;
@@ -25,18 +28,32 @@ export interface Summary {
   readonly seconds: number;
 }
 
+const pageLinks: Readonly<Record<PageName, { readonly title: string; readonly path: string }>> = {
+  console: { title: 'Console', path: '/' },
+  graphiql: { title: 'GraphiQL', path: '/graphiql' },
+  playground: { title: 'Playground', path: '/playground' },
+};
+
+/** A row for each page: its URL, or the settings that turn it on. */
+function describePages(url: string, served: readonly PageName[]): string[][] {
+  const settings = 'set WEB_UIS=on and INTROSPECTION=on';
+  if (served.length === 0) return [['Pages', `off: for the console, GraphiQL and Playground, ${settings}`]];
+  return pageNames.map((name) => {
+    const { title, path } = pageLinks[name];
+    return [title, served.includes(name) ? url + path : `off: add ${name} to WEB_UIS`];
+  });
+}
+
 /** The output of `npm start` when the cluster is ready. */
 export function renderSummary(
-  { url, views, pids, tarantool, dataDir, seconds }: Summary,
+  { url, pages = pageNames, views, pids, tarantool, dataDir, seconds }: Summary,
   paint: Paint,
 ): string {
   const rows = [
     ...(url === null
       ? []
       : [
-          ['Console', `${url}/`],
-          ['GraphiQL', `${url}/graphiql`],
-          ['Playground', `${url}/playground`],
+          ...describePages(url, pages),
           ['GraphQL', `${url}/graphql`],
           ['WebSocket', `${url.replace('http', 'ws')}/graphql`],
           ['Readiness', `${url}/readyz`],

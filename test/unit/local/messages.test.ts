@@ -69,3 +69,12 @@ Change the declaration, or correct any rows that are named: the leader then cont
     'The spaces in /srv/config.yaml have no problems any more',
   );
 });
+
+test('the summary of a start names the settings for pages that are off, in place of their URLs', () => {
+  const withoutPages = renderSummary({ ...summary, pages: [] }, plain);
+  expect(withoutPages).toContain('set WEB_UIS=on and INTROSPECTION=on');
+  expect(withoutPages).not.toMatch(/4000\/(graphiql|playground|\n)/);
+  expect(renderSummary({ ...summary, pages: ['console'] }, plain)).toMatch(
+    /Console +http.*\n +GraphiQL +off: add graphiql to WEB_UIS/,
+  );
+});
