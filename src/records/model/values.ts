@@ -31,8 +31,15 @@ export function parseValue(given: unknown, field: SpaceField, path: string): Sto
   // A select without a choice sends ''. The limits of an id would mean nothing to its user.
   if (problem !== null && value === '' && field.references !== null)
     throw new BadInputError(path, problem, [{ field: path, code: 'INVALID', reason: 'must not be blank' }]);
-  assertValid(path, problem);
+  assertValid(path, problem === null ? null : problem + adviceForEmptyText(value, field));
   return write?.(value) ?? value;
+}
+
+/** Forms send an empty string for an input without a value. Returns '' for any other mistake. */
+function adviceForEmptyText(value: StoredValue, field: SpaceField): string {
+  const isFreeText = field.type === 'string' && field.values === null && field.references === null;
+  const isEmpty = typeof value === 'string' && value.trim() === '';
+  return field.isNullable && isFreeText && isEmpty ? ': send null for no value, or declare min: 0' : '';
 }
 
 /** Checks a value of a filter. @throws BadInputError */
