@@ -3,6 +3,7 @@ import type { FastifyInstance, FastifyReply } from 'fastify';
 import { Export } from '../../files/export/export.js';
 import { exportOptionNames } from '../../files/export/request.js';
 import type { Format } from '../../files/transfer.js';
+import { acceptsGzip, addVary, GzipEncoder } from '../compression.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import { beginStream, exportPath, openTransfer, reportFailure, statusOf } from './guards.js';
 import type { FileRequest, FileRouteOptions } from './guards.js';
@@ -10,6 +11,7 @@ import type { FileRequest, FileRouteOptions } from './guards.js';
 export interface ExportRouteOptions extends FileRouteOptions {
   /** An export counts as an event stream: it holds memory for as long as its client reads. */
   readonly connections: ConnectionLimiter;
+  readonly compression: boolean;
 }
 
 const mediaTypes: Readonly<Record<Format, string>> = {
@@ -29,15 +31,19 @@ async function serveExport(request: FileRequest, reply: FastifyReply, options: E
   const [{ signal, space }, { subject }] = [transfer, request.identity];
   const release = options.connections.open(subject);
   if (release === null) throw options.connections.error();
+  if (options.compression) addVary(reply, 'accept-encoding');
+  const gzip = options.compression && acceptsGzip(request.headers) ? new GzipEncoder() : null;
+  const headers = { ...headersOf(request.params.file, format), ...(gzip && { 'content-encoding': 'gzip' }) };
   try {
     const file = new Export(transfer, format);
     for await (const text of file.text()) {
-      if (!reply.sent) beginStream(reply, headersOf(request.params.file, format));
-      if (!reply.raw.write(text)) await once(reply.raw, 'drain', { signal });
+      if (!reply.sent) beginStream(reply, headers);
+      const part = gzip === null ? text : await gzip.encode(text);
+      if (!reply.raw.write(part)) await once(reply.raw, 'drain', { signal });
     }
     const facts = { requestId: request.id, subject, space: space.name, rows: file.rows };
     options.logger.info(facts, 'Exported a list');
-    return void reply.raw.end();
+    return void reply.raw.end(await gzip?.finish());
   } catch (error) {
     if (signal.aborted) return void reply.hijack();
     const failure = reportFailure(error, request, options.logger);
@@ -45,6 +51,7 @@ async function serveExport(request: FileRequest, reply: FastifyReply, options: E
     // Without the last chunk, HTTP clients report an error too. The marker is sent first.
     return request.socket.destroySoon();
   } finally {
+    gzip?.close();
     release();
   }
 }
