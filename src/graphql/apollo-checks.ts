@@ -9,6 +9,7 @@ import type { DocumentNode, ExecutionResult, GraphQLError, GraphQLSchema } from 
 import type { GatewayContext } from './context.js';
 import { headOf } from './errors/http-error.js';
 import { executePrepared } from './execute-prepared.js';
+import { hasFreshRead } from './fresh-reads.js';
 import type { Pipeline } from './pipeline.js';
 import { cacheKeyOf } from './plugins.js';
 import type { OperationRequest, PreparedOperation } from './prepare-operation.js';
@@ -25,6 +26,8 @@ export class CheckedRequest {
   result: PreparedOperation | readonly GraphQLError[];
   /** What a plugin has thrown. Apollo Server replaces it with an error that has neither its message nor its stack. */
   failure: Error | null = null;
+  #executionStartedAt: number | null = null;
+  #executionEndedAt: number | null = null;
 
   constructor(result: CheckedRequest['result'], context: GatewayContext, hasPlugins: boolean) {
     this.result = result;
@@ -51,10 +54,20 @@ export class CheckedRequest {
     if (!('document' in result)) return { errors: result };
     // Apollo Server puts `willResolveField` under a symbol, and wraps the resolvers. A plan skips most of them.
     const plan = Object.getOwnPropertySymbols(copy).length > 0 ? null : result.plan;
+    this.#executionStartedAt = context.clock.now();
     const executed = await executePrepared({ ...result, plan, contextValue: Object.assign(copy, context) });
+    this.#executionEndedAt = context.clock.now();
     // On no other path does the error of a resolver set the status.
     for (const { extensions } of executed.errors ?? []) delete extensions['http'];
     return executed;
+  }
+
+  /** The milliseconds that the request has spent so far, by step. */
+  measureSteps(): Readonly<Record<string, number>> {
+    const { clock, tracker } = this.context;
+    const now = clock.now();
+    const executionMs = (this.#executionEndedAt ?? now) - (this.#executionStartedAt ?? now);
+    return { plugins: now - tracker.startedAt - executionMs, 'its execution': executionMs };
   }
 
   /** A refused request is parsed only for plugins, and not if that could exceed a limit. */
@@ -89,8 +102,10 @@ export function applyChecks(pipeline: Pipeline): ApolloServerPlugin<ApolloContex
       if ('document' in checked.result && validated.has(checked.result.document))
         skipValidation(requestContext, checked.result);
     },
-    async didResolveOperation({ contextValue: { checked } }) {
+    async didResolveOperation({ contextValue: { checked }, overallCachePolicy }) {
       if (!('document' in checked.result)) throw checked.result[0];
+      // Response caches and proxies follow this policy, and no plugin can raise it by a hint.
+      if (hasFreshRead(checked.result)) overallCachePolicy.restrict({ maxAge: 0 });
       validated.add(checked.result.document);
     },
     async willSendResponse({ response: { http }, contextValue: { checked } }) {

@@ -14,9 +14,10 @@ import { asError, messageOf, OperatorError } from '../errors.js';
 import { applyChecks, CheckedRequest, executorOf, type ApolloContext } from './apollo-checks.js';
 import type { GatewayContext } from './context.js';
 import { validationOptionsOf } from './documents.js';
+import { describeDeadline } from './errors/deadline.js';
 import { appliedKey, formatError } from './errors/format-error.js';
 import type { HttpResult, Pipeline } from './pipeline.js';
-import { pluginContextOf, type Plugin } from './plugins.js';
+import { disablesSuggestions, pluginContextOf, readPluginId, type Plugin } from './plugins.js';
 import type { OperationRequest } from './prepare-operation.js';
 
 export interface ApolloOptions {
@@ -33,10 +34,15 @@ const hookTimeout = () => new Error(`a hook has not ended within ${hookTimeoutMs
 
 /** After the deadline of an operation, whose own errors tell the client more. */
 const graceMs = 1_000;
-const unfinished = () =>
-  new GraphQLError('A plugin did not finish before the deadline', {
-    extensions: { code: 'DEADLINE_EXCEEDED' },
-  });
+
+function deadlineExceeded(checked: CheckedRequest): GraphQLError {
+  const { tracker, deadlineAt } = checked.context;
+  const message = describeDeadline(
+    { tracker, timeoutMs: deadlineAt - tracker.startedAt },
+    checked.measureSteps(),
+  );
+  return new GraphQLError(message, { extensions: { code: 'DEADLINE_EXCEEDED' } });
+}
 
 /**
  * Takes operations through the request life cycle of Apollo Server. Limits, permissions, persisted queries and the executor are
@@ -55,7 +61,10 @@ export class Apollo {
       logger,
       formatError,
       introspection,
-      validationOptions: validationOptionsOf(introspection),
+      validationOptions: validationOptionsOf({
+        introspection,
+        disablesSuggestions: disablesSuggestions(plugins),
+      }),
       persistedQueries: false,
       documentStore: null,
       includeStacktraceInErrorResponses: false,
@@ -121,20 +130,20 @@ export class Apollo {
         { ...checked.requestOf(given), http: { ...http, headers: new HeaderMap(http.headers) } },
         { contextValue: { ...pluginContextOf(context), checked } },
       );
-    return within(execute, context.deadlineAt + graceMs - context.clock.now(), unfinished);
+    return within(execute, context.deadlineAt + graceMs - context.clock.now(), () =>
+      deadlineExceeded(checked),
+    );
   }
 }
 
-const idOf = (plugin: object): unknown => Reflect.get(plugin, '__internal_plugin_id__');
-
 /** Plugins that Apollo Server would add by itself, some for an environment variable. Cache control halves the speed of lists. */
 function disabledUnlessIn(plugins: readonly Plugin[]): Plugin[] {
-  const given = new Set(plugins.map(idOf));
+  const given = new Set(plugins.map(readPluginId));
   return [
     ApolloServerPluginCacheControlDisabled(),
     ApolloServerPluginInlineTraceDisabled(),
     ApolloServerPluginLandingPageDisabled(),
     ApolloServerPluginSchemaReportingDisabled(),
     ApolloServerPluginUsageReportingDisabled(),
-  ].filter((plugin) => !given.has(idOf(plugin)));
+  ].filter((plugin) => !given.has(readPluginId(plugin)));
 }

@@ -22,7 +22,7 @@ import { DeclarationProblem, ShardBuckets } from '../leadership/topology.type.js
 import type { OwnOperation } from '../operations/declaration.js';
 import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
-import { entities, subgraphDirectivesOf } from '../records/api/entities.js';
+import { addSubgraphDirectives, entities } from '../records/api/entities.js';
 import { addFeatures } from '../records/api/feature.js';
 import { addFormerNames } from '../records/api/former-names.js';
 import { avoiding, topologiesQueryOf } from '../records/model/names.js';
@@ -126,4 +126,4 @@ export function printGatewaySchema(schema: GraphQLSchema): string {
 
 /** The text that a router composes. `schema` must be built without `federation`. */
 export const printSubgraph = (schema: GraphQLSchema, spaces: readonly Space[]): string =>
-  printGatewaySchema(schema) + subgraphDirectivesOf(spaces);
+  addSubgraphDirectives(printGatewaySchema(schema), spaces);

@@ -8,6 +8,7 @@ import type { OwnOperationContext } from '../operations/call.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
+import { GroupBudget } from '../records/store/group-budget.js';
 import { createStores } from '../records/store/store.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { createBucketRouter } from '../shards/bucket-router.js';
@@ -112,7 +113,7 @@ export function createContextFactory(
       signal,
       shards,
       spaces,
-      store: openStore(identity, { deadlineAt, signal, observer: tracker }),
+      store: openStore(identity, { deadlineAt, signal, observer: tracker, groupBudget: new GroupBudget() }),
       readModes: new Map(),
       leadership,
       idempotencyKeys: new IdempotencyKeys(idempotencyKey),

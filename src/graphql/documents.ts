@@ -32,8 +32,17 @@ export interface ValidOperation {
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
 }
 
-export interface DocumentOptions {
+export interface SchemaVisibility {
   readonly introspection: boolean;
+  /** True if a plugin turns suggestions off, although introspection is on. */
+  readonly disablesSuggestions?: boolean;
+}
+
+/** True if no error may name a part of the schema that its request does not have. */
+export const hidesSuggestions = ({ introspection, disablesSuggestions = false }: SchemaVisibility): boolean =>
+  !introspection || disablesSuggestions;
+
+export interface DocumentOptions extends SchemaVisibility {
   readonly limits: Limits;
 }
 
@@ -46,9 +55,9 @@ const maxCharacters = 100 * 1024;
 // About 200 documents of a real front end. A parsed document takes about 50 times the memory of its text.
 const maxCachedCharacters = 200_000;
 
-export const validationOptionsOf = (introspection: boolean) => ({
+export const validationOptionsOf = (visibility: SchemaVisibility) => ({
   maxErrors,
-  hideSuggestions: !introspection,
+  hideSuggestions: hidesSuggestions(visibility),
 });
 
 /**
@@ -57,10 +66,11 @@ export const validationOptionsOf = (introspection: boolean) => ({
  */
 export function createDocumentCache(
   schema: GraphQLSchema,
-  { introspection, limits }: DocumentOptions,
+  options: DocumentOptions,
 ): (text: string) => PreparedDocument {
+  const { introspection, limits } = options;
   const rules = introspection ? specifiedRules : [...specifiedRules, NoSchemaIntrospectionCustomRule];
-  const validationOptions = validationOptionsOf(introspection);
+  const validationOptions = validationOptionsOf(options);
   const cache = new LRUCache<string, DocumentNode>({
     maxSize: maxCachedCharacters,
     sizeCalculation: (_document, text) => text.length,
@@ -70,7 +80,7 @@ export function createDocumentCache(
 
   function prepareNew(text: string): PreparedDocument {
     if (text.length > maxCharacters) return { isNew: true, document: null, errors: [tooLong()] };
-    const visible = introspection ? schema : null;
+    const visible = hidesSuggestions(options) ? null : schema;
     const hinted = (error: GraphQLError) => withNestingHint(withLiveHint(error, text, visible), visible);
     let document: DocumentNode;
     try {

@@ -1,4 +1,5 @@
 import { execute, type ExecutionResult } from 'graphql';
+import { GroupBudget } from '../records/store/group-budget.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { DeniedFields } from './authorization/field-authorization.js';
 import type { GatewayContext } from './context.js';
@@ -36,7 +37,7 @@ async function runMetered(operation: PreparedOperation, budget: CostBudget): Pro
   // Each execution has a context of its own. A copy would lack the hidden properties of Apollo Server.
   Object.assign(operation.contextValue, {
     costMeter,
-    store: store.during({ deadlineAt, signal: costMeter.signalWith(signal) }),
+    store: store.during({ deadlineAt, signal: costMeter.signalWith(signal), groupBudget: new GroupBudget() }),
   });
   const result = await run(operation);
   return costMeter.stoppedBy === null ? result : { errors: [costMeter.stoppedBy], data: null };

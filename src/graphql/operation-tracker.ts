@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { OperationTypeNode, type GraphQLFormattedError, type OperationDefinitionNode } from 'graphql';
 import type { Clock } from '../clock.js';
 import type {
@@ -34,6 +35,7 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
   idempotencyKeys: IdempotencyKeys | null = null;
   readonly #clock: Clock;
   readonly #observers: readonly OperationObserver[];
+  readonly #idleMsAtStart = performance.nodeTiming.idleTime;
   #hasEnded = false;
 
   constructor(options: OperationTrackerOptions) {
@@ -46,6 +48,21 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
     this.#clock = clock;
     this.#observers = observers;
     for (const observer of observers) observer.received?.(this);
+  }
+
+  get elapsedMs(): number {
+    return this.#clock.now() - this.startedAt;
+  }
+
+  /** The part of `elapsedMs` in which the event loop was working, for this operation or for others. */
+  get gatewayBusyMs(): number {
+    const idleMs = performance.nodeTiming.idleTime - this.#idleMsAtStart;
+    return Math.max(0, this.elapsedMs - idleMs);
+  }
+
+  /** True for a live query, too. */
+  get isSubscription(): boolean {
+    return this.definition !== null && kindOf(this.definition) === OperationTypeNode.SUBSCRIPTION;
   }
 
   /** Only the first call counts. */
@@ -71,7 +88,7 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
 
   /** One result is ready. Unless more may follow, that is the end. */
   reportResult(errors: readonly GraphQLFormattedError[] | undefined): void {
-    if (this.definition === null || kindOf(this.definition) !== OperationTypeNode.SUBSCRIPTION) {
+    if (!this.isSubscription) {
       this.end(errors);
       return;
     }

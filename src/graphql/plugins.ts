@@ -27,3 +27,10 @@ export function checkPlugins(all: readonly unknown[], settings: { readonly direc
     'DIRECT_EXECUTION is on, but only Apollo Server calls plugins: unset it, or remove the plugins from plugins.ts',
   ]);
 }
+
+/** The name by which Apollo Server knows one of its own plugins. */
+export const readPluginId = (plugin: object): unknown => Reflect.get(plugin, '__internal_plugin_id__');
+
+/** That plugin edits the errors of Apollo Server's validation, but clients get the errors of the pipeline. */
+export const disablesSuggestions = (all: readonly object[]): boolean =>
+  all.some((plugin) => readPluginId(plugin) === 'DisableSuggestions');

@@ -11,7 +11,12 @@ import type { Space } from '../records/model/space.js';
 import { createOperationAuthorizer } from './authorization/operation-authorization.js';
 import type { FieldPermissions } from './authorization/permission-table.js';
 import type { GatewayContext } from './context.js';
-import { type ValidOperation, createDocumentCache, type DocumentOptions } from './documents.js';
+import {
+  type ValidOperation,
+  createDocumentCache,
+  hidesSuggestions,
+  type DocumentOptions,
+} from './documents.js';
 import type { ErrorHandler } from './errors/error-handler.js';
 import { GraphQLHttpError } from './errors/http-error.js';
 import { collectFields, fragmentsOf } from './execution/collect-fields.js';
@@ -120,7 +125,7 @@ export function createPrepare(
     tracker.admit();
     return {
       schema,
-      hideSuggestions: !options.introspection,
+      hideSuggestions: hidesSuggestions(options),
       document,
       operationName,
       variableValues: variables,

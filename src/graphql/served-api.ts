@@ -2,9 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { Apollo, type ApolloOptions } from './apollo.js';
 import { printGatewaySchema } from './build-schema.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
-import { checkPlugins, plugins as pluginsOfClone, type Plugin } from './plugins.js';
+import { checkPlugins, disablesSuggestions, plugins as pluginsOfClone, type Plugin } from './plugins.js';
 
-interface ApiOptions extends Omit<PipelineOptions, 'hasPlugins'>, Omit<ApolloOptions, 'plugins'> {
+interface ApiOptions
+  extends Omit<PipelineOptions, 'hasPlugins' | 'disablesSuggestions'>, Omit<ApolloOptions, 'plugins'> {
   /** True to execute without Apollo Server. */
   readonly directExecution: boolean;
   /** Those of the project. */
@@ -74,7 +75,11 @@ export class ServedApi {
 function createApi(options: ApiOptions): Api {
   const plugins = [...pluginsOfClone, ...(options.plugins ?? [])];
   checkPlugins(plugins, options);
-  const pipeline = new Pipeline({ ...options, hasPlugins: plugins.length > 0 });
+  const pipeline = new Pipeline({
+    ...options,
+    hasPlugins: plugins.length > 0,
+    disablesSuggestions: disablesSuggestions(plugins),
+  });
   let text: string | undefined;
   return {
     id: randomUUID(),

@@ -12,6 +12,7 @@ import {
 import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
 import { extensionsIn } from '../records/api/feature.js';
 import { RowChange } from '../records/store/changes/row-change.js';
+import { GroupBudget } from '../records/store/group-budget.js';
 import type { ContextOptions } from './context.js';
 import type { FailedOperation } from './errors/error-handler.js';
 import { executeShared } from './execute-prepared.js';
@@ -79,7 +80,7 @@ export function createSubscribe(
     const deadlineAt = clock.now() + requestTimeoutMs;
     const result = await executeShared(
       prepared,
-      { store: contextValue.store.during({ deadlineAt }), deadlineAt },
+      { store: contextValue.store.during({ deadlineAt, groupBudget: new GroupBudget() }), deadlineAt },
       event,
     );
     const formatted = format(result, { tracker: contextValue.tracker, document, variables });

@@ -16,6 +16,8 @@ export class ClusterUnavailableError extends Error {
   readonly term: number;
   readonly lastLeader: string | null;
   readonly waitedMs: number;
+  /** True if there was a leader when the deadline ended the request. */
+  readonly hasExpiredWithLeader: boolean;
 
   /** Clients get `summary`, so it contains only names and numbers. */
   constructor(options: {
@@ -23,6 +25,7 @@ export class ClusterUnavailableError extends Error {
     term: number;
     lastLeader: string | null;
     waitedMs: number;
+    hasExpiredWithLeader?: boolean;
     cause?: unknown;
   }) {
     const { summary, term, lastLeader } = options;
@@ -31,6 +34,7 @@ export class ClusterUnavailableError extends Error {
     this.term = term;
     this.lastLeader = lastLeader;
     this.waitedMs = options.waitedMs;
+    this.hasExpiredWithLeader = options.hasExpiredWithLeader ?? false;
   }
 }
 

@@ -166,13 +166,14 @@ export function describeTimeout(
 export function clusterUnavailable(
   summary: string,
   { startedAt, lastFailure }: Request,
-  { view, now }: { view: ReplicaSetView; now: number },
+  { view, now, hasExpired }: { view: ReplicaSetView; now: number; hasExpired: boolean },
 ): ClusterUnavailableError {
   return new ClusterUnavailableError({
     summary,
     term: view.term,
     lastLeader: view.leader ?? view.previousLeader,
     waitedMs: Math.round(now - startedAt),
+    hasExpiredWithLeader: hasExpired && view.leader !== null,
     cause: lastFailure ?? undefined,
   });
 }

@@ -293,7 +293,11 @@ export class Router implements ReplicaSet {
 
   #unavailable(result: 'expired' | 'failed', request: Request, summary: string): RequestFailure {
     const { tracker, clock } = this.#deps;
-    const error = clusterUnavailable(summary, request, { view: tracker.view, now: clock.now() });
+    const error = clusterUnavailable(summary, request, {
+      view: tracker.view,
+      now: clock.now(),
+      hasExpired: result === 'expired',
+    });
     return new RequestFailure(result, error, request);
   }
 }

@@ -7,8 +7,10 @@ import { describeOperation } from '../../observability/operation-log.js';
 import { MutationOutcomeUnknownError } from '../../records/model/errors.js';
 import { OutcomeUnknownError, TransferUnconfirmedError } from '../../replicaset/errors.js';
 import type { FieldPermissions } from '../authorization/permission-table.js';
+import { hidesSuggestions, type SchemaVisibility } from '../documents.js';
 import type { OperationTracker } from '../operation-tracker.js';
 import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js';
+import { explainLateCall } from './deadline.js';
 import {
   appliedKey,
   internalCauseOf,
@@ -31,17 +33,15 @@ export interface FailedOperation {
 /** Adds details to errors, and logs the causes that clients do not get. Must be called before the errors are formatted. */
 export type ErrorHandler = (errors: readonly GraphQLError[], operation: FailedOperation) => void;
 
-interface ErrorHandlerOptions {
+interface ErrorHandlerOptions extends SchemaVisibility {
   readonly logger: Logger;
-  readonly introspection: boolean;
+  readonly requestTimeoutMs: number;
   readonly permissions: FieldPermissions;
 }
 
-export function createErrorHandler(
-  schema: GraphQLSchema,
-  { logger, introspection, permissions }: ErrorHandlerOptions,
-): ErrorHandler {
-  const hideSuggestions = !introspection;
+export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerOptions): ErrorHandler {
+  const { logger, permissions, requestTimeoutMs } = options;
+  const hideSuggestions = hidesSuggestions(options);
   return (errors, { tracker, identity, document, variables, operationName }) => {
     if (document != null) {
       const operation = { schema, document, variables: variables ?? {}, hideSuggestions };
@@ -53,6 +53,7 @@ export function createErrorHandler(
     }
     const repetitionKey = tracker.idempotencyKeys?.repetitionKey ?? null;
     for (const error of errors) {
+      explainLateCall(error, { tracker, timeoutMs: requestTimeoutMs });
       // A copy: the extensions can be those of a cause that other operations share.
       if (tracker.idempotencyKeys?.applied.has(error.path?.[0] ?? ''))
         Object.assign(error, { extensions: { ...error.extensions, [appliedKey]: true } });

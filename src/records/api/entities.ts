@@ -56,9 +56,11 @@ extend type Query {
   };
 }
 
-/** What makes the printed schema that of a subgraph. Other subgraphs with connections also define `PageInfo`. */
-export const subgraphDirectivesOf = (spaces: readonly Space[]): string => `
+/** Makes a printed schema that of a subgraph. Other subgraphs with connections also define `PageInfo`. */
+export function addSubgraphDirectives(schemaText: string, spaces: readonly Space[]): string {
+  // On an extension of the type, the directive would cover none of its fields.
+  const shared = schemaText.replace(/^type PageInfo \{$/m, 'type PageInfo @shareable {');
+  return `${shared}
 extend schema @link(url: "https://specs.apollo.dev/federation/v2.3", import: ["@key", "@shareable"])
-
-extend type PageInfo @shareable
 ${spaces.map(({ names }) => `\nextend type ${names.type} @key(fields: "id")\n`).join('')}`;
+}

@@ -1,4 +1,5 @@
 import {
+  GraphQLError,
   GraphQLFloat,
   GraphQLInt,
   GraphQLString,
@@ -211,6 +212,13 @@ const sumScalarOf = (field: SpaceField): GraphQLLeafType =>
 const averageScalarOf = (field: SpaceField): GraphQLLeafType =>
   isFloat(field.type) || isInt(field) ? GraphQLFloat : decimalScalar;
 
+function sumOutOfRange({ graphqlName }: SpaceField): GraphQLError {
+  const message = `The sum of ${graphqlName} exceeds the range of a Float, so it has neither a total nor an average: filter out the largest values`;
+  return new GraphQLError(message, {
+    extensions: { code: 'LIMIT_EXCEEDED', limit: 'floatSum', max: Number.MAX_VALUE },
+  });
+}
+
 const totalsOf = (
   fields: readonly SpaceField[],
   scalarOf: (field: SpaceField) => GraphQLLeafType,
@@ -222,6 +230,8 @@ const totalsOf = (
     ...historyOf(field),
     resolve({ group, grouping, kind }: ShownTotals) {
       const value = group[kind][grouping[kind === 'average' ? 'sum' : kind].indexOf(field)];
-      return kind === 'min' || kind === 'max' ? show(field, value) : value;
+      if (kind === 'min' || kind === 'max') return show(field, value);
+      if (typeof value === 'number' && !Number.isFinite(value)) throw sumOutOfRange(field);
+      return value;
     },
   }));

@@ -22,19 +22,23 @@ import {
   type Exact,
 } from '../values/exact-sum.js';
 import { isFloat } from '../values/number-types.js';
+import type { GroupBudget } from './group-budget.js';
 import { eachReply, type Part } from './lists.js';
 
 /* Puts groups together from their parts in the replies of all calls and shards. */
 
 /** The gateway holds all groups of a read until it can order them: about 40 MB, or the characters of their keys. */
 const [maxGroups, maxKeyLength] = [100_000, 16 * 2 ** 20];
+/** Estimated memory of a group and of each of its totals, without their strings. */
+const overheadBytes = { group: 300, total: 50 };
 
 /** The groups of a list, in no order. Rejects like its parts, and with LIMIT_EXCEEDED. */
 export async function joinGroups(
   grouping: Grouping,
   parts: readonly Part<'groups'>[],
+  budget: GroupBudget,
 ): Promise<readonly Group[]> {
-  const table = new GroupTable(grouping);
+  const table = new GroupTable(grouping, budget);
   await eachReply(parts, ({ groups }) => table.add(groups));
   return table.finish();
 }
@@ -43,8 +47,10 @@ export async function joinGroups(
 export async function groupRows(
   { space, grouping }: Read<'groups'>,
   rows: AsyncIterable<readonly Row[]>,
+  budget: GroupBudget,
 ): Promise<readonly Group[]> {
-  const [table, partOf] = [new GroupTable(grouping), partialGroupMakerOf(space, groupsRequestOf(grouping))];
+  const table = new GroupTable(grouping, budget);
+  const partOf = partialGroupMakerOf(space, groupsRequestOf(grouping));
   for await (const batch of rows) table.add(batch.map(partOf));
   return table.finish();
 }
@@ -133,14 +139,28 @@ function extremesOf(
   };
 }
 
+function countStringBytes(values: readonly unknown[]): number {
+  let bytes = 0;
+  for (const value of values) if (typeof value === 'string') bytes += Buffer.byteLength(value);
+  return bytes;
+}
+
+const countExtremeBytes = ({ min, max }: JoinedGroup): number =>
+  countStringBytes(min) + countStringBytes(max);
+
 class GroupTable {
+  readonly #budget: GroupBudget;
+  readonly #groupOverheadBytes: number;
   readonly #grouping: Grouping;
   readonly #identities: readonly ReturnType<typeof identityOf>[];
   readonly #keep: Readonly<Record<'min' | 'max', ReturnType<typeof extremesOf>>>;
   readonly #groups = new Map<string, JoinedGroup>();
   #keyLength = 0;
 
-  constructor(grouping: Grouping) {
+  constructor(grouping: Grouping, budget: GroupBudget) {
+    const totals = grouping.sum.length + grouping.min.length + grouping.max.length;
+    this.#budget = budget;
+    this.#groupOverheadBytes = overheadBytes.group + totals * overheadBytes.total;
     this.#grouping = grouping;
     this.#identities = grouping.by.map(identityOf);
     this.#keep = { min: extremesOf(grouping.min, 1), max: extremesOf(grouping.max, -1) };
@@ -151,8 +171,10 @@ class GroupTable {
       const group = this.#find(by);
       group.count += count;
       for (const [at, sum] of sums.entries()) group.sums[at]?.add(sum);
+      const bytesBefore = countExtremeBytes(group);
       this.#keep.min(group.min, min);
       this.#keep.max(group.max, max);
+      this.#budget.take(countExtremeBytes(group) - bytesBefore);
     }
   }
 
@@ -172,6 +194,7 @@ class GroupTable {
         extensions: { code: 'LIMIT_EXCEEDED', limit: 'formedGroups', max: maxGroups },
       });
     }
+    this.#budget.take(this.#groupOverheadBytes + Buffer.byteLength(key) + countStringBytes(by));
     const group = new JoinedGroup(by, this.#grouping);
     this.#groups.set(key, group);
     return group;

@@ -3,11 +3,14 @@ import type { WriteOptions } from '../../replicaset/replica-set.js';
 import { BytesExceededError } from '../model/errors.js';
 import type { Stamp } from '../query/position.js';
 import type { ReadLog } from '../query/read.js';
+import { GroupBudget } from './group-budget.js';
 
 /** The operation that a read belongs to. All reads of one operation share this object. */
 export interface Operation extends WriteOptions {
   /** Of the large pages and rows that it has read. */
   bytes?: number;
+  /** Copies of an operation share it, if it was set before they were made. */
+  groupBudget?: GroupBudget;
   readonly observer?: ReadObserver | undefined;
   /** Gets all of its reads, which then go to the leader. */
   readonly log?: ReadLog;
@@ -27,4 +30,11 @@ export function countBytes(operation: Operation, bytes: number): BytesExceededEr
   return operation.bytes > maxResponseBytes
     ? new BytesExceededError('responseBytes', maxResponseBytes)
     : null;
+}
+
+/** Returns the budget for a read of groups. Aliases can repeat their texts, so the response must then be measured. */
+export function beginGroups(operation: Operation): GroupBudget {
+  operation.bytes ??= 0;
+  operation.groupBudget ??= new GroupBudget();
+  return operation.groupBudget;
 }

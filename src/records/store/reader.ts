@@ -11,7 +11,7 @@ import { Join } from './joins/join.js';
 import { Reach } from './joins/reach.js';
 import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part } from './lists.js';
 import { skipRows } from './offsets.js';
-import type { Operation } from './operation.js';
+import { beginGroups, type Operation } from './operation.js';
 import { ReadTally } from './read-tally.js';
 import { compile } from './row-tests.js';
 import { ShardReader, type Found, type ListRead } from './shard-reader.js';
@@ -101,12 +101,14 @@ export class Reader {
       return isEmpty(read) ? 0 : sumCounts(await this.#ask(read, countRequestOf(read), operation));
     },
     groups: async (given, operation) => {
+      const budget = beginGroups(operation);
       const join = this.#joinFor(given, operation);
       if (join !== null) return join.groups(given);
       const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
       return joinGroups(
         read.grouping,
         isEmpty(read) ? [] : await this.#ask(read, countRequestOf(read), operation),
+        budget,
       );
     },
   };

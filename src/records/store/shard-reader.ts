@@ -48,8 +48,10 @@ export class ShardReader {
     const createCounter = <Kind extends 'count' | 'groups'>() =>
       new Batcher<Wanted<protocol.CountRequest>, Lists[Kind]['reply']>(replicaSet, (reads, call) =>
         Promise.all(
-          reads.map(({ item, resolve, reject }) =>
-            protocol.getCount(replicaSet, item, call).then(resolve, reject),
+          reads.map((read) =>
+            protocol
+              .getCount(replicaSet, read.item, call)
+              .then((reply) => settleCount(read, reply), read.reject),
           ),
         ),
       );
@@ -167,4 +169,14 @@ function settle<Result>(read: PendingRead<unknown, Result>, result: Result, byte
   const error = countBytes(read.operation, bytes);
   if (error === null) read.resolve(result);
   else read.reject(error);
+}
+
+/** A batch holds each of its results until its last reply. Groups that an operation cannot use are dropped at once. */
+function settleCount<Result extends Lists['groups']['reply']>(
+  read: Pick<PendingRead<unknown, Result>, 'operation' | 'resolve' | 'reject'>,
+  reply: Result,
+): void {
+  const error = read.operation.groupBudget?.error ?? null;
+  if (error !== null && reply.groups.length > 0) read.reject(error);
+  else read.resolve(reply);
 }

@@ -5,7 +5,7 @@ import { combined, type Related, type RowFilter } from '../../query/filter.js';
 import type { ReadMode } from '../../query/read-mode.js';
 import { firstRows, type Read, type ReadKind, type Results, type Selection } from '../../query/read.js';
 import { groupRows } from '../groups.js';
-import { countBytes, type Operation } from '../operation.js';
+import { beginGroups, countBytes, type Operation } from '../operation.js';
 import type { Reach } from './reach.js';
 import { Relation } from './relation.js';
 import { batchRows, Scan, type Batch } from './scan.js';
@@ -76,7 +76,7 @@ export class Join {
         else for await (const batch of batchesOf(next)) yield batch.rows;
       }
     }
-    const groups = await groupRows(read, rows());
+    const groups = await groupRows(read, rows(), beginGroups(this.#scope.operation));
     // As for a count, the nodes begin again.
     if (whole === undefined) return groups;
     return this.#scope.read(

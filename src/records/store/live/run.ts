@@ -7,8 +7,9 @@ import { countRequestOf, pageRequestOf, textOf } from '../../protocol/reads.js';
 import { unknownEnd, type Stamp } from '../../query/position.js';
 import type { ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind, Results } from '../../query/read.js';
+import { GroupBudget } from '../group-budget.js';
 import { concat } from '../lists.js';
-import { countBytes, type Operation } from '../operation.js';
+import { beginGroups, countBytes, type Operation } from '../operation.js';
 import type { Reader } from '../reader.js';
 import type { FollowedSpace } from './followed-space.js';
 import type { LoggedChange } from './recent-changes.js';
@@ -65,6 +66,7 @@ export class Run {
   isLong = false;
   readonly #scope: RunScope;
   readonly #previous: Questions;
+  readonly #groupBudget = new GroupBudget();
   readonly #sent = new Map<string, Answer>();
   readonly #used = new Map<string, Answer>();
   /** The first stamp, while all say that the logs have stayed there. Undefined before it, and null afterwards. */
@@ -92,6 +94,7 @@ export class Run {
         'read',
         'must have neither node nor LINEARIZABLE in a live query, which follows the leader',
       );
+    if (read.kind === 'groups') beginGroups(operation);
     const key = keyOf(read);
     const known = this.#used.get(key);
     if (known !== undefined) return known.result;
@@ -199,7 +202,7 @@ export class Run {
       if (this.#only === undefined) this.#only = [shard, stamp];
       if (this.#only?.[0] !== shard || !isAt(stamp, this.#only[1].first)) this.#only = null;
     };
-    const operation: Operation = { deadlineAt, onStamp, observer };
+    const operation: Operation = { deadlineAt, onStamp, observer, groupBudget: this.#groupBudget };
     const observe = (row: Row) => Row.observed(read.space, row, usedFields);
     const result = reader
       .read(read.mode === mode ? read : { ...read, mode }, operation)

@@ -1,10 +1,19 @@
 import { useRef } from 'preact/hooks';
-import { findTypedOption } from '../../state/typed-choice.js';
 import { type Options, Select } from '../select.js';
 import type { ValueInputProps } from './value-input-props.js';
 
 interface Props extends Omit<ValueInputProps, 'field' | 'type'> {
   readonly options: Options;
+}
+
+/** The value of the option whose label is the typed text, or else begins with it, in any case. Null if there is no such option. */
+function findTypedOption(typed: string, options: Options): string | null {
+  const lowerCase = typed.toLowerCase();
+  const option =
+    options.find(([, label]) => label === typed) ??
+    options.find(([, label]) => label.toLowerCase() === lowerCase) ??
+    options.find(([, label]) => label.toLowerCase().startsWith(lowerCase));
+  return option?.[0] ?? null;
 }
 
 /**
