@@ -8,6 +8,7 @@ import type { OwnOperationContext } from '../operations/call.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
+import { GroupBudget } from '../records/store/group-budget.js';
 import { createStores } from '../records/store/store.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { createBucketRouter } from '../shards/bucket-router.js';
@@ -21,6 +22,10 @@ export interface GatewayContext
   extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
   readonly shards: Shards;
+  /** The identity as the authenticator has made it. `identity` adds the permissions that this declaration implies. */
+  readonly authenticated: Identity;
+  /** True if the operation has begun before a release. */
+  readonly isResumed: boolean;
 }
 
 /** What a transport knows of an operation before it is parsed. */
@@ -93,10 +98,13 @@ export function createContextFactory(
     // Without a spread, which V8 does not optimize: this runs for every operation.
     const tracker =
       begun ?? new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
-    const deadlineAt = tracker.startedAt + requestTimeoutMs;
+    const isResumed = begun !== undefined;
+    const deadlineAt = (isResumed ? clock.now() : tracker.startedAt) + requestTimeoutMs;
     return {
       tracker,
       identity,
+      authenticated: given,
+      isResumed,
       clock,
       deniedFields: new DeniedFields(),
       transport,
@@ -105,7 +113,7 @@ export function createContextFactory(
       signal,
       shards,
       spaces,
-      store: openStore(identity, { deadlineAt, signal, observer: tracker }),
+      store: openStore(identity, { deadlineAt, signal, observer: tracker, groupBudget: new GroupBudget() }),
       readModes: new Map(),
       leadership,
       idempotencyKeys: new IdempotencyKeys(idempotencyKey),
