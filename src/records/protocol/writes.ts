@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Permissions } from '../model/permissions.js';
@@ -6,7 +7,15 @@ import type { Space } from '../model/space.js';
 import { encodeBookmark } from '../query/bookmark.js';
 import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
-import { isComputed, newRowOf, type Step, type StepKind, type Write, type Written } from '../query/write.js';
+import {
+  collectPresets,
+  isComputed,
+  newRowOf,
+  type Step,
+  type StepKind,
+  type Write,
+  type Written,
+} from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { argumentsOf } from './declaration.js';
 import { repetitionOf } from './reads.js';
@@ -69,14 +78,33 @@ export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attemp
 /** The limit of OpenID Connect. Each change of a row stores it. */
 const maxSubjectLength = 255;
 
-/** Older nodes ignore the author. */
+/** Older nodes ignore the author and the extras. */
 export function writeArgumentsOf(
-  { spaces, reads }: Write,
+  write: Write,
   request: WriteRequest,
   { subject, operation }: Author,
 ): readonly unknown[] {
+  const { spaces, reads } = write;
   const [, options = null, hash = null] = argumentsOf(spaces[0] ?? reads?.[0]?.read.space, request);
-  return [request, options, hash, [subject.slice(0, maxSubjectLength), operation]];
+  const args = [request, options, hash, [subject.slice(0, maxSubjectLength), operation]];
+  const extras = encodeExtras(write);
+  return Object.keys(extras).length > 0 ? [...args, extras] : args;
+}
+
+/** 96 bits. The outcome keeps no value of a claim, which an erasure would miss. */
+const hashPreset = (value: StoredValue): string =>
+  createHash('sha256')
+    .update(JSON.stringify(value?.toString() ?? null))
+    .digest('base64')
+    .slice(0, 16);
+
+function encodeExtras({ steps, presets = collectPresets(steps), advancesIds, keepsTimes }: Write): object {
+  const hashes = Array.from(presets, ([claim, value]) => [claim, hashPreset(value)]);
+  return {
+    ...(hashes.length > 0 && { presets: Object.fromEntries(hashes) }),
+    ...(advancesIds === true && { advances_ids: true }),
+    ...(keepsTimes === true && { keeps_times: true }),
+  };
 }
 
 /** Equal rules of steps are sent once. `rows` has the number of each step's rule, from 1; for an upsert, a list of two. */
@@ -92,7 +120,7 @@ export function encodeAccess({ read, write }: NonNullable<Write['access']>) {
   return { read, write: [...distinct.values()].map(({ rule }) => rule), rows };
 }
 
-/** Presets come from the token, and a retry can have another. So the write without them identifies it. */
+/** The fingerprint is that of the write without its presets, as in version 0.5. The node compares these by themselves. */
 function withoutPresets(write: Write): { readonly given: Operation } | null {
   if (!write.steps.some((step) => 'given' in step)) return null;
   const steps = write.steps.map((step) =>

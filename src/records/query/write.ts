@@ -80,6 +80,12 @@ export interface Write {
   readonly reads?: readonly SeenRead[] | undefined;
   /** Of a batch of an import: it identifies a retry in place of the steps, and the outcome has no rows. */
   readonly digest?: string;
+  /** The values of presets by their claims, if the steps do not have them. A retry with other values is refused. */
+  readonly presets?: ReadonlyMap<string, StoredValue>;
+  /** True to make later generated ids higher than the given ones. Never for a client, which could use up the ids. */
+  readonly advancesIds?: boolean;
+  /** True if its updates leave the fields with `on_update` as they are. Never for a client. */
+  readonly keepsTimes?: boolean;
   /** True to get only a stored outcome. Without one, the write is rejected with KeyUnusedError. */
   readonly isProbe?: boolean;
   /** The default uses the paths of the steps. */
@@ -160,6 +166,20 @@ export const givenFieldsOf = (step: Step): readonly SpaceField[] =>
       ('changes' in step && name in step.changes) ||
       ('increment' in step && name in (step.increment ?? {})),
   );
+
+/** The values that presets have filled into the steps, by their claims. */
+export function collectPresets(steps: readonly Step[]): ReadonlyMap<string, StoredValue> {
+  const presets = new Map<string, StoredValue>();
+  for (const step of steps) {
+    if (!('given' in step)) continue;
+    for (const field of step.space.fields) {
+      const isFilled = step.given[field.index] == null && field !== step.parent?.field;
+      if (field.preset !== null && isFilled && !presets.has(field.preset))
+        presets.set(field.preset, step.values[field.index] ?? null);
+    }
+  }
+  return presets;
+}
 
 /** What a step can turn out to be. */
 export const ruleKindsOf = (kind: StepKind): readonly Exclude<StepKind, 'upsert'>[] =>

@@ -222,11 +222,12 @@ cases:
         b: addHandle(input: { id: 3, owner: "ann", name: "annie" }) { bookmark }
       }
     errors: [{ code: HANDLE_EXISTS, id: null }, { code: HANDLE_EXISTS, id: '1' }]
-  only its subject can repeat a write, also with new claims:
+  only its subject can repeat a write, also with new claims but not with other presets:
     - claims: { sub: eve, tenant: first }
       request: &add 'mutation { addLedger(input: { id: 31, year: 1, isClosed: false, idempotencyKey: "ledger" }) { ledger { tenant } } }'
       data: &first { addLedger: { ledger: { tenant: first } } }
-    - { claims: { sub: eve, tenant: second }, request: *add, data: *first }
+    - { claims: { sub: eve, tenant: first, team: red }, request: *add, data: *first }
+    - { claims: { sub: eve, tenant: second }, request: *add, errors: [{ code: IDEMPOTENCY_KEY_REUSED }] }
     - { claims: { sub: fay, tenant: first }, request: *add, errors: [{ code: IDEMPOTENCY_KEY_REUSED }] }
   a mistake closes its space alone:
     claims: *ann

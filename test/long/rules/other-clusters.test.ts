@@ -51,7 +51,9 @@ test('a new leader repeats a result only for its subject, and subscriptions keep
   await cluster.kill(await cluster.waitForLeader(), 'SIGKILL');
 
   expect(first).toEqual({ data: { addNote: { note: { tenant: 'acme' } } } });
-  expect(await (await gateway.as({ sub: 'ann', tenant: 'other' })).post(add(1))).toEqual(first);
+  expect(await (await gateway.as({ sub: 'ann', tenant: 'acme' })).post(add(1))).toEqual(first);
+  const inOtherTenant = await gateway.as({ sub: 'ann', tenant: 'other' });
+  expect(await inOtherTenant.codesOf(add(1))).toEqual(['IDEMPOTENCY_KEY_REUSED']);
   expect(await bob.codesOf(add(1))).toEqual(['IDEMPOTENCY_KEY_REUSED']);
   expect([await bob.codesOf(add(2)), await ann.codesOf(add(3))]).toEqual([[], []]);
   expect(await events(2)).toEqual([added(1), added(3)]);

@@ -120,11 +120,11 @@ local function last_in_bucket(space, bucket)
     return row and tonumber(row.last) or 0
 end
 
-local function next_in_bucket(space, bucket)
+local function next_in_bucket(space, bucket, given)
     local count = buckets.count()
     local lowest = math.max(math.floor((clock.time() - EPOCH) * IDS_PER_SECOND), last_in_bucket(space, bucket) + 1)
     local id = lowest + (bucket - 1 - math.fmod(lowest, count)) % count
-    while id <= MAX_ID and box.space[space.name]:get(id) ~= nil do
+    while id <= MAX_ID and (given[id] or box.space[space.name]:get(id) ~= nil) do
         id = id + count
     end
     if id > MAX_ID then
@@ -134,10 +134,12 @@ local function next_in_bucket(space, bucket)
     return id
 end
 
--- Returns an id for a new row, or nil if there is none. Skips those that clients have chosen. Must run in a transaction.
-function ids.next(space, bucket)
+-- Returns an id for a new row, or nil if there is none. Skips those that clients have chosen, also in the set `given`, which
+-- has the ids of other rows of the same write. Must run in a transaction.
+function ids.next(space, bucket, given)
+    given = given or {}
     if bucket ~= nil then
-        return next_in_bucket(space, bucket)
+        return next_in_bucket(space, bucket, given)
     end
     local sequence, rows = sequence_of(space), box.space[space.name]
     local removed, id = removed_ids(space), nil
@@ -147,7 +149,7 @@ function ids.next(space, bucket)
                 return false
             end
         end
-        return rows:get(id) == nil
+        return not given[tonumber(id)] and rows:get(id) == nil
     end
     for _ = 1, MAX_TRIES do
         id = sequence:next()
@@ -156,11 +158,27 @@ function ids.next(space, bucket)
         end
     end
     id = math.max(tonumber(id), last_id(space), unpack(removed)) + 1
+    while given[id] do
+        id = id + 1
+    end
     if id > MAX_ID then
         return nil
     end
     sequence:set(id)
     return id
+end
+
+-- Advances the sequence to the highest reachable id of the set `given`. Must run in a transaction.
+function ids.advance_past(space, given)
+    local highest = 0
+    for id in pairs(given) do
+        if id < UNREACHABLE then
+            highest = math.max(highest, id)
+        end
+    end
+    if highest > 0 then
+        advance_to(sequence_of(space), highest)
+    end
 end
 
 -- Keeps the id of a removed row from being generated. Must run in the transaction that removes the row.

@@ -71,15 +71,45 @@ local function check_unused(space, row, write)
     return other and rejections.of_row(space, '_EXISTS', {id = wire.id(space.key, other)}) or nil
 end
 
+-- Does not read `_sequence`, which is in memtx: the transaction can be in vinyl.
+local function find_sequence(space)
+    local id = box.space[space.name].index[0].sequence_id
+    for _, sequence in pairs(box.sequence) do
+        if type(sequence) == 'table' and sequence.id == id then
+            return sequence
+        end
+    end
+end
+
+-- Nil unless the sequence of the index is about to generate an id that another row of the write has. Then the first free value after
+-- it, to which the insert advances the sequence.
+local function skip_given_ids(space, given_ids)
+    local sequence = find_sequence(space)
+    local step = tonumber(sequence.step)
+    local has_started, current = pcall(sequence.current, sequence)
+    local id = has_started and tonumber(current) + step or tonumber(sequence.start)
+    if not given_ids[id] or math.abs(id) > MAX_GIVEN_ID then
+        return nil
+    end
+    while given_ids[id] do
+        id = id + step
+    end
+    return id
+end
+
 -- Adds the omitted key to a row, unless the index does, and its bucket. Returns a rejection, or nil.
 local function complete_key(space, row, write)
     if space.has_serial_ids and row[1] == nil then
-        row[1] = ids.next(space, space.sharding_key and write.bucket)
+        row[1] = ids.next(space, space.sharding_key and write.bucket, write.given_ids)
         if row[1] == nil then
             return {status = 'rejected', code = 'IDS_EXHAUSTED'}
         end
         buckets.complete(space, row)
         return nil
+    end
+    local first = space.key[1]
+    if row[first.number] == nil and next(write.given_ids or {}) ~= nil and has_sequence(space, first) then
+        row[first.number] = skip_given_ids(space, write.given_ids) or box.NULL
     end
     local is_given = true
     for _, field in ipairs(space.key) do

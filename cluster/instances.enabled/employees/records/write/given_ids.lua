@@ -1,0 +1,44 @@
+-- The ids that a write gives for its new rows. Generated ids of the same write avoid them, and an import by an operator
+-- moves the sequence past them.
+local ids = require('records.write.ids')
+
+local given_ids = {}
+
+---@alias GivenIds table<table, table<number, true>> the set of ids, by served space
+
+local function has_integer_id(space)
+    local type_name = space.key[1].type_name
+    return #space.key == 1 and (type_name == 'unsigned' or type_name == 'integer')
+end
+
+-- Collects the ids, and gives each new row the set of its space as `write.given_ids`.
+---@param targets table[] as write/targets.lua describes them
+---@return GivenIds
+function given_ids.collect(targets)
+    local by_space = {}
+    for _, target in ipairs(targets) do
+        local space = target.space
+        if target.is_new and has_integer_id(space) then
+            by_space[space] = by_space[space] or {}
+            target.write.given_ids = by_space[space]
+            local id = target.values[space.key[1].number]
+            -- Tarantool decodes integers above 10^14 as cdata, which is no key of a table.
+            if id ~= nil then
+                by_space[space][tonumber(id)] = true
+            end
+        end
+    end
+    return by_space
+end
+
+-- Makes later generated ids higher than the given ones. Must run in the transaction of the write.
+---@param by_space GivenIds
+function given_ids.advance_sequences(by_space)
+    for space, given in pairs(by_space) do
+        if space.has_serial_ids and space.sharding_key == nil then
+            ids.advance_past(space, given)
+        end
+    end
+end
+
+return given_ids
