@@ -34,9 +34,14 @@ export const fileCommands = {
         'csv or jsonl. The default is jsonl for a file with this ending, else csv',
         'csv or jsonl',
       ],
-      '--ignore': ['Skip these columns, such as notes,total', 'names of columns'],
+      '--ignore': ['Skip these columns, such as notes,total or #1', 'names of columns'],
       '--encoding': ['Such as utf-8 or windows-1252, if the file does not tell', 'an encoding'],
       '--delimiter': ['comma, semicolon, tab or pipe', 'comma, semicolon or tab'],
+      '--null': [
+        "The cell that stands for no value, such as NULL or '\\N'; '' if only an empty one does",
+        'a text',
+      ],
+      '--escapes': ['backslash for a dump of a database, or none', 'backslash or none'],
       '--decimal': ['point or comma, for numbers such as 1.234', 'point or comma'],
       '--dates': ['dmy, mdy or ymd, for dates such as 03/04/2025', 'dmy, mdy or ymd'],
       '--century': [
@@ -44,6 +49,11 @@ export const fileCommands = {
         'a year',
       ],
       '--timezone': ['For times without an offset, such as UTC or Europe/Berlin', 'a time zone'],
+      '--reformatted': [
+        'keep or write, for a stored 01581 that a spreadsheet has saved as 1581',
+        'keep or write',
+      ],
+      '--repeated': ['skip or add, for rows without an id that were imported before', 'skip or add'],
       '--state': ['Record the progress in the file that follows, instead of FILE.SPACE.import', 'a path'],
       '--restart': 'Forget the recorded progress, and begin again',
       '--resume-at': ['Go on at this line, if the nodes no longer know about the last batch', 'a line'],

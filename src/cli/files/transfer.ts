@@ -22,7 +22,7 @@ import { environmentFileOf, type Arguments } from '../command.js';
 export async function withTransfer<T>(
   signal: AbortSignal,
   args: Arguments,
-  run: (transfer: Transfer, configuration: Configuration) => Promise<T>,
+  run: (transfer: Transfer, configuration: Configuration, shards: OpenShards) => Promise<T>,
 ): Promise<T> {
   const {
     operands: [name],
@@ -53,12 +53,16 @@ export async function withTransfer<T>(
   const createContext = createContextFactory({ spaces, shards, clock, requestTimeoutMs }, async () => false);
   const context = createContext({ ...source, identity: { ...identity, subject: 'command' }, signal });
   const given = new Map([...options.map((option) => [option, ''] as const), ...values]);
+  // With only its last use, the columns of the others would be written.
+  const ignored = values.flatMap(([option, value]) => (option === '--ignore' ? value : []));
+  if (ignored.length > 1) given.set('--ignore', ignored.join());
   const parameters = new Map([...given].map(([option, value]) => [option.slice('--'.length), value]));
   try {
     shards.start();
     return await run(
       new Transfer({ space, api, context, parameters, requestTimeoutMs, signal }),
       configuration,
+      shards,
     );
   } catch (cause) {
     if (internalCauseOf(cause) !== undefined) throw cause;

@@ -72,6 +72,7 @@ export class BatchWriter {
       else if (!isUpdate(row)) return { row, step: plan.stepOf(row) };
       else if (!target) this.#result.problems.push(plan.notFound(row));
       else if (Object.keys(changes).length === 0) this.#result.updated += 1;
+      else if (!isLinking) return { row, step: plan.stepAgainst(row, target) };
       else return { row, step: plan.updateOf(row, idOf(plan.space, target), changes) };
       return [];
     });
@@ -100,7 +101,9 @@ export class BatchWriter {
     const write = sequenceOf(listsOf(items).map((list) => ({ steps: list.map(({ step }) => step) })));
     const store = await this.#transfer.nextBatch(batchTimeoutMs);
     run.onSending?.(batch);
-    return store.write({ ...write, digest }, key, 'import');
+    const advancesIds = run.isByOperator && batch.pass === 'withIds';
+    const keepsTimes = run.isByOperator && batch.pass === 'references';
+    return store.write({ ...write, digest, advancesIds, keepsTimes }, key, 'import');
   }
 
   /** What to send in place of refused items. Throws an error that is not about them. */

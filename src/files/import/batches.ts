@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
-import type { FileRow, RowFile } from '../read/row-file.js';
+import type { FileRow, Rows } from '../read/row-file.js';
 
 /** One transaction. Other clients wait while the leader applies it. */
 const maxRows = 500;
@@ -11,7 +11,7 @@ export const batchTimeoutMs = 60_000;
 
 /** One pass over the rows that `keeps` selects. The next batch is read while the nodes work on this one. */
 export function batchesOf(
-  file: RowFile,
+  file: Rows,
   keeps: (row: FileRow) => boolean = () => true,
 ): AsyncIterable<readonly FileRow[]> {
   async function* cut(): AsyncGenerator<readonly FileRow[]> {

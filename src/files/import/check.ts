@@ -1,15 +1,18 @@
-import { UnreadableFileError, type FileRow, type Problem } from '../read/row-file.js';
+import { UnreadableFileError, type FileRow, type Problem, type Rows } from '../read/row-file.js';
 import type { Transfer } from '../transfer.js';
 import { batchesOf, batchTimeoutMs } from './batches.js';
+import { estimateChangeBytes } from './change-bytes.js';
 import { checkInCluster } from './cluster-check.js';
-import { changedFields, previewOf, targetsOf, type Target } from './differences.js';
-import { assertColumns, assertPermitted, checkRow } from './file-check.js';
-import { maxFileRows } from './options.js';
-import type { FindForbidden } from './permissions.js';
+import { changedFields, findStoredRows, previewOf, targetsOf, type Target } from './differences.js';
+import { assertColumns, assertIdKey, assertPermitted, checkRow } from './file-check.js';
+import { maxFileRows, type ImportOptions } from './options.js';
+import type { ForbiddenFields } from './permissions.js';
 import type { Plan } from './plan.js';
+import { askAboutKeys, askAboutValues } from './reformatted.js';
 import type { ImportPreview, ImportProgress } from './report.js';
 import { isIn, passes, type Pass } from './run.js';
 import { StoredRows } from './stored-rows.js';
+import { askAboutTwins } from './repeats/stored-twins.js';
 
 const previewRows = 20;
 
@@ -19,17 +22,38 @@ export interface Advance {
   readonly problems: readonly Problem[];
 }
 
+/**
+ * How far a check looks. `file`: at no stored row. `questions`: it also compares with the stored rows, but only to ask.
+ * `cluster`: it also lists the rows that the nodes would refuse.
+ */
+export type Depth = 'file' | 'questions' | 'cluster';
+
+interface CheckOptions {
+  /** The rows of the plan's file that the import is about. */
+  readonly file: Rows;
+  readonly transfer: Transfer;
+  readonly options: ImportOptions;
+  readonly forbidden: ForbiddenFields;
+  /** False if it is settled which rows without an id are added again. */
+  readonly asksAboutTwins: boolean;
+}
+
 /** Reads a whole file before anything is written. Its fields have what it has found so far. */
 export class Check {
   readonly plan: Plan;
+  readonly file: Rows;
   readonly counts = { rows: 0, added: 0, updated: 0 };
   /** The rows that each pass has to write. */
   readonly work: Record<Pass, number> = { withIds: 0, withoutIds: 0, references: 0 };
   readonly invalidLines = new Set<number>();
-  /** True if the rows were compared with the stored ones. */
+  /** An estimate of what the import adds to the change log. */
+  changeBytes = 0;
+  /** True if the rows were checked against the stored ones. */
   hasCompared = false;
   readonly #transfer: Transfer;
-  readonly #findForbidden: FindForbidden;
+  readonly #options: ImportOptions;
+  readonly #forbidden: ForbiddenFields;
+  readonly #asksAboutTwins: boolean;
   readonly #firstRows: Record<'unchanged' | 'others', [FileRow, Target | null][]> = {
     unchanged: [],
     others: [],
@@ -38,8 +62,13 @@ export class Check {
   readonly #changeCounts: number[] = [];
   #unchanged = 0;
 
-  constructor(plan: Plan, transfer: Transfer, findForbidden: FindForbidden) {
-    [this.plan, this.#transfer, this.#findForbidden] = [plan, transfer, findForbidden];
+  constructor(plan: Plan, { file, transfer, options, forbidden, asksAboutTwins }: CheckOptions) {
+    this.plan = plan;
+    this.file = file;
+    this.#transfer = transfer;
+    this.#options = options;
+    this.#forbidden = forbidden;
+    this.#asksAboutTwins = asksAboutTwins;
   }
 
   /** As in `ImportSummary`. */
@@ -62,26 +91,46 @@ export class Check {
   }
 
   /** Rejects with UnreadableFileError, and like a read. */
-  async *run(against: 'file' | 'cluster'): AsyncGenerator<Advance> {
-    const [plan, transfer] = [this.plan, this.#transfer];
+  async *run(depth: Depth): AsyncGenerator<Advance> {
+    const { plan, file } = this;
+    const transfer = this.#transfer;
     assertColumns(plan);
-    this.hasCompared = against === 'cluster';
+    this.hasCompared = depth === 'cluster';
     const total = yield* this.#indexIds();
-    const isEmpty =
-      against === 'cluster' && (await new StoredRows(await transfer.nextBatch(), plan.space).isEmpty());
-    const scope = { plan, isEmpty, spaces: transfer.context.spaces };
-    for await (const rows of batchesOf(plan.file)) {
+    const readsRows = this.hasCompared || (depth === 'questions' && plan.by !== null);
+    const isEmpty = readsRows && (await new StoredRows(await transfer.nextBatch(), plan.space).isEmpty());
+    for await (const rows of batchesOf(file)) {
       this.#admit((this.counts.rows += rows.length));
-      for (const row of rows) assertPermitted(plan, row, this.#findForbidden);
+      for (const row of rows) assertPermitted(plan, row, this.#forbidden);
       const ofFile = rows.flatMap((row) => checkRow(plan, row));
-      const store = this.hasCompared ? await transfer.nextBatch(batchTimeoutMs) : null;
-      const found = store ? await checkInCluster(rows, { ...scope, store }) : { problems: [], stored: [] };
-      const targets = store ? await targetsOf(found.stored, { transfer, store }) : [];
-      const problems = [...ofFile, ...found.problems];
+      const compared = readsRows ? await this.#compare(rows, { isEmpty }) : { problems: [], targets: [] };
+      const problems = [...ofFile, ...compared.problems];
       for (const { line } of problems) this.invalidLines.add(line ?? 0);
-      for (const [at, row] of rows.entries()) this.#count(row, targets[at] ?? null);
+      for (const [at, row] of rows.entries()) this.#count(row, compared.targets[at] ?? null);
       yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
     }
+    assertIdKey(plan);
+    const addsInUpsert = plan.by === plan.space.key && this.work.withoutIds > 0;
+    if (!addsInUpsert || !readsRows || isEmpty || !this.#asksAboutTwins) return;
+    const problems = await askAboutTwins(plan, { file, transfer, count: this.work.withoutIds });
+    yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
+  }
+
+  /** Finds the stored row of each row of a batch, and the problems that reads can tell. */
+  async #compare(rows: readonly FileRow[], { isEmpty }: { readonly isEmpty: boolean }) {
+    const { plan } = this;
+    const transfer = this.#transfer;
+    const store = await transfer.nextBatch(batchTimeoutMs);
+    const stored = isEmpty ? [] : await findStoredRows(plan, rows, store);
+    const targets = await targetsOf(stored, { transfer, store });
+    const problems: Problem[] = [];
+    if (!isEmpty && this.#options.reformatted !== 'write') {
+      const unmatched = rows.filter((_, at) => stored[at] === null);
+      problems.push(...askAboutValues(plan, rows, targets), ...(await askAboutKeys(plan, unmatched, store)));
+    }
+    const scope = { plan, store, isEmpty, spaces: transfer.context.spaces };
+    if (this.hasCompared) problems.push(...(await checkInCluster(rows, stored, scope)));
+    return { problems, targets };
   }
 
   /** A pass of its own, if rows can refer to those of later lines. Resolves to their number then. */
@@ -90,7 +139,7 @@ export class Check {
     const { columns, headerLine } = plan.file;
     if (!plan.links.some((field) => headerLine === null || columns.has(field))) return null;
     let count = 0;
-    for await (const rows of batchesOf(plan.file)) {
+    for await (const rows of batchesOf(this.file)) {
       this.#admit((count += rows.length));
       for (const row of rows) {
         const parts = plan.partsOf(row, plan.space.key);
@@ -117,6 +166,7 @@ export class Check {
     if (first.length < previewRows) first.push([row, isValid ? target : null]);
     if (!isValid) return;
     if (isEqual) this.#unchanged += 1;
+    this.changeBytes += estimateChangeBytes(this.plan, row, target?.stored ?? null);
     this.counts[target === null ? 'added' : 'updated'] += 1;
     for (const pass of passes) if (isIn(pass, this.plan, row)) this.work[pass] += 1;
   }

@@ -1,10 +1,13 @@
 import { keyOfId } from '../../records/model/ids.js';
 import { idOf, Row } from '../../records/model/row.js';
 import { findSpace, type Fields, type Space, type SpaceField } from '../../records/model/space.js';
+import { keyOfValue } from '../../records/model/values.js';
 import { relationsIn, testedFieldsOf, type RowFilter } from '../../records/query/filter.js';
 import { upsertKeysOf } from '../../records/query/upserts.js';
 import type { Store } from '../../records/store/store.js';
+import type { StoredValue } from '../../records/values/stored-value.js';
 import { idAdvice, type FileRow, type Problem } from '../read/row-file.js';
+import { readStored } from './differences.js';
 import { namesOf } from './options.js';
 import type { Plan } from './plan.js';
 import { StoredRows } from './stored-rows.js';
@@ -20,7 +23,11 @@ interface Scope {
 }
 
 /** `stored` has the row that each one would update, or null. */
-export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
+export async function checkInCluster(
+  rows: readonly FileRow[],
+  stored: readonly (Row | null)[],
+  scope: Scope,
+): Promise<readonly Problem[]> {
   const { plan, store, isEmpty } = scope;
   const { space, by } = plan;
   const own = new StoredRows(store, space);
@@ -31,14 +38,21 @@ export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
           key,
           rows.map((row, at) => (isWanted(row, at) ? plan.knownPartsOf(row, key) : null)),
         );
-  const stored = by === null ? [] : await findStored(by, () => true);
   const findHolders = async ({ key }: { readonly key: Fields }) => ({
     key,
     found: await findStored(key, (row, at) => key.some((field) => isNewValue(row, field, stored[at]))),
   });
   const [holders, missing] = await Promise.all([
     Promise.all(plan.indexes.filter(({ key }) => key !== by).map(findHolders)),
-    Promise.all(space.fields.map((field) => findMissing(rows, field, scope))),
+    Promise.all(
+      space.fields.map((field) =>
+        findMissing(
+          rows.filter((row, at) => isNewValue(row, field, stored[at])),
+          field,
+          scope,
+        ),
+      ),
+    ),
   ]);
   const isSame = (a: Row, b: Row) => keyOfId(space, idOf(space, a)) === keyOfId(space, idOf(space, b));
   const conflicts = rows.flatMap((row, at) => {
@@ -60,7 +74,7 @@ export async function checkInCluster(rows: readonly FileRow[], scope: Scope) {
       ? []
       : plan.problemOf(row, [], 'is not allowed: the rules do not let your token write it'),
   );
-  return { stored, problems: [...problems, ...(await Promise.all(testing)).flat()] };
+  return [...problems, ...(await Promise.all(testing)).flat()];
 }
 
 function problemOfTaken(plan: Plan, row: FileRow, key: Fields): Problem {
@@ -71,9 +85,15 @@ function problemOfTaken(plan: Plan, row: FileRow, key: Fields): Problem {
   return { ...plan.problemOf(row, key, `is already taken: to update its row, use ${flag}`), upsertBy };
 }
 
-/** Only a value that the file gives, and that its stored row does not have yet, can be taken. */
+/** As in write/constraints.lua, a value that its stored row has already is checked neither as a unique key nor as a reference. */
 const isNewValue = ({ values }: FileRow, field: SpaceField, target: Row | null | undefined): boolean =>
-  values[field.index] != null && (!target || Row.raw(target, field) !== values[field.index]);
+  values[field.index] != null && (!target || !hasValue(target, field, values[field.index] ?? null));
+
+function hasValue(row: Row, field: SpaceField, value: StoredValue): boolean {
+  if (Row.raw(row, field) === value) return true;
+  const stored = readStored(row, field);
+  return stored != null && keyOfValue(stored, field) === keyOfValue(value, field);
+}
 
 async function findMissing(
   rows: readonly FileRow[],
@@ -104,9 +124,9 @@ async function findMissing(
 
 /** Tests the rules on the row before and after its step. True if only the node can tell. */
 async function isPermitted(row: FileRow, stored: Row | null, { plan, store }: Scope): Promise<boolean> {
-  const [{ space }, changes] = [plan, plan.changesOf(row)];
-  const step = stored === null ? plan.stepOf(row) : plan.updateOf(row, idOf(space, stored), changes);
-  const rule = store.ruleOfStep(step, stored === null ? 'add' : 'update');
+  const { space } = plan;
+  const changes = plan.changesOf(row);
+  const rule = store.ruleOfStep(plan.stepAgainst(row, stored), stored === null ? 'add' : 'update');
   const valueOf = (field: SpaceField): unknown => {
     if (stored === null) return plan.valueOf(row, field);
     return field.name in changes ? changes[field.name] : Row.raw(stored, field);

@@ -7,6 +7,7 @@ import type { FileRow } from '../read/row-file.js';
 import type { Transfer } from '../transfer.js';
 import type { Plan } from './plan.js';
 import type { PreviewRow } from './report.js';
+import { StoredRows } from './stored-rows.js';
 
 /** The stored row that a row of a file updates. */
 export interface Target {
@@ -30,16 +31,33 @@ export async function targetsOf(
   return rows.map((stored, at) => stored && { stored, hidden: ruled[at]?.concat(denied) ?? denied });
 }
 
+/** The stored row that each row of a file updates, or null. Rejects like a read. */
+export async function findStoredRows(
+  plan: Plan,
+  rows: readonly FileRow[],
+  store: Store,
+): Promise<readonly (Row | null)[]> {
+  const { space, by } = plan;
+  if (by === null) return [];
+  return new StoredRows(store, space).find(
+    by,
+    rows.map((row) => plan.knownPartsOf(row, by)),
+  );
+}
+
 /** Undefined if the value is hidden or invalid. */
-function knownValueOf({ stored, hidden }: Target, field: SpaceField): StoredValue | undefined {
-  if (hidden.includes(field)) return undefined;
+export const knownValueOf = ({ stored, hidden }: Target, field: SpaceField): StoredValue | undefined =>
+  hidden.includes(field) ? undefined : readStored(stored, field);
+
+/** Undefined if the value is invalid. It can be hidden from the caller. */
+export function readStored(stored: Row, field: SpaceField): StoredValue | undefined {
   const value = Row.read(stored, field);
   if (value === null) return field.default;
   return fits(value, field) ? toStored(Row.raw(stored, field)) : undefined;
 }
 
 /** A hidden value differs from any other: otherwise a dry run would confirm a guess. */
-function differs({ values }: FileRow, target: Target, field: SpaceField): boolean {
+export function differs({ values }: FileRow, target: Target, field: SpaceField): boolean {
   const value = values[field.index];
   if (value === undefined || (value === null && !field.isNullable)) return false;
   const known = knownValueOf(target, field);

@@ -2,7 +2,7 @@ import { hasDefault } from '../../records/model/space.js';
 import { upsertKeysOf } from '../../records/query/upserts.js';
 import { UnreadableFileError, type FileRow, type Problem } from '../read/row-file.js';
 import { namesOf } from './options.js';
-import type { FindForbidden } from './permissions.js';
+import { findForbidden, type ForbiddenFields } from './permissions.js';
 import type { Plan } from './plan.js';
 
 /* The problems that follow from the file alone. */
@@ -28,9 +28,18 @@ export function assertColumns({ space, file, by, required }: Plan): void {
   );
 }
 
+/** JSON Lines has no header, so only its end tells that no row has the id of an upsert. @throws UnreadableFileError */
+export function assertIdKey({ space, file, by }: Plan): void {
+  if (file.headerLine !== null || by !== space.key || file.columns.size === 0) return;
+  const missing = by.find((field) => field.preset === null && !hasDefault(field) && !file.columns.has(field));
+  if (missing === undefined) return;
+  const message = `No line has this key: an upsert finds rows by ${namesOf(by)}. Add it, or name another unique key with --by`;
+  throw new UnreadableFileError([{ line: null, column: missing.graphqlName, message }]);
+}
+
 /** @throws UnreadableFileError */
-export function assertPermitted(plan: Plan, row: FileRow, findForbidden: FindForbidden): void {
-  const field = findForbidden(row);
+export function assertPermitted(plan: Plan, row: FileRow, forbidden: ForbiddenFields): void {
+  const [field] = findForbidden(row, forbidden);
   if (field === undefined) return;
   const column = plan.columnOf(field);
   const message = `Your token does not allow writing this column: skip it with --ignore ${JSON.stringify(column)}`;

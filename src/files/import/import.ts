@@ -2,20 +2,31 @@ import { createHash } from 'node:crypto';
 import { openFile } from '../read/open-file.js';
 import { UnreadableFileError, type Problem, type Source } from '../read/row-file.js';
 import type { Format, Transfer } from '../transfer.js';
-import { Check, type Advance } from './check.js';
+import { Check, type Advance, type Depth } from './check.js';
+import { withKeptValues } from './kept-values.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
-import { authorizeImport, type FindForbidden } from './permissions.js';
+import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { Plan } from './plan.js';
+import type { Repeats } from './repeats/repeats.js';
 import type { ImportEvent, ImportSummary } from './report.js';
 import type { Run } from './run.js';
 import { writeFile } from './write-file.js';
 
 const progressIntervalMs = 200;
+/** A header can have thousands of skipped columns. */
+const maxWarnings = 100;
 
 /** Gets the problems and the progress. The import waits for it. */
 export type Listener = (
   event: Extract<ImportEvent, { type: 'problem' | 'progress' }>,
 ) => Promise<unknown> | void;
+
+/** What the command has, and a request lacks. */
+export interface Operator {
+  /** Called after a check without an open question, and before the first write. */
+  readonly onChecked: (check: Check) => Promise<void>;
+  readonly onWarning: (message: string) => void;
+}
 
 /** One attempt at an import: it checks the whole file, and then writes it in batches. */
 export class Import {
@@ -23,30 +34,45 @@ export class Import {
   readonly #transfer: Transfer;
   readonly #format: Format;
   readonly #listener: Listener;
-  readonly #findForbidden: FindForbidden;
+  readonly #operator: Operator | undefined;
+  readonly #forbidden: ForbiddenFields;
+  readonly #warnings = new Set<string>();
   /** Each is asked once for a column. */
   readonly #questions = new Set<string>();
   #problemCount = 0;
 
   /** Refuses what needs no look at the file. Throws like `parseImportOptions` and `authorizeImport`. */
-  constructor(transfer: Transfer, format: Format, listener: Listener) {
-    [this.#transfer, this.#format, this.#listener] = [transfer, format, listener];
+  constructor(
+    transfer: Transfer,
+    { format, listener, operator }: { format: Format; listener: Listener; operator?: Operator },
+  ) {
+    this.#transfer = transfer;
+    this.#format = format;
+    this.#listener = listener;
+    this.#operator = operator;
     this.options = parseImportOptions(transfer);
-    this.#findForbidden = authorizeImport(transfer, this.options);
+    this.#forbidden = authorizeImport(transfer, this.options);
   }
 
   /** Equal for attempts that write the same. */
   async digestOf(source: Source): Promise<string> {
-    const { by, read } = this.options;
-    const settings = [this.#transfer.space.name, this.#format, by?.map(({ name }) => name), read];
+    const { by, read, reformatted } = this.options;
+    // Undefined options are left out, so a run of version 0.5 keeps its digest.
+    const settings = [
+      this.#transfer.space.name,
+      this.#format,
+      by?.map(({ name }) => name),
+      { ...read, reformatted },
+    ];
     const hash = createHash('sha256').update(JSON.stringify(settings));
     for await (const chunk of source()) hash.update(chunk);
     return hash.digest('hex');
   }
 
   /** Rejects like a read. */
-  async dryRun(source: Source): Promise<ImportSummary> {
-    const { check, isComplete } = await this.#check(source, 'cluster');
+  async dryRun(source: Source, repeats?: Repeats): Promise<ImportSummary> {
+    const { check, isComplete } = await this.#check(source, { depth: 'cluster', repeats });
+    if (check !== null && isComplete) await this.#operator?.onChecked(check);
     const summary = this.#summaryOf('checked', check);
     return {
       ...summary,
@@ -56,34 +82,55 @@ export class Import {
   }
 
   /** Rejects like a read, and like `writeFile`. */
-  async write(source: Source, run: Run): Promise<ImportSummary> {
+  async write(source: Source, run: Run, repeats?: Repeats): Promise<ImportSummary> {
     const { skipsInvalid } = this.options;
     // Which rows are sent must not depend on stored rows: those of an earlier attempt are among them.
-    const { check, isComplete } = await this.#check(
-      source,
-      run.hasBegun || skipsInvalid ? 'file' : 'cluster',
-    );
+    const firstDepth = skipsInvalid ? 'questions' : 'cluster';
+    const { check, isComplete } = await this.#check(source, {
+      depth: run.hasBegun ? 'file' : firstDepth,
+      repeats,
+    });
     if (check === null || !isComplete || (this.#problemCount > 0 && !skipsInvalid))
       return this.#summaryOf('refused', check);
+    if (!run.hasBegun) await this.#operator?.onChecked(check);
     const counts = await this.#follow(writeFile(check, { transfer: this.#transfer, run }));
+    repeats?.noteSkipped(check.invalidLines);
     // A row that the nodes have refused can be any of them.
     const unchanged = counts.updated === check.counts.updated ? check.unchanged : undefined;
     return { ...this.#summaryOf('imported', check), ...counts, unchanged };
   }
 
   /** It is complete if the file was read to its end, and no question is open. */
-  async #check(source: Source, against: 'file' | 'cluster') {
-    const [transfer, { by, read }] = [this.#transfer, this.options];
+  async #check(source: Source, { depth, repeats }: { depth: Depth; repeats: Repeats | undefined }) {
+    const { options } = this;
+    const transfer = this.#transfer;
+    const forbidden = this.#forbidden;
+    const reading = { ...options.read, format: this.#format, readsUpdateTimes: this.#operator !== undefined };
     let check: Check | null = null;
     try {
-      const file = await openFile(transfer.space, source, { ...read, format: this.#format });
-      check = new Check(new Plan(transfer, file, by), transfer, this.#findForbidden);
-      await this.#follow(check.run(against));
+      const opened = await openFile(transfer.space, source, reading);
+      this.#warn(opened.warnings);
+      const plan = new Plan(transfer, opened, options.by);
+      const selected = (await repeats?.select(plan)) ?? opened;
+      const file = withKeptValues(selected, { plan, transfer, options, forbidden });
+      const asksAboutTwins = options.repeated !== 'add' && repeats?.hasOmitted !== true;
+      check = new Check(plan, { file, transfer, options, forbidden, asksAboutTwins });
+      await this.#follow(check.run(depth));
       return { check, isComplete: this.#questions.size === 0 };
     } catch (error) {
       if (!(error instanceof UnreadableFileError)) throw error;
       await this.#report(error.problems);
       return { check, isComplete: false };
+    } finally {
+      this.#warn(check?.plan.file.warnings ?? []);
+    }
+  }
+
+  #warn(messages: Iterable<string>): void {
+    for (const message of messages) {
+      if (this.#warnings.has(message) || this.#warnings.size === maxWarnings) continue;
+      this.#warnings.add(message);
+      this.#operator?.onWarning(message);
     }
   }
 
@@ -111,6 +158,7 @@ export class Import {
 
   #summaryOf(outcome: ImportSummary['outcome'], check: Check | null): ImportSummary {
     const [rows, skipped] = [check?.counts.rows ?? 0, check?.invalidLines.size ?? 0];
-    return { outcome, rows, added: 0, updated: 0, skipped, problemCount: this.#problemCount };
+    const warnings = this.#warnings.size > 0 && { warnings: [...this.#warnings] };
+    return { outcome, rows, added: 0, updated: 0, skipped, problemCount: this.#problemCount, ...warnings };
   }
 }

@@ -7,8 +7,14 @@ import { parseJson } from '../../json.js';
 import { passes, type Batch, type Checkpoint, type Run } from './run.js';
 
 const batch = z.object({ pass: z.enum(passes), from: z.number(), to: z.number() });
+const importedRows = z.object({ content: z.string(), hashes: z.string(), skipped: z.array(z.number()) });
 const entry = z.discriminatedUnion('is', [
-  z.object({ is: z.literal('begun'), id: z.string(), digest: z.string() }),
+  z.object({
+    is: z.literal('begun'),
+    id: z.string(),
+    digest: z.string(),
+    omitted: z.array(z.number()).optional(),
+  }),
   batch.extend({ is: z.literal('sent'), at: z.number() }),
   batch.extend({
     is: z.literal('written'),
@@ -16,9 +22,16 @@ const entry = z.discriminatedUnion('is', [
     updated: z.number(),
     refused: z.array(z.number()),
   }),
-  z.object({ is: z.literal('complete') }),
+  // Version 0.5 has recorded no rows.
+  z.object({ is: z.literal('complete'), rows: importedRows.optional() }),
 ]);
 type Entry = z.output<typeof entry>;
+
+/**
+ * What a complete import has written. `content` is the digest of the bytes of its file, `hashes` has a hash of each row that
+ * another import would double, and `skipped` has the lines that were not written.
+ */
+export type ImportedRows = z.output<typeof importedRows>;
 
 /**
  * The run of a command, as JSON lines in a file. Each is appended before the import goes on, so after a kill only the outcome of the
@@ -27,8 +40,13 @@ type Entry = z.output<typeof entry>;
 export class Journal implements Run {
   readonly path: string;
   readonly digest: string;
+  readonly isByOperator = true;
+  /** The lines that the run leaves out, because the previous import has written them. Set it before `begin`. */
+  omitted: readonly number[];
   readonly #clock: Clock;
   #entries: Entry[];
+  /** The id of an earlier run, whose file stays until this run begins. */
+  #supersededId: string | null = null;
 
   /** @throws OperatorError, like all methods that write */
   static read(path: string, digest: string, clock: Clock): Journal {
@@ -45,6 +63,7 @@ export class Journal implements Run {
     { path, digest, clock }: { path: string; digest: string; clock: Clock },
   ) {
     [this.#entries, this.path, this.digest, this.#clock] = [entries, path, digest, clock];
+    this.omitted = this.#all('begun')[0]?.omitted ?? [];
   }
 
   get id(): string {
@@ -61,6 +80,17 @@ export class Journal implements Run {
     return this.#all('begun').some(({ digest }) => digest !== this.digest);
   }
 
+  /** The digest of the run that it records. */
+  get recordedDigest(): string {
+    return this.#all('begun')[0]?.digest ?? '';
+  }
+
+  /** The rows that a complete run has written. */
+  get importedRows(): ImportedRows {
+    const refused = this.checkpoints.flatMap((checkpoint) => checkpoint.refused);
+    return this.#all('complete')[0]?.rows ?? { content: '', hashes: '', skipped: refused };
+  }
+
   get isComplete(): boolean {
     return this.#entries.at(-1)?.is === 'complete';
   }
@@ -75,9 +105,17 @@ export class Journal implements Run {
     return next?.is === 'sent' ? next : null;
   }
 
+  /** Starts over. The file stays until the new run begins, so a refused import forgets nothing. */
+  supersede(): void {
+    this.#supersededId = this.id;
+    this.#entries = [];
+    this.omitted = [];
+  }
+
   /** Fails if another command has begun meanwhile. */
   begin(): void {
-    this.#append({ is: 'begun', id: randomUUID(), digest: this.digest }, 'wx');
+    if (this.#supersededId === Journal.read(this.path, this.digest, this.#clock).id) this.remove();
+    this.#append({ is: 'begun', id: randomUUID(), digest: this.digest, omitted: [...this.omitted] }, 'wx');
   }
 
   onSending(sent: Batch): void {
@@ -88,8 +126,8 @@ export class Journal implements Run {
     this.#append({ is: 'written', ...checkpoint, refused: [...checkpoint.refused] });
   }
 
-  complete(): void {
-    if (!this.isComplete) this.#append({ is: 'complete' });
+  complete(rows: ImportedRows): void {
+    if (!this.isComplete) this.#append({ is: 'complete', rows });
   }
 
   remove(): void {

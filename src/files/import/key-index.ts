@@ -67,7 +67,7 @@ function comparable(value: StoredValue, field: SpaceField): string {
 }
 
 /** Two lanes with the multipliers and the shifts of MurmurHash3. */
-function hashOf(text: string): [high: number, low: number] {
+export function hashOf(text: string): [high: number, low: number] {
   let [high, low] = [1, 2];
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);

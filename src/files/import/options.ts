@@ -18,22 +18,33 @@ export const importParameters = [
   'upsert',
   'by',
   'skip-invalid',
+  'reformatted',
+  'repeated',
   ...readOptionNames,
 ] as const satisfies readonly (keyof ImportParameters)[];
 
 /** Messages name options as flags. Over HTTP, `--dates dmy` is `the parameter dates=dmy`. Quoted texts are the file's, and stay. */
 export const withParameters = (message: string): string =>
-  message.replaceAll(/"(?:[^"\\]|\\.)*"|--([a-z]+)( ?)/g, (text, name: unknown, space: unknown) =>
-    importParameters.some((each) => each === name)
-      ? `the parameter ${String(name)}${space ? '=' : ''}`
-      : text,
-  );
+  message
+    .replaceAll(/"(?:[^"\\]|\\.)*"|--([a-z]+)( ?)/g, (text, name: unknown, space: unknown) =>
+      importParameters.some((each) => each === name)
+        ? `the parameter ${String(name)}${space ? '=' : ''}`
+        : text,
+    )
+    .replaceAll(/(?<=the parameter null=)'([^']*)'/g, '$1');
+
+export const reformattedChoices = ['keep', 'write'] as const;
+export const repeatedChoices = ['skip', 'add'] as const;
 
 export interface ImportOptions {
   readonly isDryRun: boolean;
   readonly skipsInvalid: boolean;
   /** The key by which an upsert finds a row. Null to add all rows. */
   readonly by: Fields | null;
+  /** What to do where a string differs from the stored one only as a spreadsheet reformats it. Undefined to ask. */
+  readonly reformatted: (typeof reformattedChoices)[number] | undefined;
+  /** What to do with rows without an id that are stored already. Undefined to ask. */
+  readonly repeated: (typeof repeatedChoices)[number] | undefined;
   readonly read: ReadOptions;
 }
 
@@ -44,11 +55,19 @@ export function parseImportOptions({ space, parameters }: Transfer): ImportOptio
     if (!['', 'true', 'false'].includes(text)) throw new BadInputError(name, 'must be true, false or empty');
     return text !== 'false';
   }
+  function choose<Choice extends string>(name: keyof ImportParameters, choices: readonly Choice[]) {
+    const text = parameters.get(name);
+    const choice = choices.find((each) => each === text);
+    if (text && !choice) throw new BadInputError(name, `must be ${choices.join(' or ')}`);
+    return choice;
+  }
   const [isUpsert, by] = [isOn('upsert'), parameters.get('by')];
   return {
     isDryRun: isOn('dry-run'),
     skipsInvalid: isOn('skip-invalid'),
     by: by === undefined ? (isUpsert ? space.key : null) : parseKey(space, by),
+    reformatted: choose('reformatted', reformattedChoices),
+    repeated: choose('repeated', repeatedChoices),
     read: parseReadOptions((name) => parameters.get(name)),
   };
 }

@@ -1,5 +1,5 @@
 import type { Id } from '../../records/model/ids.js';
-import { Row } from '../../records/model/row.js';
+import { idOf, Row } from '../../records/model/row.js';
 import {
   canBeGenerated,
   changeableFieldsOf,
@@ -54,8 +54,13 @@ export class Plan {
   }
 
   /** The value that a new row gets. */
-  valueOf({ values }: FileRow, { index }: SpaceField): StoredValue {
-    return values[index] ?? this.#fallbacks[index] ?? null;
+  valueOf({ values }: FileRow, field: SpaceField): StoredValue {
+    return values[field.index] ?? this.fallbackFor(field);
+  }
+
+  /** The preset or the default. */
+  fallbackFor({ index }: SpaceField): StoredValue {
+    return this.#fallbacks[index] ?? null;
   }
 
   partsOf(row: FileRow, key: Fields): KeyParts {
@@ -76,6 +81,11 @@ export class Plan {
   /** True if the row is added whatever is stored. An upsert by id adds the rows without one. */
   isNew(row: FileRow): boolean {
     return this.by === null || (this.by === this.space.key && !this.hasId(row));
+  }
+
+  /** True if each import of the row adds another one. */
+  canDouble(row: FileRow): boolean {
+    return this.isNew(row) && !this.hasId(row);
   }
 
   /** The required fields that the file lacks or hides in this row. With any, an upsert can only update. */
@@ -122,6 +132,12 @@ export class Plan {
     return deferred.length === 0
       ? this.#changeable
       : this.#changeable.filter((each) => !deferred.includes(each));
+  }
+
+  /** The step that the first pass sends for a row. `stored` is its stored row, if it has one. */
+  stepAgainst(row: FileRow, stored: Row | null): Step {
+    if (stored === null || this.omittedIn(row).length === 0) return this.stepOf(row);
+    return this.updateOf(row, idOf(this.space, stored), this.changesOf(row));
   }
 
   updateOf({ line }: FileRow, id: Id, changes: FieldValues): Step<'update'> {

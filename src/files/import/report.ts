@@ -54,6 +54,8 @@ export interface ImportSummary extends ImportCounts {
   readonly problemCount: number;
   /** Those of `updated` that had all their values already. Missing if that is unknown, or if the import only adds. */
   readonly unchanged?: number | undefined;
+  /** What was skipped or guessed without being a problem. Missing if there is nothing to say. */
+  readonly warnings?: readonly string[];
   /** Only of a dry run. */
   readonly preview?: ImportPreview;
 }
@@ -72,8 +74,13 @@ export interface ImportParameters {
   /** The fields of the unique key by which an upsert finds a row, with commas. The default is the id. */
   readonly by?: string;
   readonly 'skip-invalid'?: string;
+  readonly reformatted?: string;
+  readonly repeated?: string;
   readonly encoding?: string;
   readonly delimiter?: string;
+  readonly escapes?: string;
+  /** The empty string says that only an empty cell is null. */
+  readonly null?: string;
   readonly decimal?: string;
   readonly dates?: string;
   readonly century?: string;

@@ -34,6 +34,8 @@ export interface Run {
   readonly digest: string;
   /** True if an earlier attempt has passed the check. The space can then have rows of the file. */
   readonly hasBegun: boolean;
+  /** True for the command. It moves the sequence past the ids of the file, and keeps its times. */
+  readonly isByOperator: boolean;
   /** The batches that need not be sent again. */
   readonly checkpoints?: readonly Checkpoint[];
   /** Called before the first write. */
@@ -44,13 +46,19 @@ export interface Run {
 
 /**
  * A run that only the nodes remember, so that any gateway can continue it: an empty write marks that it has begun.
- * Rejects like `Store.write`, also if the id was used with another digest.
+ * Rejects like `Store.write`, also if the id was used with another digest, or with other presets.
  */
 export async function findRun(transfer: Transfer, id: string, digest: string): Promise<Run> {
   const origin = { kind: 'operation', name: 'import', args: { digest }, hasFailed: false } as const;
-  const mark: Write = { origin, spaces: [], steps: [] };
+  const { space, context } = transfer;
+  const presets = new Map(
+    space.fields.flatMap((field) =>
+      field.preset === null ? [] : [[field.preset, context.store.presetOf(field)]],
+    ),
+  );
+  const mark: Write = { origin, spaces: [], steps: [], presets };
   const send = async (write: Write) => (await transfer.nextBatch()).write(write, `${id}:import`, 'import');
-  const run = { id, digest, begin: () => send(mark) };
+  const run = { id, digest, isByOperator: false, begin: () => send(mark) };
   try {
     await send({ ...mark, isProbe: true });
     return { ...run, hasBegun: true };

@@ -1,6 +1,6 @@
 import type { Id } from '../../records/model/ids.js';
 import { Row } from '../../records/model/row.js';
-import type { Fields, Space } from '../../records/model/space.js';
+import type { Fields, Space, SpaceField } from '../../records/model/space.js';
 import { keyMakerOf } from '../../records/model/values.js';
 import { everyRow, type RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
@@ -32,15 +32,27 @@ export class StoredRows {
     if (key.length > 1 || key === this.#space.key || key[0].type === 'boolean')
       return Promise.all(wanted.map(async (parts) => parts && this.#findOne(key, parts)));
     const [field] = key;
-    const values = wanted.flatMap((parts) => parts ?? []);
+    const found = await this.withValues(
+      field,
+      wanted.flatMap((parts) => parts ?? []),
+    );
+    const keyOf = keyMakerOf([{ ...field, index: 0 }]);
+    const rows = new Map(found.map((row) => [keyOf([Row.idPart(row, field)]), row]));
+    return wanted.map((parts) => (parts && rows.size > 0 ? (rows.get(keyOf(parts)) ?? null) : null));
+  }
+
+  /** The rows with one of the values in a field. Together with the conditions of `filter`, that field must be unique. */
+  async withValues(
+    field: SpaceField,
+    values: readonly StoredValue[],
+    filter: RowFilter = {},
+  ): Promise<readonly Row[]> {
     const pages: Promise<readonly Row[]>[] = [];
     for (let at = 0; at < values.length; at += maxListLength)
-      pages.push(this.#read({ [field.name]: { in: values.slice(at, at + maxListLength) } }, maxListLength));
-    const keyOf = keyMakerOf([{ ...field, index: 0 }]);
-    const rows = new Map(
-      (await Promise.all(pages)).flat().map((row) => [keyOf([Row.idPart(row, field)]), row]),
-    );
-    return wanted.map((parts) => (parts && rows.size > 0 ? (rows.get(keyOf(parts)) ?? null) : null));
+      pages.push(
+        this.#read({ ...filter, [field.name]: { in: values.slice(at, at + maxListLength) } }, maxListLength),
+      );
+    return (await Promise.all(pages)).flat();
   }
 
   async #findOne(key: Fields, parts: readonly StoredValue[]): Promise<Row | null> {

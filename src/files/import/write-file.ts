@@ -11,7 +11,7 @@ import { isIn, passes, type Checkpoint, type Pass, type Run } from './run.js';
  * earlier ones, generated ids have the order of the file, and one batch at most is in doubt. Rejects like `BatchWriter.write`.
  */
 export async function* writeFile(
-  { plan, work, invalidLines, hasCompared }: Check,
+  { plan, file, work, invalidLines, hasCompared }: Check,
   { transfer, run }: { readonly transfer: Transfer; readonly run: Run },
 ): AsyncGenerator<Advance, ImportCounts> {
   const total = passes.reduce((sum, pass) => sum + work[pass], 0);
@@ -37,7 +37,7 @@ export async function* writeFile(
   for (const pass of passes.filter((each) => work[each] > 0)) {
     const isOpen = (row: FileRow) =>
       row.line > reached[pass] && !invalidLines.has(row.line) && isIn(pass, plan, row);
-    for await (const rows of batchesOf(plan.file, isOpen)) {
+    for await (const rows of batchesOf(file, isOpen)) {
       const batch = { pass, from: rows[0]?.line ?? 0, to: rows.at(-1)?.line ?? 0 };
       const writer = new BatchWriter(batch, { transfer, plan, run });
       const { problems, ...written } = await writer.write(rows, { hasCompared });

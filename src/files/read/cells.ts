@@ -7,11 +7,13 @@ import { nameOfValue } from '../../records/values/enum-type.js';
 import { plainNumber } from '../../records/values/exact-number.js';
 import { fieldTypeOf, fieldTypes, type TypeName } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
+import { idLimits } from '../../records/values/number-types.js';
 import { utc, type Offsets } from '../../records/values/periods.js';
 import { isAcceptedBy } from '../../records/values/scalars.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import { Convention, type Doubts } from './convention.js';
 import { inCentury, isTime, offsetsAt, readDay, splitMoment } from './dates.js';
+import { isTooDeep, tooDeepReason } from './json-text.js';
 import { readNumber } from './numbers.js';
 import { idAdvice, Mistake, readChoices, type ReadOptions } from './row-file.js';
 
@@ -161,6 +163,7 @@ function inZone(time: string, { zone, timezone }: Settings): string | Mistake {
 const json: CreateReader = (_, field) => (text) => {
   // An id is its JSON text.
   if (fieldTypeOf(field).scalar !== jsonScalar) return text;
+  if (isTooDeep(text)) return new Mistake(tooDeepReason);
   const value = parseJson(text);
   if (value !== undefined) return checkJson(value);
   const isText = fieldTypes[field.type].accepts('""') && !/^[[{]/.test(text);
@@ -238,13 +241,21 @@ const nothing = /^(null|none|n\/?a|\\N|)$/i;
 const toAscii = (text: string): string =>
   /^[ -~]*$/.test(text) ? text : text.replace(/[\uFF01-\uFF5E]+/g, (wide) => wide.normalize('NFKC'));
 
+/** True if a new row can do without a value for this field. */
+export const isOptional = (field: SpaceField): boolean =>
+  field.isNullable || field.isKey || hasDefault(field) || field.preset !== null;
+
 /** For a text that is no value of its field: null if it stands for none, or the most helpful reason. */
 function explain(text: string, mistake: Mistake, field: SpaceField): Mistake | null {
-  if (nothing.test(text)) {
-    const isOptional = field.isNullable || field.isKey || hasDefault(field) || field.preset !== null;
-    return isOptional ? null : new Mistake('stands for no value, but the field requires one');
+  if (nothing.test(text))
+    return isOptional(field) ? null : new Mistake('stands for no value, but the field requires one');
+  if (field.isSerial && /^\d+(\.0+)?$/.test(text)) {
+    const key = field.references === null ? 'the key' : `the key of ${field.references}`;
+    const rule = `is no generated id, which is from ${idLimits.min} to ${idLimits.max}`;
+    return new Mistake(`${rule}: to keep such ids, declare ${key} with generated: false`);
   }
-  if (field.references === null || mistake.question !== undefined) return mistake;
+  const isNumber = /^[-+]?[\d.,]+$/.test(text);
+  if (field.references === null || mistake.question !== undefined || isNumber) return mistake;
   return new Mistake(`is no id of ${field.references}: ${idAdvice}`);
 }
 

@@ -15,9 +15,12 @@ export interface Draft extends FileRow {
 /** Puts the value of a cell into a row, or its problem. `json` is the value of a JSON field that was not given as text. */
 export type Column = (row: Draft, text: string | null, json?: unknown) => void;
 
+export const ignoredColumn: Column = () => {};
+
 /** The columns of one file. They remember the conventions of their cells from pass to pass. */
 export class Columns {
   readonly headers = new Map<SpaceField, string>();
+  readonly warnings = new Set<string>();
   readonly #space: Space;
   readonly #settings: Settings;
 
@@ -27,7 +30,10 @@ export class Columns {
   }
 
   add(header: string, target: Target, overrides: Partial<Settings> = {}): Column {
-    if (target === 'skipped') return () => {};
+    if (target === 'skipped') {
+      this.warnings.add(`The column ${quote(header)} is skipped: the database sets its values`);
+      return ignoredColumn;
+    }
     if (target === 'id') return this.#addId(header);
     this.headers.set(target, header);
     return this.#create(header, target, overrides);

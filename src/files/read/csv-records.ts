@@ -6,12 +6,35 @@ export interface CsvRecord {
   readonly line: number;
   /** Null for an empty cell without quotes. */
   readonly cells: readonly (string | null)[];
+  /** The text of the record, if it has a quote: for `findQuoted`. */
+  readonly raw?: string;
 }
 
 export interface Dialect {
   readonly delimiter: string;
   /** True if spaces around cells are only layout, as in `id, name`. */
   readonly isPadded: boolean;
+}
+
+/** For each cell of a record, whether it is enclosed in quotes. Not a pattern, which runs out of stack on millions of quotes. */
+export function findQuoted(raw: string, { delimiter, isPadded }: Dialect): readonly boolean[] {
+  const quoted: boolean[] = [];
+  let at = 0;
+  while (true) {
+    if (isPadded) while (raw[at] === ' ') at += 1;
+    const closing = raw[at] === '"' ? findClosingQuote(raw, at) : -1;
+    const end = raw.indexOf(delimiter, Math.max(at, closing));
+    quoted.push(closing >= 0 && raw.slice(closing + 1, end < 0 ? undefined : end).trim() === '');
+    if (end < 0) return quoted;
+    at = end + 1;
+  }
+}
+
+/** Returns -1 if the quote at `opening` is never closed. */
+function findClosingQuote(raw: string, opening: number): number {
+  let at = raw.indexOf('"', opening + 1);
+  while (at >= 0 && raw[at + 1] === '"') at = raw.indexOf('"', at + 2);
+  return at;
 }
 
 const quoteRule = 'close it, and double each quote within the cell';
@@ -21,14 +44,12 @@ class RecordParser extends Parser {
   /** Where the next record begins. */
   line = 1;
   readonly records: CsvRecord[] = [];
-  readonly #delimiter: string;
-  readonly #quotedCells: RegExp;
+  readonly #dialect: Dialect;
 
   constructor({ delimiter, isPadded }: Dialect) {
     const lenient = { relax_quotes: true, relax_column_count: true, record_delimiter: ['\r\n', '\n', '\r'] };
     super({ ...lenient, delimiter, trim: isPadded, raw: true });
-    this.#delimiter = delimiter;
-    this.#quotedCells = new RegExp(`(^|[${delimiter}])${isPadded ? ' *' : ''}"[^"]*(?:""[^"]*)*"`, 'g');
+    this.#dialect = { delimiter, isPadded };
     // The callbacks of `write` and `end` get the error.
     this.on('error', () => {});
   }
@@ -36,15 +57,14 @@ class RecordParser extends Parser {
   override push(parsed: { readonly record: readonly string[]; readonly raw: string } | null): boolean {
     if (parsed === null) return super.push(null);
     const { record, raw } = parsed;
-    const breaks = raw.includes('"') ? countLineBreaks(record.join()) : 0;
-    // Each quoted cell is reduced to one quote.
-    const shapes =
-      breaks > 0 || raw.includes('""') ? raw.replace(this.#quotedCells, '$1"').split(this.#delimiter) : [];
+    const hasQuote = raw.includes('"');
+    const breaks = hasQuote ? countLineBreaks(record.join()) : 0;
+    const quoted = breaks > 0 || raw.includes('""') ? findQuoted(raw, this.#dialect) : [];
     // Such a cell has swallowed the lines up to the next quote.
-    if (breaks > 0 && record.some((cell, at) => /[\r\n]/.test(cell) && shapes[at]?.trim() !== '"'))
+    if (breaks > 0 && record.some((cell, at) => /[\r\n]/.test(cell) && quoted[at] !== true))
       throw new CsvError('CSV_QUOTE_NOT_CLOSED', 'A quote is not closed');
-    const cells = record.map((cell, at) => (cell === '' && !shapes[at]?.startsWith('"') ? null : cell));
-    this.records.push({ line: this.line, cells });
+    const cells = record.map((cell, at) => (cell === '' && quoted[at] !== true ? null : cell));
+    this.records.push(hasQuote ? { line: this.line, cells, raw } : { line: this.line, cells });
     this.line += 1 + breaks;
     // The library creates an Error for each record whose length is not that of the first, such as a title.
     Object.assign(this.info, { records: 0 });

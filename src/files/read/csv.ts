@@ -1,179 +1,150 @@
 import { hiddenMarker, incompleteMarker, unescapeText } from '../markers.js';
-import { report, type Column, type Columns, type Draft } from './columns.js';
-import { parseRecords, type CsvRecord, type Dialect } from './csv-records.js';
+import { isOptional } from './cells.js';
+import { report, type Draft } from './columns.js';
+import { bindColumns, type BoundColumn, type CsvScope } from './csv-columns.js';
+import { isBlank, type Header } from './csv-header.js';
+import { findQuoted, parseRecords, type CsvRecord } from './csv-records.js';
+import { decideDump, parseDump, unescapeCell, type DumpDecision } from './dumps.js';
 import type { Text } from './encoding.js';
-import { problemWithDuplicate, type Headers, type Target } from './headers.js';
-import {
-  incompleteFile,
-  maxProblemsOfLine,
-  Mistake,
-  quote,
-  unreadable,
-  UnreadableFileError,
-  type Choice,
-  type Pass,
-  type Problem,
-} from './row-file.js';
+import { positionName } from './ignored-columns.js';
+import { askAboutNull, nullMarkers } from './null-markers.js';
+import { incompleteFile, maxProblemsOfLine, Mistake, quote, type Pass } from './row-file.js';
 
-const delimiters = { comma: ',', semicolon: ';', tab: '\t', pipe: '|' } as const;
-
-/** Titles and notes above a table take a few lines. */
-const maxHeaderRecords = 20;
-/** With a wrong delimiter, a quote can seem to stay open for the whole file. */
-const maxHeaderLength = 256 * 1024;
-
-export interface Header extends CsvRecord, Dialect {}
-
-const isBlank = (cell: string | null): boolean => cell === null || cell.trim() === '';
-const countFilled = ({ cells }: CsvRecord): number => cells.filter((cell) => !isBlank(cell)).length;
-
-/** The record, and the delimiter, with which most cells name a field. Excel's `sep=;` is one more title. @throws UnreadableFileError */
-export async function findHeader(
-  text: Text,
-  headers: Headers,
-  given: Choice<'delimiter'> | undefined,
-): Promise<Header> {
-  let start = '';
-  for await (const chunk of text.chunks()) if ((start += chunk).length > maxHeaderLength) break;
-  if (/^\s*(\{\s*"|\[\s*\{)/.test(start))
-    throw unreadable(1, 'The file is JSON, not CSV: import JSON Lines as .jsonl');
-  const candidates = [];
-  for (const delimiter of given ? [delimiters[given]] : Object.values(delimiters)) {
-    const records = await firstRecords(start, delimiter);
-    for (const [at, record] of records.entries()) {
-      const known = record.cells.filter((cell) => cell !== null && headers.find(cell) !== undefined).length;
-      candidates.push({ ...record, delimiter, known, above: records.slice(0, at) });
-    }
+/** Rejects with UnreadableFileError. */
+export async function csvPass(text: Text, header: Header, scope: CsvScope): Promise<Pass> {
+  const { columns, options } = scope;
+  const bound = bindColumns(header, scope);
+  const isExport = text.hasUtf8Mark && header.line === 1 && header.cells.every(isNameInExport);
+  let dump: DumpDecision = { isDump: options.escapes === 'backslash' };
+  if (options.escapes === undefined && header.delimiter === '\t' && !isExport)
+    dump = await decideDump(text, header, options);
+  if (dump.warning !== undefined) columns.warnings.add(dump.warning);
+  for (const { line, cells } of header.titles) {
+    const title = cells.filter((cell) => !isBlank(cell)).join(header.delimiter);
+    if (!/^sep=/i.test(title)) columns.warnings.add(`Line ${line} is skipped as a title: ${quote(title)}`);
   }
-  const [best] = candidates.toSorted((a, b) => b.known - a.known);
-  if (start.trim() === '')
-    throw unreadable(null, `The file is empty: it needs a header with fields such as ${headers.list()}`);
-  if (best === undefined || best.known === 0) {
-    const first = quote(
-      start
-        .trim()
-        .split(/[\r\n]/, 1)
-        .join(),
-    );
-    throw unreadable(
-      1,
-      `The file begins with ${first}, and has no header: name its columns as in ${headers.list()}, with commas, semicolons or tabs between them`,
-    );
-  }
-  const row = best.above.find((record) => countFilled(record) >= Math.max(3, countFilled(best)));
-  if (row !== undefined)
-    throw unreadable(
-      row.line,
-      `This row is above the header in line ${best.line}: move it below, or remove it`,
-    );
-  const { line, cells, delimiter } = best;
-  return {
-    line,
-    cells,
-    delimiter,
-    isPadded: cells.length > 1 && cells.slice(1).every((cell) => cell?.startsWith(' ')),
+  const layout = { header, bound, isExport, isDump: dump.isDump, hasUtf8Mark: text.hasUtf8Mark };
+  const reader = new RowReader(layout, scope);
+  return async function* () {
+    const chunks = dump.isDump ? parseDump(text, header.delimiter) : parseRecords(text.chunks(), header);
+    for await (const records of chunks) yield () => reader.readRows(records);
   };
 }
 
-async function firstRecords(start: string, delimiter: string): Promise<readonly CsvRecord[]> {
-  const found: CsvRecord[] = [];
-  try {
-    for await (const records of parseRecords(start.match(/[^]{1,4096}/gu) ?? [], {
-      delimiter,
-      isPadded: false,
-    }))
-      if (found.push(...records.filter(countFilled)) >= maxHeaderRecords) break;
-  } catch (error) {
-    // With the right delimiter, the pass over the rows reports it.
-    if (!(error instanceof UnreadableFileError)) throw error;
+/** An export has the names of GraphQL, without quotes or spaces. */
+const isNameInExport = (cell: string | null): boolean => /^[a-z][A-Za-z\d]*$/.test(cell ?? '');
+
+interface Layout {
+  readonly header: Header;
+  readonly bound: readonly (BoundColumn | null)[];
+  readonly hasUtf8Mark: boolean;
+  /** True if the file begins as an export does, in which `NULL` is a string. */
+  readonly isExport: boolean;
+  readonly isDump: boolean;
+}
+
+/** Makes rows of the records of one file. */
+class RowReader {
+  readonly #layout: Layout;
+  readonly #scope: CsvScope;
+  /** An export of one column has an empty line for null. */
+  readonly #isList: boolean;
+
+  constructor(layout: Layout, scope: CsvScope) {
+    this.#layout = layout;
+    this.#scope = scope;
+    const fields = [...scope.columns.headers.keys()];
+    this.#isList = layout.bound.length === 1 && fields.every(({ isNullable }) => isNullable);
   }
-  return found.slice(0, maxHeaderRecords);
-}
-
-/** Null for a column without a header, which must be empty. @throws UnreadableFileError */
-function bindColumns(
-  { line, cells }: Header,
-  headers: Headers,
-  columns: Columns,
-): readonly (Column | null)[] {
-  const named = cells.map((cell, at) => {
-    const name = cell?.trim() || unnamed(at);
-    return { name, target: headers.find(name), isNamed: !isBlank(cell) };
-  });
-  const unknown = named
-    .filter(({ target, isNamed }) => target === undefined && isNamed)
-    .slice(0, maxProblemsOfLine)
-    .map(({ name }) => name);
-  const problems: Problem[] = unknown.map((name) => headers.problemWithUnknown(name, line, unknown));
-  const seen = new Map<Target, string>();
-  for (const { name, target } of named) {
-    if (target === undefined || target === 'skipped') continue;
-    const first = seen.get(target);
-    if (first === undefined) seen.set(target, name);
-    else if (problems.length < maxProblemsOfLine) problems.push(problemWithDuplicate(name, first, line));
-  }
-  if (problems.length > 0) throw new UnreadableFileError(problems);
-  return named.map(({ name, target }) => (target === undefined ? null : columns.add(name, target)));
-}
-
-const unnamed = (index: number): string => `#${index + 1}`;
-
-function strayCell(index: number, { cells, delimiter }: Header): Mistake {
-  if (index >= cells.length)
-    return new Mistake(
-      `is beyond the ${cells.length} columns of the header: put quotes around a value that contains ${quote(delimiter)}`,
-    );
-  const name = unnamed(index);
-  return new Mistake(
-    `is in a column without a header: name its field, or skip it with --ignore ${quote(name)}`,
-    { option: 'ignore', choices: [name] },
-  );
-}
-
-/** @throws UnreadableFileError */
-export function csvPass(
-  text: Text,
-  header: Header,
-  { headers, columns }: { headers: Headers; columns: Columns },
-): Pass {
-  const bound = bindColumns(header, headers, columns);
-  // An export of one column has an empty line for null.
-  const isList = bound.length === 1 && [...columns.headers.keys()].every(({ isNullable }) => isNullable);
 
   /** Empty rows are layout, except in an export, whose texts can be blank. */
-  function toRows(records: readonly CsvRecord[]): readonly Draft[] {
+  readRows(records: readonly CsvRecord[]): readonly Draft[] {
+    const { header, hasUtf8Mark } = this.#layout;
     const rows = [];
     for (const record of records) {
       if (record.line <= header.line) continue;
-      const row = toRow(record);
+      const row = this.#readRow(record);
       if (
         !record.cells.every(isBlank) ||
-        (text.hasUtf8Mark && (isList || row.values.some((value) => value !== null)))
+        (hasUtf8Mark && (this.#isList || row.values.some((value) => value !== null)))
       )
         rows.push(row);
     }
     return rows;
   }
 
-  function toRow({ line, cells }: CsvRecord): Draft {
-    if (cells[0]?.startsWith(incompleteMarker)) throw incompleteFile(line);
+  #readRow(record: CsvRecord): Draft {
+    const { line, cells } = record;
+    const { header, bound, isDump } = this.#layout;
+    if (!isDump && cells[0]?.startsWith(incompleteMarker)) throw incompleteFile(line);
     const row: Draft = { line, values: [], problems: [] };
     if (cells.length > 1 && cells.every((cell, at) => cell === header.cells[at])) {
       row.problems.push({ line, column: null, message: 'This line repeats the header: remove it' });
       return row;
     }
-    for (let at = 0; at < cells.length; at++) {
+    const nullText = this.#scope.options.null;
+    // A file with a marker for null has empty cells for empty strings.
+    const empty = nullText ? '' : null;
+    let plainCells: readonly boolean[] | undefined;
+    for (let at = 0; at < cells.length && row.problems.length < maxProblemsOfLine; at++) {
       const cell = cells[at] ?? null;
       const column = bound[at];
-      if (row.problems.length >= maxProblemsOfLine) break;
-      if (cell === hiddenMarker) continue;
-      if (column) column(row, cell && unescapeText(cell));
-      else if (!isBlank(cell)) report(row, unnamed(at), cell ?? '', strayCell(at, header));
+      if (cell === hiddenMarker && !isDump) continue;
+      if (!column) {
+        if (!isBlank(cell)) report(row, positionName(at), cell ?? '', strayCell(at, header));
+      } else if (cell === null) column.read(row, empty);
+      else if (this.#isMarker(cell) && (plainCells ??= this.#findPlainCells(record))[at])
+        this.#readMarker(row, column, cell);
+      else column.read(row, this.#unescape(cell));
     }
     return row;
   }
 
-  return async function* () {
-    for await (const records of parseRecords(text.chunks(), header)) yield () => toRows(records);
-  };
+  #unescape(cell: string): string {
+    return this.#layout.isDump ? unescapeCell(cell) : unescapeText(cell);
+  }
+
+  #isMarker(cell: string): boolean {
+    if (this.#layout.isDump && cell === '\\N') return true;
+    const given = this.#scope.options.null;
+    return given === undefined ? nullMarkers.includes(cell) : cell === given && given !== '';
+  }
+
+  /** Quotes tell the string `"NULL"` from the marker, unless the file has them around every cell. */
+  #findPlainCells({ cells, raw }: CsvRecord): readonly boolean[] {
+    const { header } = this.#layout;
+    const quoted = raw === undefined ? [] : findQuoted(raw, header);
+    const quotesAll = header.raw !== undefined && quoted.every(Boolean);
+    return cells.map((_, at) => quotesAll || quoted[at] !== true);
+  }
+
+  #readMarker(row: Draft, { name, target, read }: BoundColumn, marker: string): void {
+    const { options, columns } = this.#scope;
+    if (options.null !== undefined) return read(row, null);
+    const problemCount = row.problems.length;
+    read(row, marker);
+    // Numbers, dates and the like read a marker as null anyway.
+    if (typeof target !== 'object' || target.isKey || !isOptional(target)) return;
+    if (row.values[target.index] === null || target.values?.includes(marker)) return;
+    if (this.#layout.isExport) {
+      const fact = `${quote(marker)} in the column ${quote(name)} is read as a string, as in an export`;
+      columns.warnings.add(`${fact}. If it stands for no value, name it with --null`);
+      return;
+    }
+    row.values[target.index] = undefined;
+    row.problems.length = problemCount;
+    report(row, name, marker, askAboutNull(marker));
+  }
+}
+
+function strayCell(index: number, { cells, delimiter }: Header): Mistake {
+  if (index >= cells.length)
+    return new Mistake(
+      `is beyond the ${cells.length} columns of the header: put quotes around a value that contains ${quote(delimiter)}`,
+    );
+  const name = positionName(index);
+  return new Mistake(
+    `is in a column without a header: name its field, or skip it with --ignore ${quote(name)}`,
+    { option: 'ignore', choices: [name] },
+  );
 }

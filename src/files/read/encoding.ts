@@ -1,4 +1,5 @@
-import { readChoices, unreadable, type Choice, type Source } from './row-file.js';
+import { findImplausibleWord, findWordBeyondAscii, type FoundWord } from './plausible-text.js';
+import { quote, readChoices, unreadable, type Choice, type Source } from './row-file.js';
 
 type Encoding = Choice<'encoding'>;
 
@@ -6,6 +7,8 @@ type Encoding = Choice<'encoding'>;
 export interface Text {
   /** True if it is UTF-8 with a byte order mark, as an export is. */
   readonly hasUtf8Mark: boolean;
+  /** Says which encoding was guessed, with an example. */
+  readonly warning: string | undefined;
   /** One pass, without the byte order mark. @throws UnreadableFileError */
   chunks(): AsyncGenerator<string>;
 }
@@ -33,8 +36,10 @@ export async function openText(source: Source, given: Encoding | undefined): Pro
   const isBinary = start.split(/[^\P{Cc}\s\x80-\x9F]/u).length > 10;
   if (evident === undefined && given === undefined && isBinary)
     throw unreadable(null, `The file is not a text: ${saveAsCsv}`);
-  const encoding = evident ?? given ?? (await detectEncoding(source));
-  return { hasUtf8Mark, chunks: () => decodeStrictly(source, encoding) };
+  const known = evident ?? given;
+  const { encoding, warning }: Guess =
+    known === undefined ? await detectEncoding(source) : { encoding: known };
+  return { hasUtf8Mark, warning, chunks: () => decodeStrictly(source, encoding) };
 }
 
 async function startOf(source: Source): Promise<string> {
@@ -81,37 +86,89 @@ async function* decodeStrictly(source: Source, encoding: Encoding): AsyncGenerat
   }
 }
 
+interface Guess {
+  readonly encoding: Encoding;
+  readonly warning?: string;
+}
+
 /** UTF-8 if the file is valid as that; otherwise Windows-1252, if nothing speaks against it. */
-async function detectEncoding(source: Source): Promise<Encoding> {
+async function detectEncoding(source: Source): Promise<Guess> {
   try {
     for await (const _ of decode(source, new TextDecoder('utf-8', { fatal: true })));
-    return 'utf-8';
+    return { encoding: 'utf-8' };
   } catch (error) {
     if (!isInvalidData(error)) throw error;
   }
-  // Western words have few accents in a row. Windows-1252 has no characters for the other bytes.
-  const foreign = await findLine(source, 'windows-1252', /[À-ÿ]{4}|[\x81\x8D\x8F\x90\x9D]/);
-  const utf8 = await findLine(source, 'utf-8', /[\x80-\uFFFC]/);
-  if (utf8 === null && foreign === null) return 'windows-1252';
-  const cause = utf8 === null ? 'neither UTF-8 nor Windows-1252' : `not UTF-8, but line ${utf8} is`;
-  throw unreadable(
-    utf8 === null ? foreign : await findLine(source, 'utf-8', /\uFFFD/),
-    `The text is ${cause}: save the whole file as UTF-8, or name its encoding with --encoding`,
-    question,
-  );
+  const advice = 'save the whole file as UTF-8, or name its encoding with --encoding';
+  const utf8Line = await findLine(source, 'utf-8', /[\x80-\uFFFC]/);
+  if (utf8Line !== null) {
+    const line = await findLine(source, 'utf-8', /\uFFFD/);
+    throw unreadable(line, `The text is not UTF-8, but line ${utf8Line} is: ${advice}`, question);
+  }
+  const implausible = await findWord(source, 'windows-1252', findImplausibleWord);
+  if (implausible !== null) {
+    const readings = listReadings(implausible.word);
+    throw unreadable(
+      implausible.line,
+      `The text is neither UTF-8 nor Windows-1252 (${readings}): ${advice}`,
+      question,
+    );
+  }
+  const example = await findWord(source, 'windows-1252', findWordBeyondAscii);
+  const reading = example === null ? '' : `, so line ${example.line} has ${quote(example.word)}`;
+  const warning = `The file is read as Windows-1252${reading}. If that is wrong, name its encoding with --encoding`;
+  return { encoding: 'windows-1252', warning };
+}
+
+const decodeBytes = (bytes: Uint8Array, encoding: Encoding): string =>
+  new TextDecoder(encoding).decode(bytes, { stream: true });
+
+/** How each encoding of the question reads the bytes of a word that was read as Windows-1252. */
+function listReadings(word: string): string {
+  const everyByte = Uint8Array.from({ length: 256 }, (_, byte) => byte);
+  const characters = decodeBytes(everyByte, 'windows-1252');
+  const bytes = Uint8Array.from(word, (character) => characters.indexOf(character));
+  return question.choices
+    .map((encoding) => `${quote(decodeBytes(bytes, encoding))} in ${encoding}`)
+    .join(', ');
 }
 
 export const countLineBreaks = (text: string): number => text.match(/\r\n?|\n/g)?.length ?? 0;
 
 /** The first line with a match. Invalid bytes are U+FFFD. */
 async function findLine(source: Source, encoding: Encoding, pattern: RegExp): Promise<number | null> {
-  let [line, last] = [1, ''];
-  for await (const chunk of decode(source, new TextDecoder(encoding))) {
-    const index = chunk.search(pattern);
-    // A chunk can end between CR and LF.
-    line += countLineBreaks(last + (index < 0 ? chunk : chunk.slice(0, index))) - countLineBreaks(last);
-    if (index >= 0) return line;
-    last = chunk.at(-1) ?? last;
+  const found = await findWord(source, encoding, (text) => {
+    const match = pattern.exec(text);
+    return match === null ? undefined : { word: match[0], index: match.index };
+  });
+  return found?.line ?? null;
+}
+
+/** The first word that `find` returns, with its line. */
+async function findWord(
+  source: Source,
+  encoding: Encoding,
+  find: (text: string) => FoundWord | undefined,
+): Promise<{ readonly word: string; readonly line: number } | null> {
+  let line = 1;
+  for await (const text of inWholeWords(decode(source, new TextDecoder(encoding)))) {
+    const found = find(text);
+    line += countLineBreaks(text.slice(0, found?.index));
+    if (found !== undefined) return { word: found.word, line };
   }
   return null;
+}
+
+/** Longer than any word. */
+const maxCarriedLength = 100;
+
+/** Cuts a text again, so that no piece ends within a word, or between CR and LF. */
+async function* inWholeWords(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+  let carried = '';
+  for await (const chunk of chunks) {
+    const text = carried + chunk;
+    carried = /[^ \t\n,;|]*$/.exec(text.slice(-maxCarriedLength))?.[0] ?? '';
+    yield text.slice(0, text.length - carried.length);
+  }
+  yield carried;
 }

@@ -1,11 +1,11 @@
-import { inputFieldsOf, relationNameOf, type Space, type SpaceField } from '../../records/model/space.js';
-import { quote, type Problem, type ReadOptions } from './row-file.js';
+import { relationNameOf, type Space, type SpaceField } from '../../records/model/space.js';
+import { quote, type Problem } from './row-file.js';
 
-/** What a column has: a field, the id of a composite key, or nothing to import. */
+/** What a column has: a field, the id of a composite key, or a field that the import cannot set. */
 export type Target = SpaceField | 'id' | 'skipped';
 
 /** `First Name`, `first_name` and `firstName` are the same. The console adds a note to some titles. */
-const looseName = (header: string): string =>
+export const looseName = (header: string): string =>
   header
     .normalize('NFKD')
     .toLowerCase()
@@ -14,14 +14,14 @@ const looseName = (header: string): string =>
 /** Finds what a header or a key stands for. */
 export class Headers {
   readonly #space: Space;
-  readonly #ignored: ReadonlySet<string>;
+  readonly #inputs: readonly SpaceField[];
   readonly #exact = new Map<string, Target>();
   readonly #loose = new Map<string, Target>();
 
-  constructor(space: Space, { ignore = [] }: ReadOptions) {
+  /** `inputs` are the fields that the import can set. */
+  constructor(space: Space, inputs: readonly SpaceField[]) {
     this.#space = space;
-    this.#ignored = new Set(ignore.map(looseName));
-    const inputs = inputFieldsOf(space);
+    this.#inputs = inputs;
     const named = (nameOf: (field: SpaceField) => string | null) =>
       space.fields.map((field) => [nameOf(field), inputs.includes(field) ? field : 'skipped'] as const);
     // Of two that have a name, the later one gets it.
@@ -40,29 +40,36 @@ export class Headers {
   }
 
   find(header: string): Target | undefined {
-    const name = looseName(header);
-    if (this.#ignored.has(name)) return 'skipped';
-    return this.#exact.get(header.trim()) ?? this.#loose.get(name);
+    return this.#exact.get(header.trim()) ?? this.#loose.get(looseName(header));
+  }
+
+  isWritten(header: string): boolean {
+    const target = this.find(header);
+    return target !== undefined && target !== 'skipped';
   }
 
   /** For messages. */
   list(): string {
-    return inputFieldsOf(this.#space)
-      .map(({ graphqlName }) => graphqlName)
-      .join(', ');
+    return this.#inputs.map(({ graphqlName }) => graphqlName).join(', ');
   }
 
-  /** `unknown` are all headers to skip, so that one answer settles them. */
-  problemWithUnknown(header: string, line: number, unknown: readonly string[] = [header]): Problem {
-    const names = unknown.map((name) => name.replaceAll(',', ' ').trim()).join();
+  /** `own` names the column for `ignore`. `all` names every unknown column, so that one answer settles them. */
+  problemWithUnknown(
+    header: string,
+    line: number,
+    { own, all }: { own: string; all: readonly string[] },
+  ): Problem {
     return {
       line,
       column: header,
-      message: `${quote(header)} is not a field of ${this.#space.name}: rename it to one of ${this.list()}, or skip it with --ignore ${quote(header.replaceAll(',', ' '))}`,
-      question: { option: 'ignore', choices: [names] },
+      message: `${quote(header)} is not a field of ${this.#space.name}: rename it to one of ${this.list()}, or skip it with --ignore ${quote(own)}`,
+      question: { option: 'ignore', choices: [all.join()] },
     };
   }
 }
+
+/** The header as an answer to `ignore`, which is a list with commas. */
+export const withoutCommas = (header: string): string => header.replaceAll(',', ' ').trim();
 
 export const problemWithDuplicate = (header: string, first: string, line: number): Problem => ({
   line,

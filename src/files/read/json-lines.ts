@@ -2,43 +2,29 @@ import { asObject, isObject, parseJson } from '../../json.js';
 import { fieldTypeOf } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
 import { incompleteMarker } from '../markers.js';
-import { report, type Column, type Columns, type Draft } from './columns.js';
+import { ignoredColumn, report, type Column, type Columns, type Draft } from './columns.js';
 import type { Text } from './encoding.js';
-import { problemWithDuplicate, type Headers, type Target } from './headers.js';
+import { problemWithDuplicate, withoutCommas, type Headers, type Target } from './headers.js';
+import { findIgnored } from './ignored-columns.js';
+import { isTooDeep, quoteLongNumbers, tooDeepReason } from './json-text.js';
+import { anyLineBreak, splitLines } from './lines.js';
 import {
   incompleteFile,
   maxProblemsOfLine,
-  maxRowLength,
   Mistake,
   quote,
   unreadable,
   type Pass,
+  type ReadOptions,
 } from './row-file.js';
 
-/** All lines, in a list for each chunk. */
-async function* splitLines(text: Text): AsyncGenerator<readonly { line: number; json: string }[]> {
-  let [line, rest] = [1, ''];
-  for await (const chunk of text.chunks()) {
-    if (rest.length > maxRowLength)
-      throw unreadable(
-        line,
-        `The line has more than ${maxRowLength} characters: write each row on a line of its own`,
-      );
-    rest += chunk;
-    if (!/[\r\n]/.test(chunk)) continue;
-    // A CR at the end can be half of a line break.
-    const lines = rest.split(/\r?\n|\r(?!$)/);
-    rest = lines.pop() ?? '';
-    yield lines.map((json) => ({ line: line++, json: json.trim() }));
-  }
-  yield [{ line, json: rest.trim() }];
+/** The lines that are not empty, in a list for each chunk. */
+async function* readLines(text: Text): AsyncGenerator<readonly { line: number; json: string }[]> {
+  for await (const lines of splitLines(text.chunks(), anyLineBreak))
+    yield lines
+      .map((each) => ({ line: each.line, json: each.text.trim() }))
+      .filter(({ json }) => json !== '');
 }
-
-/** Parsing would round a number with 16 digits or more, so it becomes a text. */
-const quoteLongNumbers = (json: string): string =>
-  json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi, (token) =>
-    /^-?[\d.]{16}/.test(token) ? `"${token}"` : token,
-  );
 
 /** The text of a single value. A list or an object can be too deep to write. */
 const outlineOf = (value: unknown): string =>
@@ -55,16 +41,58 @@ interface Key {
   readonly isJson: boolean;
 }
 
-export function jsonLinesPass(
+const ignoredKey: Key = {
+  target: 'skipped',
+  column: ignoredColumn,
+  numberColumn: ignoredColumn,
+  isJson: false,
+};
+
+/** The keys of all lines. The pass over the rows reports what is wrong with a line. */
+async function collectKeys(text: Text): Promise<readonly string[]> {
+  const names = new Set<string>();
+  for await (const lines of readLines(text))
+    for (const { json } of lines) {
+      const object = isTooDeep(json) ? {} : asObject(parseJson(json));
+      for (const name in object) if (names.size < maxKeys) names.add(name.trim());
+    }
+  return [...names];
+}
+
+interface Scope {
+  readonly headers: Headers;
+  readonly columns: Columns;
+  readonly options: ReadOptions;
+}
+
+/** Needs a pass of its own: only all keys tell which of them a name spells best. */
+async function findIgnoredKeys(
   text: Text,
-  { headers, columns }: { headers: Headers; columns: Columns },
-): Pass {
+  { headers, columns, options }: Scope,
+): Promise<ReadonlySet<string>> {
+  const { ignore = [] } = options;
+  if (ignore.length === 0) return new Set();
+  const names = await collectKeys(text);
+  const { indexes, warnings } = findIgnored(ignore, { names, headerLine: null }, headers);
+  for (const warning of warnings) columns.warnings.add(warning);
+  return new Set(names.filter((_, index) => indexes.has(index)));
+}
+
+/** Rejects with UnreadableFileError. */
+export async function jsonLinesPass(text: Text, scope: Scope): Promise<Pass> {
+  const { headers, columns, options } = scope;
+  const ignored = await findIgnoredKeys(text, scope);
   const keys = new Map<string, Key>();
   const byTarget = new Map<Target, Key>();
 
   function findKey(name: string): Key | undefined {
-    const target = keys.get(name)?.target ?? headers.find(name);
+    const target = ignored.has(name.trim()) ? 'ignored' : headers.find(name);
     if (target === undefined) return undefined;
+    if (target === 'skipped') columns.add(name, target);
+    if (target === 'skipped' || target === 'ignored') {
+      if (keys.size < maxKeys) keys.set(name, ignoredKey);
+      return ignoredKey;
+    }
     const isJson = typeof target === 'object' && fieldTypeOf(target).scalar === jsonScalar;
     const key = byTarget.get(target) ?? {
       target,
@@ -79,6 +107,10 @@ export function jsonLinesPass(
 
   function toRow({ line, json }: { line: number; json: string }): Draft {
     const row: Draft = { line, values: [], problems: [] };
+    if (isTooDeep(json)) {
+      report(row, null, json, new Mistake(tooDeepReason));
+      return row;
+    }
     const object = parseJson(json);
     if (!isObject(object)) {
       if (keys.size === 0 && !json.startsWith('{"')) throw notJsonLines(line, json);
@@ -97,7 +129,10 @@ export function jsonLinesPass(
       if (row.problems.length >= maxProblemsOfLine) break;
       const key = keys.get(name) ?? findKey(name);
       const value = object[name];
-      if (key === undefined) row.problems.push(headers.problemWithUnknown(name, line));
+      if (key === undefined)
+        row.problems.push(
+          headers.problemWithUnknown(name, line, { own: withoutCommas(name), all: [withoutCommas(name)] }),
+        );
       else if (
         typeof key.target === 'object' &&
         row.values[key.target.index] !== undefined &&
@@ -106,7 +141,7 @@ export function jsonLinesPass(
         row.problems.push(
           problemWithDuplicate(name, names.find((other) => findKey(other) === key) ?? name, line),
         );
-      else if (value === null) key.column(row, null);
+      else if (value === null || (value !== '' && value === options.null)) key.column(row, null);
       else if (key.isJson) key.column(row, outlineOf(value), value);
       else if (typeof value === 'number') key.numberColumn(row, String(exact[name]));
       else if (typeof value !== 'object' || key.target === 'skipped') key.column(row, outlineOf(value));
@@ -117,8 +152,7 @@ export function jsonLinesPass(
   }
 
   return async function* () {
-    for await (const lines of splitLines(text))
-      yield () => lines.filter(({ json }) => json !== '').map(toRow);
+    for await (const lines of readLines(text)) yield () => lines.map(toRow);
   };
 }
 

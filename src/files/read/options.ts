@@ -5,6 +5,8 @@ import { readChoices, type Choice, type ReadOptions } from './row-file.js';
 export const readOptionNames = [
   'encoding',
   'delimiter',
+  'escapes',
+  'null',
   'decimal',
   'dates',
   'century',
@@ -30,6 +32,8 @@ export function parseReadOptions(given: (name: keyof ReadOptions) => string | nu
   return {
     encoding: choose('encoding'),
     delimiter: choose('delimiter'),
+    escapes: choose('escapes'),
+    null: given('null') ?? undefined,
     decimal: choose('decimal'),
     dates: choose('dates'),
     century: choose('century'),

@@ -6,10 +6,11 @@ import type { StoredValue } from '../../records/values/stored-value.js';
 /** Opens the same bytes from their beginning, each time it is called. */
 export type Source = () => AsyncIterable<Uint8Array>;
 
-/** The options that answer a question, by the names of their flags and query parameters. `ignore` is the only other. */
+/** The options that answer a question, by the names of their flags and query parameters. `ReadOptions` has those without fixed choices. */
 export const readChoices = {
   encoding: ['utf-8', 'utf-16le', 'utf-16be', 'windows-1252', 'windows-1250', 'windows-1251', 'macintosh'],
   delimiter: ['comma', 'semicolon', 'tab', 'pipe'],
+  escapes: ['backslash', 'none'],
   decimal: ['point', 'comma'],
   dates: ['dmy', 'mdy', 'ymd'],
   /** The first of the hundred years that two digits stand for. Excel begins with 1930. */
@@ -21,13 +22,15 @@ export type Choice<Name extends keyof typeof readChoices> = (typeof readChoices)
 export type ReadOptions = { readonly [Name in keyof typeof readChoices]?: Choice<Name> | undefined } & {
   /** For times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
   readonly timezone?: string | undefined;
-  /** The headers of columns to skip. */
+  /** The cell that stands for null. The empty string says that only an empty cell does. */
+  readonly null?: string | undefined;
+  /** The headers of columns to skip, or positions such as `#1`. */
   readonly ignore?: readonly string[] | undefined;
 };
 
 /** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`. */
 export interface Question {
-  readonly option: keyof ReadOptions;
+  readonly option: keyof ReadOptions | 'reformatted' | 'repeated';
   readonly choices: readonly string[];
 }
 
@@ -98,11 +101,16 @@ export interface FileRow {
 /** A pass over a file. Each function reads the rows of a chunk, and can do so again when more is known about the columns. */
 export type Pass = () => AsyncIterable<() => readonly FileRow[]>;
 
+/** The rows of a file, or a part of them. */
+export type Rows = Pick<RowFile, 'rows'>;
+
 export interface RowFile {
   /** The header of each field that the file has. For JSON Lines, where each line has its own keys, it grows while rows are read. */
   readonly columns: ReadonlyMap<SpaceField, string>;
   /** Null for JSON Lines. */
   readonly headerLine: number | null;
+  /** What was skipped or guessed. It grows while rows are read. */
+  readonly warnings: ReadonlySet<string>;
   /** One pass over the rows, in chunks of any size but 0. @throws UnreadableFileError */
   rows(): AsyncIterable<readonly FileRow[]>;
 }

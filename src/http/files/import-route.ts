@@ -78,9 +78,11 @@ async function serveImport(
   const isStream = request.headers.accept?.includes(jsonLines) === true;
   const report: Listener = isStream ? (event) => sendEvent(reply, event, transfer) : collect;
   try {
-    const job = new Import(transfer, format, (event) =>
-      report(event.type === 'problem' ? { ...event, message: withParameters(event.message) } : event),
-    );
+    const listener: Listener = (event) =>
+      report(event.type === 'problem' ? { ...event, message: withParameters(event.message) } : event);
+    const job = new Import(transfer, { format, listener });
+    if (job.options.repeated === 'skip')
+      throw badRequest('repeated must be add: only the command records which lines it has imported');
     if (options.running.size >= maxImports)
       throw new HttpRequestError(
         503,
@@ -88,7 +90,8 @@ async function serveImport(
         `This gateway runs ${maxImports} imports already: try again later`,
       );
     options.running.add(request);
-    const summary = await importBody(job, request, transfer);
+    const result = await importBody(job, request, transfer);
+    const summary = { ...result, ...(result.warnings && { warnings: result.warnings.map(withParameters) }) };
     if (!isStream)
       return await reply.code(summary.outcome === 'refused' ? 422 : 200).send({ ...summary, problems });
     await sendEvent(reply, { type: 'done', ...summary }, transfer);

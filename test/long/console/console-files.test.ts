@@ -29,6 +29,10 @@ const spaces = {
     ],
   },
   notes,
+  towns: {
+    fields: fieldsOf('id:unsigned name:string zip:string note:string?'),
+    rows: [[1, 'Wegry', '01581', null]],
+  },
   archives: { fields, mutations: false },
 };
 
@@ -111,6 +115,27 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   expect(await stored('tools.csv?columns=title,price,due')).toMatch(
     /\nLamp,13.5,2025-04-03\r\n.*\r\n.*\r\nStühle,40,\r\n$/,
   );
+});
+
+test('a guessed encoding can be corrected, and NULL and a lost zero are questions', async () => {
+  const page = await visit('#space=towns');
+  await begin(page, 'Import');
+  const buffer = Buffer.from('id,name,zip,note\n1,W\xEAgry,1581,NULL\n', 'latin1');
+  await dialog(page)
+    .getByLabel('A CSV or JSON Lines file')
+    .setInputFiles({ name: 'towns.csv', mimeType: 'text/csv', buffer });
+  await untilText(
+    page,
+    'The file is read as Windows-1252, so line 2 has "Wêgry". If that is wrong, choose above',
+  );
+  await savePicture(page, 'warning');
+  await dialog(page).getByLabel('Encoding').selectOption('windows-1250');
+  await dialog(page).getByLabel('Cells without a value').selectOption({ label: 'Only empty cells' });
+  await press(page, 'Update by id');
+  await dialog(page).getByLabel('Values that a spreadsheet has changed').selectOption('keep');
+  await press(page, 'Import 1 row');
+  await untilText(page, 'Imported 1 row');
+  expect(await stored('towns.csv')).toMatch(/\n1,Węgry,01581,"?NULL/);
 });
 
 test('a block that is pasted on a cell updates the rows from there on; one with ids asks first', async () => {

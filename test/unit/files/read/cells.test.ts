@@ -155,3 +155,13 @@ test('over HTTP, a message names parameters, and keeps the texts of the file', (
     '"a --by b": use the parameter dates=dmy, or the parameter upsert',
   );
 });
+
+test('an id that the nodes would not generate names generated: false, also in a reference', async () => {
+  const space = spaceWith({ name: 'parent_id', type: 'unsigned', references: 'things', is_nullable: true });
+  const rule = 'is no generated id, which is from 1 to 9007199254740991: to keep such ids, declare the key';
+  expect((await read(space, 'id,Parent\n0,\n1,0\n2,-1')).messages).toEqual([
+    `2 id: "0" ${rule} with generated: false`,
+    `3 Parent: "0" ${rule} of things with generated: false`,
+    '4 Parent: "-1" must be a whole number from 1 to 9007199254740991',
+  ]);
+});

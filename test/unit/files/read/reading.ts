@@ -23,9 +23,11 @@ export async function read(
   );
   const rows: FileRow[] = [];
   const fatal: Problem[] = [];
+  const warnings: string[] = [];
   try {
     const file = await openFile(space, () => Readable.from(chunks), { format, ...options });
     for await (const chunk of file.rows()) rows.push(...chunk);
+    warnings.push(...file.warnings);
   } catch (error) {
     if (!(error instanceof UnreadableFileError)) throw error;
     fatal.push(...error.problems);
@@ -35,6 +37,7 @@ export async function read(
     lines: rows.map(({ line }) => line),
     values: rows.map(({ values }) => space.fields.map(({ index }) => values[index])),
     problems,
+    warnings,
     messages: problems.map(({ line, column, message }) => `${line} ${column}: ${message}`),
   };
 }

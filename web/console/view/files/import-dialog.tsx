@@ -9,10 +9,10 @@ import { Dialog } from '../dialog.js';
 import { Select, type Options } from '../select.js';
 import { columnsOf } from '../table/columns.js';
 import type { Corner } from '../table/grid-focus.js';
-import { Preview, Problems, Progress } from './import-report.js';
+import { Preview, Problems, Progress, Warnings } from './import-report.js';
 import { beginsWithHeader, coveredFields } from './pasted-rows.js';
 import { PastedText } from './pasted-text.js';
-import { Questions, UpdateQuestion, type Answers } from './questions.js';
+import { emptyAnswer, Questions, UpdateQuestion, type Answers } from './questions.js';
 import { useImport, type Source } from './use-import.js';
 
 interface Props extends ListRequest {
@@ -86,7 +86,9 @@ function parametersOf(source: Source | null, answers: Answers): Answers {
       ...answers,
       ignore,
       ...(answers['by'] === inPlace && { by: 'id' }),
-    }).filter(([, value]) => value !== ''),
+    })
+      .filter(([, value]) => value !== '')
+      .map(([name, value]) => [name, value === emptyAnswer ? '' : value]),
   );
 }
 
@@ -173,9 +175,16 @@ export function ImportDialog(props: Props) {
                 onInput={setMode}
               />
             </label>
-            <Questions key={pasted ?? source} problems={problems} answers={answers} onAnswer={setAnswers} />
+            <Questions
+              key={pasted ?? source}
+              problems={problems}
+              warnings={summary?.warnings ?? []}
+              answers={answers}
+              onAnswer={setAnswers}
+            />
           </div>
         </fieldset>
+        {summary?.warnings !== undefined && <Warnings warnings={summary.warnings} />}
         {listed.length > 0 && <Problems problems={problems} addedLines={addedLines} />}
         {summary?.preview !== undefined && summary.preview.rows.length > 0 && (
           <Preview space={space} preview={summary.preview} problems={listed} addedLines={addedLines} />

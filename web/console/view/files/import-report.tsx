@@ -40,6 +40,20 @@ function textOf({ message, question }: ImportProblem): string {
     : message.replace(/^(.*): .*the parameter .*$/s, '$1: choose above');
 }
 
+export function Warnings({ warnings }: { readonly warnings: readonly string[] }) {
+  return (
+    <div role="note" aria-label="Warnings">
+      {warnings.map((warning) => (
+        <div key={warning} class="muted">
+          {warning
+            .replace(/(\. If [^.]*), [^.,]*the parameter .*$/s, '$1, choose above')
+            .replace(/ for the parameter ignore=.*$/s, '')}
+        </div>
+      ))}
+    </div>
+  );
+}
+
 export function Problems({ problems, addedLines }: Lines & { readonly problems: readonly ImportProblem[] }) {
   return (
     <div class="file-table problems" role="region" aria-label="Problems" tabIndex={0}>

@@ -4,6 +4,7 @@ import { beginsWithHeader, firstCellsOf, guessFields, linesOf, withHeader, withI
 import { fieldTitle } from '../../state/values.js';
 import { Select } from '../select.js';
 import { columnsOf } from '../table/columns.js';
+import { emptyAnswer } from './questions.js';
 import type { Source } from './use-import.js';
 
 const typingPauseMs = 300;
@@ -44,7 +45,7 @@ export function PastedText({ space, address, pasted, ownCopy, covered, ids, onSo
   const isEmpty = text.trim() === '';
   useEffect(() => {
     if (isEmpty || isTooLong) return undefined;
-    const known = text === ownCopy ? { decimal: 'point' } : {};
+    const known = text === ownCopy ? { decimal: 'point', null: emptyAnswer, escapes: 'none' } : {};
     const timer = setTimeout(
       () =>
         onSource(

@@ -6,9 +6,16 @@ import { Select } from '../select.js';
 
 export type Answers = Readonly<Record<string, string>>;
 
+/** Stands for the answer that is the empty string, which in a select means no answer. */
+export const emptyAnswer = '#empty';
+
 const titles: Answers = {
   encoding: 'Encoding',
   delimiter: 'Delimiter',
+  escapes: 'Backslashes',
+  null: 'Cells without a value',
+  reformatted: 'Values that a spreadsheet has changed',
+  repeated: 'Rows that equal stored ones',
   decimal: 'Decimal sign',
   dates: 'Order in dates',
   century: 'Years with two digits',
@@ -16,6 +23,12 @@ const titles: Answers = {
 };
 
 const labels: Answers = {
+  'escapes backslash': 'Escapes of a database dump',
+  'escapes none': 'Ordinary characters',
+  [`null ${emptyAnswer}`]: 'Only empty cells',
+  'reformatted keep': 'Keep the stored values',
+  'reformatted write': 'Write the values of the file',
+  'repeated add': 'Add them again',
   'decimal point': 'Point: 1,234.5',
   'decimal comma': 'Comma: 1.234,5',
   'dates dmy': 'Day, month, year',
@@ -23,11 +36,19 @@ const labels: Answers = {
   'dates ymd': 'Year, month, day',
 };
 
+/** The choices of the options that a warning can name. */
+const guesses: Readonly<Record<string, readonly string[]>> = {
+  encoding: ['windows-1252', 'windows-1250', 'windows-1251', 'macintosh'],
+  escapes: ['backslash', 'none'],
+  null: ['NULL', '\\N', 'null', emptyAnswer],
+};
+
 const labelOf = (option: string, choice: string): string =>
   option === 'century' ? `${choice} to ${Number(choice) + 99}` : (labels[`${option} ${choice}`] ?? choice);
 
 interface Props {
   readonly problems: readonly ImportProblem[];
+  readonly warnings: readonly string[];
   readonly answers: Answers;
   readonly onAnswer: (answers: Answers) => void;
 }
@@ -38,10 +59,17 @@ function timeZones(): readonly string[] {
 }
 
 /** A control for each question of the check. It stays after its answer, so that this can be changed. */
-export function Questions({ problems, answers, onAnswer }: Props) {
+export function Questions({ problems, warnings, answers, onAnswer }: Props) {
   const asked = useRef(new Map<string, readonly string[]>()).current;
   for (const { option, choices } of problems.flatMap(({ question }) => question ?? []))
-    asked.set(option, [...new Set([...(asked.get(option) ?? []), ...choices])]);
+    asked.set(option, [
+      ...new Set([...(asked.get(option) ?? []), ...choices.map((each) => each || emptyAnswer)]),
+    ]);
+  // A guess can be corrected, but needs no answer.
+  const guessed = Object.keys(guesses).filter((option) =>
+    warnings.some((each) => each.includes(`the parameter ${option}`)),
+  );
+  for (const option of guessed) if (!asked.has(option)) asked.set(option, guesses[option] ?? []);
   const ignored = answers['ignore']?.split(',').filter((name) => name !== '') ?? [];
   const toggle = (name: string) =>
     ignored.includes(name) ? ignored.filter((each) => each !== name) : [...ignored, name];
@@ -55,9 +83,9 @@ export function Questions({ problems, answers, onAnswer }: Props) {
             <span class="caption">{titles[option] ?? option}</span>
             <Select
               value={answers[option] ?? ''}
-              aria-invalid={!answers[option]}
+              aria-invalid={!answers[option] && !guessed.includes(option)}
               options={[
-                ['', 'Choose…'],
+                ['', guessed.includes(option) ? 'As detected' : 'Choose…'],
                 ...(option === 'timezone' ? timeZones() : choices).map(
                   (each) => [each, labelOf(option, each)] as const,
                 ),
