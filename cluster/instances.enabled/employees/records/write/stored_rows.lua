@@ -155,7 +155,9 @@ local function update_row(space, write, found)
         return nil, rejections.of_row(space, '_NOT_FOUND', {id = write.id})
     end
     local changes, out_of_range = increments.apply(space, row, write)
-    changes = stamps.advance(space, row, changes)
+    if not write.keeps_times then
+        changes = stamps.advance(space, row, changes)
+    end
     local rejection = check_rules(space, row, write, changes) or check_json(space, row, changes) or check_expected(space, row, write) or out_of_range
     if rejection ~= nil then
         return nil, rejection

@@ -5,11 +5,13 @@ local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
 local fingerprint_of = require('records.write.fingerprints')
+local given_ids = require('records.write.given_ids')
 local guards = require('records.write.guards')
 local leadership = require('replicaset.leadership')
 local outcomes = require('records.storage.outcomes')
 local ownership = require('records.catalog.ownership')
 local placement = require('records.write.placement')
+local presets = require('records.write.presets')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
 local repeated_reads = require('records.write.repeated_reads')
@@ -99,7 +101,7 @@ local function stored_reply(write)
     elseif not leadership.confirm_reads() then
         return unconfirmed('The stored outcome is not confirmed yet')
     end
-    if stored.fingerprint ~= write.fingerprint then
+    if stored.fingerprint ~= write.fingerprint or presets.differ(stored.reply.presets, write.presets) then
         return {status = 'rejected', code = 'IDEMPOTENCY_KEY_REUSED'}
     end
     return outcomes.reply_of(stored)
@@ -183,8 +185,10 @@ end
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
--- `author` is {subject, operation}: an argument, because older nodes ignore those, and refuse unknown keys.
-local function serve(request, options, hash, author)
+-- `author` is {subject, operation}: an argument, because older nodes ignore those, and refuse unknown keys. So is
+-- `extras`: {presets, advances_ids, keeps_times}, which src/records/query/write.ts describes.
+local function serve(request, options, hash, author, extras)
+    extras = extras or {}
     local expires_at = options ~= nil and options.expires_at
         or clock.monotonic() + request.deadline / 1000 - clock.time()
     local step, refusal = validation.parse(parse, request, options, hash)
@@ -207,9 +211,14 @@ local function serve(request, options, hash, author)
     local reads = request.reads
     local is_vinyl = step.first_space ~= nil and step.first_space.is_vinyl
         or step.first_space == nil and reads ~= nil and repeated_reads.are_in_vinyl(reads)
+    local targets = steps.targets(step, {})
+    local ids_of_write = given_ids.collect(targets)
+    for _, target in ipairs(extras.keeps_times and targets or {}) do
+        target.write.keeps_times = true
+    end
     local write = {
         id = key, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
-        space = step.space and step.space.name, author = author,
+        space = step.space and step.space.name, author = author, presets = extras.presets,
         apply = function()
             if request.is_probe then
                 -- Raised, so that it is not stored.
@@ -219,9 +228,13 @@ local function serve(request, options, hash, author)
                 or step.authorize and step.authorize() or steps.apply(step, {omits_rows = request.omits_rows})
             -- The rows of an import would push the outcomes of other clients out of memory.
             outcome.rows = request.omits_rows and outcome.rows and {} or outcome.rows
+            outcome.presets = extras.presets
+            if extras.advances_ids and outcome.status == 'ok' then
+                given_ids.advance_sequences(ids_of_write)
+            end
             return outcome
         end,
-        targets = buckets.is_on() and steps.targets(step, {}),
+        targets = buckets.is_on() and targets,
     }
     local reply = write.targets and placement.run(request, write, run, stored_reply) or run(write)
     if reply.status == 'ok' then
