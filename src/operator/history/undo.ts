@@ -12,7 +12,14 @@ const batchSize = { rows: 200, maxRows: 1000, maxBytes: 2 * 2 ** 20 };
 
 /** The result of operator/undo.lua. */
 const rejections = z.array(
-  z.object({ code: z.string(), field: z.string().optional(), message: z.string().optional() }).nullable(),
+  z
+    .object({
+      code: z.string(),
+      /** A unique key can have several fields. */
+      field: z.preprocess((given) => [given ?? []].flat().join(' and '), z.string()),
+      message: z.string().optional(),
+    })
+    .nullable(),
 );
 type Rejection = NonNullable<z.output<typeof rejections>[number]>;
 

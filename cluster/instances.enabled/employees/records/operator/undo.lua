@@ -2,6 +2,7 @@
 -- before an entry of the log. A removed row returns byte for byte, also with fields that are not declared.
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
+local dependents = require('records.write.dependents')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local indexes = require('records.catalog.indexes')
@@ -19,7 +20,7 @@ local write_pause = require('records.storage.write_pause')
 
 local CHANGED, EXPIRED, MOVED = {code = 'CHANGED'}, {code = 'EXPIRED'}, {code = 'MOVED'}
 
--- Does to a logged row what releases have done to the stored ones since.
+-- Does to a logged row what releases have done to the stored ones since. A value that cannot be converted stays, for check_values().
 local function as_of_today(space, row)
     local changes = {}
     for number, field in ipairs(row and not space.is_existing and space.fields or {}) do
@@ -84,6 +85,29 @@ local function prepare(given, catalog, hold)
     return item
 end
 
+-- Why a client could not write this value today, or nil. A field that is not declared has only its type.
+local function find_problem(field, value)
+    if not field.is_hidden then
+        return (values.check(field, wire.value(field.type, value)))
+    elseif value ~= nil and field.type.convert ~= nil and not field.type.has(value) then
+        return 'must be of type ' .. field.type_name
+    end
+    return nil
+end
+
+-- Returns a rejection for the first invalid value that the undo writes, or nil. `changes` is nil for a row that returns. As in any
+-- update, the values that stay are not checked.
+local function check_values(space, row, changes)
+    for number, field in ipairs(space.fields) do
+        local is_written = changes == nil or type(changes[number]) ~= 'nil'
+        local problem = is_written and number ~= space.bucket_number and find_problem(field, row[number])
+        if problem then
+            return rejections.invalid(('its former %s no longer fits the declaration: it %s'):format(field.name, problem))
+        end
+    end
+    return nil
+end
+
 -- Returns true, or nil and a rejection.
 local function put_back(space, item)
     local stored = indexes.get(space.name, item.key)
@@ -93,14 +117,16 @@ local function put_back(space, item)
     elseif not is_same(space, stored, item.expected) then
         return nil, CHANGED
     elseif item.wanted == nil then
-        return box.space[space.name]:delete(space.key_definition:extract_key(stored))
+        dependents.delete(space, stored)
+        -- A trigger can keep the row.
+        return indexes.get(space.name, item.key) == nil or nil
     end
-    local row = stored and spaces.change(stored, differences(space, stored, item.wanted)) or item.wanted
+    local changes = stored and differences(space, stored, item.wanted)
+    local row = stored and spaces.change(stored, changes) or item.wanted
     row = as_of_today(space, spaces.change(row, stamps.advance(space, row, {})))
-    for _, unique in ipairs(space.unique_keys) do
-        if constraints.find_duplicate(space, unique, row, stored) ~= nil then
-            return nil, rejections.of_row(space, '_EXISTS', {field = indexes.names_of(unique.fields, ' and ')})
-        end
+    local rejection = check_values(space, row, changes) or constraints.check_indexes(space, row, stored)
+    if rejection ~= nil then
+        return nil, rejection
     end
     item.written = box.space[space.name]:replace(row)
     return item.written

@@ -120,8 +120,8 @@ function constraints.check_references(space, row, previous, known, guard)
     return rejection
 end
 
--- The same for duplicates too.
-function constraints.check(space, row, previous, known, guard)
+-- Returns one rejection for all duplicates, and for a value that an index cannot have; or nil.
+function constraints.check_indexes(space, row, previous, guard)
     local obstacle = time_hints.obstacle(space, row)
     local rejection = obstacle and rejections.invalid(obstacle)
     for _, unique in ipairs(space.unique_keys) do
@@ -134,6 +134,12 @@ function constraints.check(space, row, previous, known, guard)
             rejection = rejections.join(rejection, duplicate)
         end
     end
+    return rejection
+end
+
+-- Makes both checks.
+function constraints.check(space, row, previous, known, guard)
+    local rejection = constraints.check_indexes(space, row, previous, guard)
     return rejections.join(rejection, constraints.check_references(space, row, previous, known, guard))
 end
 

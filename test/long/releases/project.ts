@@ -1,0 +1,55 @@
+import { afterAll, beforeAll, expect } from 'vitest';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { run } from '../../support/adopted.js';
+import { callerOf } from '../../support/callers.js';
+import { onLeader } from '../../support/changes.js';
+import { useCluster, withSettings, type ClusterOptions } from '../../support/cluster.js';
+import { GatewayProcess } from '../../support/processes/gateway-process.js';
+
+export const patience = { timeoutMs: 30_000 };
+
+/** Real nodes and a gateway without tokens, whose declaration changes by the real commands. */
+export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
+  const cluster = useCluster({ ...options, adjust: withSettings({ spaces: firstSpaces }) });
+  let released = firstSpaces;
+  let gateway: GatewayProcess;
+  const lua = (chunk: string, ...args: readonly unknown[]) => onLeader(cluster(), chunk, ...args);
+  beforeAll(async () => {
+    const isEnsured = () => lua(`return require('records.schema.schema').is_ensured()`);
+    await waitFor('the leader has made its spaces', isEnsured, patience);
+    gateway = await GatewayProcess.start(cluster().definition.path);
+  });
+  afterAll(() => gateway.end('SIGKILL'));
+
+  const command = (line: string) => run(line.split(' '), { CLUSTER_CONFIG: cluster().definition.path });
+  /** Puts a file on the hosts that has these spaces beside the released ones. A space that is undefined is left out. */
+  const save = (changed: object) =>
+    cluster().reconfigure(withSettings({ spaces: { ...released, ...changed } }));
+  const post = (query: string) => callerOf(gateway.url).post(query);
+  return {
+    cluster,
+    gateway: () => gateway,
+    lua,
+    command,
+    save,
+    post,
+    /** Resolves to the data of a response without errors. */
+    async send(query: string) {
+      const { data, errors } = await post(query);
+      expect(errors).toBeUndefined();
+      return Object(data);
+    },
+    async plan(changed: object) {
+      await save(changed);
+      return command('plan');
+    },
+    /** Resolves to the output of a complete release. */
+    async release(changed: object) {
+      await save(changed);
+      const { code, output } = await command('release');
+      expect(code === 0 ? '' : output).toBe('');
+      released = { ...released, ...changed };
+      return output;
+    },
+  };
+}
