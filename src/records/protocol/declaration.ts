@@ -1,4 +1,5 @@
-import { declaredOf, type Space } from '../model/space.js';
+import { snakeCase } from '../model/names.js';
+import { declaredOf, type Space, type SpaceField } from '../model/space.js';
 
 /* How a gateway tells the nodes which declaration it has: releases/gateways.lua. Nodes before version 0.5 ignore these arguments. */
 
@@ -11,6 +12,12 @@ export function argumentsOf(space: Space | undefined, request: object, options?:
 const namesOf = ({ name, renamedFrom }: Pick<Space, 'name' | 'renamedFrom'>) =>
   renamedFrom === null ? { name } : { name, renamed_from: renamedFrom };
 
+const outlineField = (field: SpaceField) => ({
+  ...namesOf(field),
+  ...(field.references !== null && { references: field.references }),
+  ...(field.inverse !== null && { inverse: field.inverse }),
+});
+
 /** Those of a status poll. A node that has no declaration with this hash asks for its outline. */
 export function pollArgumentsOf(
   spaces: readonly Space[],
@@ -22,7 +29,9 @@ export function pollArgumentsOf(
   const outline = declaredOf(spaces).map((space) =>
     Object.assign(namesOf(space), {
       singular: space.names.code.toLowerCase(),
-      fields: space.fields.map(namesOf),
+      plural: snakeCase(space.names.many),
+      ...(space.isExisting && { existing: true }),
+      fields: space.fields.map(outlineField),
     }),
   );
   return [{ hash, outline }];

@@ -77,6 +77,7 @@ local SWEEPERS = {
     word_backlog = word_backlog,
     declarations = {idle_pause = 0.1, sweep = function()
         agreement.publish()
+        spaces.follow_stored()
         recorded_spaces.update()
     end},
 }

@@ -11,6 +11,7 @@
 --
 -- A bound space is a copy of a declared one. Its `name` and the `references` of its fields are stored names; it also has
 -- `declared_name`, its `origin`, its declared fields as `listed`, and possibly a `conflict` that keeps it from being served.
+-- With `changes_meaning`, that conflict is from catalog/meanings.lua.
 -- `fields` has a field for each position; those that are not declared have `is_hidden`. A field keeps its declared `name`, and has
 -- its `stored_name`, `place` in the declaration, `origin`, `entry` (nil if it is new), and `is_incompatible` with the stored type.
 local bucket_field = require('records.catalog.bucket_field')

@@ -26,11 +26,19 @@ local catalog = {}
 local Catalog = {}
 Catalog.__index = Catalog
 
--- Returns {stored name -> bound space}, and the problems of those that are left out.
-function catalog.bind(declared)
+local function refuse_meaning(space, message)
+    if message ~= nil then
+        space.conflict, space.changes_meaning = message, true
+    end
+end
+
+-- Returns {stored name -> bound space}, and the problems of those that are left out. `changed_meanings` is nil, or a result of
+-- catalog/meanings.lua.
+function catalog.bind(declared, changed_meanings)
     local bound, found = {}, {}
     for _, each in pairs(declared) do
         local space = binding.bind(each, declared)
+        refuse_meaning(space, (changed_meanings or {})[each.name])
         local other = bound[space.name]
         if other ~= nil and space.declared_name == space.name then
             space, other = other, space
@@ -116,7 +124,7 @@ local function compare(space, source)
     if existing == nil and space.sharding_key == nil and not buckets.is_home() then
         return nil, {}
     elseif ownership.is_existing(space) then
-        local conflicts = space.conflict and {problems.new(space, nil, space.conflict)} or needs.conflicts(space, existing)
+        local conflicts = needs.conflicts(space, existing)
         local found = #conflicts == 0 and served_space.of_other_program(space, existing) or nil
         return found, found and needs.of_served(found, existing) or conflicts
     end
@@ -141,10 +149,10 @@ local function add(self, space, source)
     end
 end
 
--- `source` is {declared, mistakes}. It can have the `own` catalog of this node, if the declaration is another one, and `is_older`;
--- or the `outline` of a gateway; or `is_in_stored_order`, for gateways before version 0.5.
+-- `source` is {declared, mistakes, changed_meanings}. It can have the `own` catalog of this node, if the declaration is another one, and
+-- `is_older`; or the `outline` of a gateway, and its `outline_meanings`; or `is_in_stored_order`, for gateways before version 0.5.
 function catalog.new(source)
-    local declared, left_out = catalog.bind(source.declared)
+    local declared, left_out = catalog.bind(source.declared, source.changed_meanings)
     local self = setmetatable({declared = declared, served = {}, stored_names = {}, differences = {}}, Catalog)
     self.mistakes = problems.sorted(source.mistakes, left_out)
     self.problems = self.mistakes
@@ -152,6 +160,7 @@ function catalog.new(source)
         local space = declared[binding.stored_name(outline)]
         if space ~= nil then
             rename(space, outline)
+            refuse_meaning(space, source.outline_meanings[outline.name])
         end
     end
     for name, space in pairs(declared) do
@@ -170,7 +179,7 @@ function Catalog:find_stored(name)
     if self.served[name] == nil and space ~= nil then
         local need = self.differences[name] == nil and readiness.problem()
         local problem = (self.differences[name] or {})[1] or problems.new(space, nil, need or 'the leader has not created it yet')
-        local refuse = (need or ownership.is_existing(space)) and validation.lack or validation.explain
+        local refuse = (need or space.changes_meaning or ownership.is_existing(space)) and validation.lack or validation.explain
         refuse(problems.text(problem))
     end
     return self.served[name]

@@ -85,7 +85,9 @@ end
 
 -- The problems that keep a space from being served.
 function needs.conflicts(space, existing)
-    if existing == nil or existing.index[0] == nil then
+    if space.conflict ~= nil then
+        return {problems.new(space, nil, space.conflict)}
+    elseif existing == nil or existing.index[0] == nil then
         return {problems.new(space, nil, 'its owner has not created it, or its primary index')}
     elseif space.name == ownership.requests_name() then
         return {problems.new(space, nil, 'the role keeps the outcomes of writes in it')}

@@ -7,6 +7,7 @@ local catalog = require('records.catalog.catalog')
 local declaration = require('records.declaration.declaration')
 local gateways = require('records.releases.gateways')
 local layout = require('records.catalog.layout')
+local meanings = require('records.catalog.meanings')
 local own_file = require('records.releases.own_file')
 local stored = require('records.releases.stored')
 
@@ -27,6 +28,8 @@ local catalogs
 local schema_version, share
 -- {hash -> parsed spaces} of stored declarations.
 local parsed_by_hash = {}
+-- The hashes of the stored declarations, as one text, when follow_stored() last saw them.
+local stored_hashes
 
 function spaces.configure(parsed, found)
     spaces.parsed, mistakes, schema_version = parsed, found, nil
@@ -46,11 +49,6 @@ local function current()
     return catalogs
 end
 
-local function own()
-    current().own = catalogs.own or catalog.new({declared = spaces.parsed, mistakes = mistakes})
-    return catalogs.own
-end
-
 local function parse_stored(hash)
     if parsed_by_hash[hash] == nil then
         for other in pairs(parsed_by_hash) do
@@ -61,18 +59,65 @@ local function parse_stored(hash)
     return parsed_by_hash[hash]
 end
 
+-- Compares a declaration, {name -> space}, with the stored ones that came before it: catalog/meanings.lua.
+function spaces.find_changed_meanings(declared, hash)
+    local declarations = {}
+    for _, entry in ipairs(stored.list()) do
+        if entry.hash == hash then
+            break
+        end
+        table.insert(declarations, parse_stored(entry.hash))
+    end
+    if #declarations == 0 then
+        return {}
+    end
+    table.insert(declarations, declared)
+    return meanings.find_changes(declarations)
+end
+
+-- Discards the catalogs if the stored declarations have changed, which the schema version does not show.
+function spaces.follow_stored()
+    local hashes = {}
+    for i, entry in ipairs(stored.list()) do
+        hashes[i] = entry.hash
+    end
+    local text = table.concat(hashes, ' ')
+    if text ~= stored_hashes then
+        stored_hashes = text
+        spaces.invalidate()
+    end
+end
+
+-- Makes a catalog of the declaration with this hash. `source` is for catalog.new().
+local function new_catalog(declared, hash, source)
+    source.declared, source.mistakes = declared, mistakes
+    source.changed_meanings = spaces.find_changed_meanings(declared, hash)
+    return catalog.new(source)
+end
+
+local function own()
+    current().own = catalogs.own or new_catalog(spaces.parsed, own_file.hash, {})
+    return catalogs.own
+end
+
 local function of_stored(hash)
     local all = current().by_hash
-    all[hash] = all[hash]
-        or catalog.new({declared = parse_stored(hash), mistakes = mistakes, own = own(), is_older = stored.is_older(hash)})
+    all[hash] = all[hash] or new_catalog(parse_stored(hash), hash, {own = own(), is_older = stored.is_older(hash)})
     return all[hash]
+end
+
+local function new_outline_catalog(outline, hash)
+    local by_name = {}
+    for _, space in ipairs(outline) do
+        by_name[space.name] = space
+    end
+    return new_catalog(spaces.parsed, own_file.hash, {outline = outline, outline_meanings = spaces.find_changed_meanings(by_name, hash)})
 end
 
 -- The catalog for a call with the hash of a declaration, or without. Raises a reply if this node does not know it yet.
 function spaces.catalog(hash)
     if hash == nil then
-        current().without_hash = catalogs.without_hash
-            or catalog.new({declared = spaces.parsed, mistakes = mistakes, is_in_stored_order = true})
+        current().without_hash = catalogs.without_hash or new_catalog(spaces.parsed, own_file.hash, {is_in_stored_order = true})
         return catalogs.without_hash
     elseif hash == own_file.hash then
         return own()
@@ -82,7 +127,7 @@ function spaces.catalog(hash)
         return of_stored(hash)
     end
     local all = current().by_outline
-    all[hash] = all[hash] or catalog.new({declared = spaces.parsed, mistakes = mistakes, outline = outline or error(UNKNOWN, 0)})
+    all[hash] = all[hash] or new_outline_catalog(outline or error(UNKNOWN, 0), hash)
     return all[hash]
 end
 

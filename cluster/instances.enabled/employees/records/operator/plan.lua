@@ -185,7 +185,7 @@ end
 -- `given` is `spaces` of a config.yaml. The result also has the `current` one of this node.
 return function(given)
     local parsed, mistakes = declaration.parse(given, layout.has_text_times())
-    local bound, left_out = catalog.bind(parsed)
+    local bound, left_out = catalog.bind(parsed, spaces.find_changed_meanings(parsed, hash.of(given)))
     local plan = {steps = list(), warnings = list(), layouts = list(), current = hash.essence_of(own_file.given)}
     plan.obstacles = setmetatable(problems.texts(problems.sorted(mistakes, left_out)), getmetatable(list()))
     local earlier = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}

@@ -1,5 +1,5 @@
 -- The gateways whose declaration is not that of this node. Each call has the hash of theirs. If that is not stored either, a status
--- poll brings its outline: a list of {name, renamed_from, singular, fields}, with {name, renamed_from} of each field in its order.
+-- poll brings its outline: a list of the `NamedSpace` of catalog/meanings.lua, with the fields in their order.
 local fiber = require('fiber')
 local own_file = require('records.releases.own_file')
 local stored = require('records.releases.stored')

@@ -154,9 +154,19 @@ end
 local function own_spaces()
     local list = {}
     for _, space in pairs(spaces.declared()) do
-        list[#list + 1] = not ownership.is_existing(space) and space.origin or nil
+        list[#list + 1] = not ownership.is_existing(space) and not space.changes_meaning and space.origin or nil
     end
     return list
+end
+
+-- While this is true, the earlier declarations stay stored: they have what the names must mean.
+local function changes_meanings()
+    for _, space in pairs(spaces.declared()) do
+        if space.changes_meaning then
+            return true
+        end
+    end
+    return false
 end
 
 -- Returns false while the space waits for the home shard.
@@ -206,7 +216,8 @@ local function ensure_spaces(on_served, found, ensure_again)
             space_schema.check_rows(bind(declared), found)
         end
     end
-    if is_complete and stage == agreement.ALL_AGREE and #stored.list() > 1 and parsed == spaces.parsed and not has_changed then
+    local is_released = is_complete and stage == agreement.ALL_AGREE and parsed == spaces.parsed and not has_changed
+    if is_released and #stored.list() > 1 and not changes_meanings() then
         stored.remove_others()
         enums.check_again()
     end

@@ -1,0 +1,219 @@
+-- Finds the names that would lead to other data than in an earlier declaration, only because lines have moved, come or gone.
+-- Two things depend on the order of fields: the name of a list without `inverse`, and the position of a field in an existing space.
+-- Rules and the queries of clients use these names, so a space with such a change is not served.
+local binding = require('records.catalog.binding')
+local names = require('records.declaration.names')
+local ownership = require('records.catalog.ownership')
+
+local meanings = {}
+
+---@class NamedField
+---@field name string
+---@field renamed_from string|nil
+---@field references string|nil
+---@field inverse string|nil
+
+--- A parsed space, or a space in the outline of a gateway (releases/gateways.lua).
+---@class NamedSpace
+---@field name string
+---@field renamed_from string|nil
+---@field singular string
+---@field plural string|nil Missing in the outline of a gateway of version 0.5, which has no references either.
+---@field existing boolean|nil
+---@field fields NamedField[]
+
+--- A space as it is found in Tarantool.
+---@class PlacedSpace
+---@field declared NamedSpace
+---@field stored_name string
+---@field format table[]
+---@field is_existing boolean
+---@field lists RelationList[]
+
+--- The list on the other side of a reference.
+---@class RelationList
+---@field field NamedField
+---@field position integer|string The stored position of the field; its name while it has none.
+---@field target string The stored name of the space that has the list.
+---@field name string In snake case.
+---@field former_name string|nil The name of the list in the former API of a renamed space.
+---@field suffix string Empty for the first reference to its target.
+
+local function find_stored_name(space)
+    if space.existing then
+        return space.name
+    end
+    return binding.stored_name(space)
+end
+
+local function find_position(space, number)
+    if space.is_existing then
+        return number
+    end
+    local field = space.declared.fields[number]
+    return binding.find_field(space.format, field.renamed_from) or binding.find_field(space.format, field.name)
+end
+
+--- Names the lists as declaration/names.lua does.
+---@param space PlacedSpace
+---@param all table<string, NamedSpace>
+---@return RelationList[]
+local function find_lists(space, all)
+    local lists = {}
+    local is_seen = {}
+    local declared = space.declared
+    for number, field in ipairs(declared.fields) do
+        if field.references ~= nil then
+            local target = find_stored_name(all[field.references] or {name = field.references})
+            local list = {field = field, position = find_position(space, number) or field.name, target = target, suffix = ''}
+            if is_seen[target] then
+                list.suffix = '_by_' .. names.snake(field.name):gsub('_id$', '')
+            end
+            list.name = names.snake(field.inverse or declared.plural .. list.suffix)
+            if declared.renamed_from ~= nil then
+                list.former_name = names.snake(declared.renamed_from) .. list.suffix
+            end
+            is_seen[target] = true
+            table.insert(lists, list)
+        end
+    end
+    return lists
+end
+
+---@param all table<string, NamedSpace>
+---@return table<string, PlacedSpace> The spaces that this replica set has, by their stored names.
+local function place_spaces(all)
+    local placed = {}
+    for _, declared in pairs(all) do
+        local stored_name = find_stored_name(declared)
+        if box.space[stored_name] ~= nil then
+            local space = {declared = declared, stored_name = stored_name, format = box.space[stored_name]:format()}
+            space.is_existing = ownership.is_existing({name = stored_name, existing = declared.existing, singular = declared.singular})
+            space.lists = find_lists(space, all)
+            placed[stored_name] = space
+        end
+    end
+    return placed
+end
+
+local function find_list(space, wanted)
+    for _, list in ipairs(space.lists) do
+        if list.target == wanted.target and list.position == wanted.position then
+            return list
+        end
+    end
+    return nil
+end
+
+-- The lines with which the lists of a target keep their released names, in any order.
+local function advise_inverses(space, earlier, target)
+    local lines = {}
+    for _, list in ipairs(space.lists) do
+        if list.target == target and list.field.inverse == nil then
+            local released = find_list(earlier, list) or {name = 'a_new_name'}
+            table.insert(lines, ('"inverse: %s" to %s'):format(released.name, list.field.name))
+        end
+    end
+    return 'add ' .. table.concat(lines, ', and ')
+end
+
+local function describe_taken_name(space, earlier, list, released)
+    local change = ('the list %s.%s follows %s, and would follow %s')
+        :format(list.field.references, released.name, released.field.name, list.field.name)
+    if find_list(space, released) ~= nil then
+        return ('%s; %s'):format(change, advise_inverses(space, earlier, list.target))
+    end
+    return ('%s; add to %s "inverse: %s" to confirm this, or another inverse; or "renamed_from: %s" if it is the same field')
+        :format(change, list.field.name, released.name, released.field.name)
+end
+
+local function find_taken_name(space, earlier, list)
+    for _, released in ipairs(earlier.lists) do
+        local has_its_name = released.name == list.name or released.name == list.former_name
+        if has_its_name and released.target == list.target and released.position ~= list.position then
+            return describe_taken_name(space, earlier, list, released)
+        end
+    end
+    return nil
+end
+
+local function find_lost_name(space, earlier, list)
+    local released = find_list(earlier, list)
+    if released == nil or released.field.inverse ~= nil or (released.suffix == '') == (list.suffix == '') then
+        return nil
+    end
+    return ('the list %s.%s would become %s, because the first reference to %s is another one; %s')
+        :format(list.field.references, released.name, list.name, list.field.references, advise_inverses(space, earlier, list.target))
+end
+
+-- A list with `inverse` is what its author has written, so only the others are compared.
+local function find_changed_list(space, earlier)
+    for _, find in ipairs({find_taken_name, find_lost_name}) do
+        for _, list in ipairs(space.lists) do
+            local message = list.field.inverse == nil and find(space, earlier, list)
+            if message then
+                return message
+            end
+        end
+    end
+    return nil
+end
+
+local function describe_moved_field(space, earlier, from, to)
+    local name = space.declared.fields[to].name
+    local change = ('%s is field %d of the rows, and would be read from field %d; keep each line in its place'):format(name, from, to)
+    local is_declared = {}
+    for _, field in ipairs(space.declared.fields) do
+        is_declared[field.name] = true
+    end
+    local hidden = 'a field'
+    local displaced = earlier.declared.fields[to]
+    if displaced ~= nil and not is_declared[displaced.name] then
+        hidden = displaced.name
+    end
+    return ('%s. To hide %s, add "read: false, write: false" to its line'):format(change, hidden)
+end
+
+-- An owner that moves a field confirms it by the format of the space.
+local function find_moved_field(space, earlier)
+    local released_positions = {}
+    for number, field in ipairs(earlier.declared.fields) do
+        released_positions[field.name] = find_position(earlier, number)
+    end
+    for position, field in ipairs(space.declared.fields) do
+        local released = released_positions[field.name] or released_positions[field.renamed_from]
+        local is_confirmed = (space.format[position] or {}).name == field.name
+        if released ~= nil and released ~= position and not is_confirmed then
+            return describe_moved_field(space, earlier, released, position)
+        end
+    end
+    return nil
+end
+
+--- Compares each declaration with the last one before it in which the space was served.
+---@param declarations table<string, NamedSpace>[] The oldest first.
+---@return table<string, string> Why spaces of the last declaration cannot be served, by their declared names.
+function meanings.find_changes(declarations)
+    local served = {}
+    local changes = {}
+    for _, declaration in ipairs(declarations) do
+        changes = {}
+        for stored_name, space in pairs(place_spaces(declaration)) do
+            local earlier = served[stored_name]
+            local message
+            if earlier ~= nil and space.is_existing then
+                message = find_moved_field(space, earlier)
+            end
+            if earlier ~= nil and message == nil then
+                message = find_changed_list(space, earlier)
+            end
+            changes[space.declared.name] = message
+            if message == nil then
+                served[stored_name] = space
+            end
+        end
+    end
+    return changes
+end
+
+return meanings
