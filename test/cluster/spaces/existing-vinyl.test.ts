@@ -85,3 +85,22 @@ test('a retry waits for the outcome that the sweeper is copying', async () => {
     return records.write(...)`;
   expect(await cluster().evaluate(leader, retry, request)).toMatchObject({ status: 'ok', rows: [[3, 1, 0]] });
 });
+
+test('a sweep that meets an unconfirmed copy of the same outcome does not fail', async () => {
+  const request = newPost();
+  await run(`rawset(_G, 'fail', box.space.requests:on_replace(function() error('the copy fails') end))`);
+  await expect(call('records.write', request)).rejects.toMatchObject({ code: 'QUORUM_UNCONFIRMED' });
+  const sweepTogether = `box.space.requests:on_replace(nil, fail)
+    local sweep = require('records.write.vinyl_writes').sweep
+    local function count_failures() return require('json').encode(require('replicaset.fibers').failures() or {}) end
+    local before, sweeps = count_failures(), {}
+    for i = 1, 3 do
+      sweeps[i] = require('fiber').new(sweep)
+      sweeps[i]:set_joinable(true)
+    end
+    for _, each in ipairs(sweeps) do each:join() end
+    return count_failures() == before`;
+  expect(await run(sweepTogether)).toBe(true);
+  await waitFor('the journal is empty', () => run(`return ${journal}:count() == 0`));
+  expect(await call('records.write', request)).toMatchObject({ status: 'ok', rows: [[4, 1, 0]] });
+});

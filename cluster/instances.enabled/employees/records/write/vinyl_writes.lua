@@ -98,6 +98,20 @@ function vinyl_writes.apply(write)
     return nil
 end
 
+-- Returns false if another copy of the outcome waits for its quorum, which MVCC hides: that of a request that has timed out, or of
+-- the sweep of an erasure. That copy can still be rolled back, so the entry must stay.
+local function copy_unless_pending(entry)
+    local done, err = pcall(copy, entry)
+    if done then
+        return true
+    end
+    box.rollback()
+    if type(err) == 'cdata' and err.code == box.error.TUPLE_FOUND then
+        return false
+    end
+    error(err, 0)
+end
+
 -- Returns true if the journal may have more entries. Adds the buckets that it holds to the list `held`: a bucket that moved
 -- meanwhile could arrive with neither the entry nor the outcome.
 local function sweep(name, held)
@@ -106,8 +120,9 @@ local function sweep(name, held)
         local id, bucket = entry[1], entry[5]
         if not is_running[id] and (bucket == nil or buckets.hold(bucket)) then
             held[#held + 1] = bucket
-            copy(entry)
-            table.insert(keys, key_of(id, bucket))
+            if copy_unless_pending(entry) then
+                table.insert(keys, key_of(id, bucket))
+            end
         end
     end
     sweeper.remove(journal, keys)
