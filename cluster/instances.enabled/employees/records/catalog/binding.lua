@@ -6,7 +6,7 @@
 --   implied              the default that rows without a value show, as in config.yaml
 --   was_required         whether it was required at first, if that has changed: write/fingerprints.lua
 --   is_pending           its position is taken, but it is not served before its index and its values are complete
---   is_removed           its name is free again. `has_values` until they are erased
+--   is_removed           its name is free again. `has_values` until they are erased, then `has_no_copies`: schema/field_copies.lua
 --   references, has_unchecked_rows, has_unconverted_rows, compared_by, sharding   see where they are set
 --
 -- A bound space is a copy of a declared one. Its `name` and the `references` of its fields are stored names; it also has

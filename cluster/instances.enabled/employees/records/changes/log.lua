@@ -182,14 +182,8 @@ end
 
 ffi.cdef('void *box_tuple_format_default(void); box_tuple_t *box_tuple_new(void *, const char *, const char *);')
 
--- {previous, row} of a change as tuples, or nil if the log lacks it. Lua values would lose types, such as that of the double 1.0.
-function log.exact_rows(name, number)
-    local change = log.index():get({name, number})
-    if change == nil or change[4] ~= 'change' or number < (log.reset_number(name) or math.huge) or log.joined(change) == nil then
-        return nil
-    end
-    -- A short list, whose header is one byte.
-    local text = log.is_in_parts(change) and select(2, parts_of(change)) or msgpack.encode(change:transform(1, 4))
+-- {previous, row} as tuples. `text` is a short list, whose header is one byte, and which begins with them.
+local function decode_rows(text)
     local rows, from = {}, 2
     for _, side in ipairs({'previous', 'row'}) do
         local value, to = msgpack.decode(text, from)
@@ -203,10 +197,75 @@ function log.exact_rows(name, number)
     return rows
 end
 
+-- {previous, row} of a change as tuples, or nil if the log lacks it. Lua values would lose types, such as that of the double 1.0.
+function log.exact_rows(name, number)
+    local change = log.index():get({name, number})
+    if change == nil or change[4] ~= 'change' or number < (log.reset_number(name) or math.huge) or log.joined(change) == nil then
+        return nil
+    end
+    return decode_rows(log.is_in_parts(change) and select(2, parts_of(change)) or msgpack.encode(change:transform(1, 4)))
+end
+
 -- Changes with each erasure, so that gateways drop their copies of entries. Nil before the first.
 function log.erasures()
     local row = box.space._schema:get(ERASURES)
     return row and row[2]
+end
+
+local function count_erasure()
+    box.space._schema:replace({ERASURES, (log.erasures() or 0) + 1})
+end
+
+-- Makes gateways drop their copies of entries, after log.erase_field().
+function log.announce_erasure()
+    box.begin({is_sync = true})
+    count_erasure()
+    leadership.commit()
+end
+
+local function without_field(row, number)
+    if row == nil then
+        return box.NULL
+    elseif row[number] == nil then
+        return row
+    end
+    return row:update({{'=', number, box.NULL}})
+end
+
+-- The parts keep their numbers, which are positions of cursors. If the first ones are lost, nothing can read the others.
+local function erase_field_in_parts(change, number)
+    local parts, text = parts_of(change)
+    local remaining = ''
+    if text ~= nil then
+        local rows = decode_rows(text)
+        remaining = msgpack.encode({without_field(rows.previous, number), without_field(rows.row, number)})
+    end
+    if remaining == text then
+        return
+    end
+    local size = math.ceil(#remaining / math.max(1, #parts))
+    -- The list has the last part first.
+    for i, part in ipairs(parts) do
+        local offset = (#parts - i) * size
+        box.space[log.NAME]:replace(part:update({{'=', 5, remaining:sub(offset + 1, offset + size)}}))
+    end
+end
+
+-- Sets one field to null in both rows of a change, in the open transaction. The other values keep their bytes.
+function log.erase_field(change, number)
+    if log.is_in_parts(change) then
+        return erase_field_in_parts(change, number)
+    end
+    local operations = {}
+    for side = 5, 6 do
+        local row = change[side]
+        if row ~= nil and row[number] ~= nil then
+            table.insert(operations, {'=', ('[%d][%d]'):format(side, number), box.NULL})
+        end
+    end
+    if #operations > 0 then
+        box.space[log.NAME]:replace(change:update(operations))
+    end
 end
 
 -- Leaves only the position of a change, in the open transaction.
@@ -215,7 +274,7 @@ function log.erase(change)
         log.index():delete({part[1], part[2]})
     end
     box.space[log.NAME]:replace({change[1], change[2], change[3], 'erased'})
-    box.space._schema:replace({ERASURES, (log.erasures() or 0) + 1})
+    count_erasure()
 end
 
 return log

@@ -1,9 +1,7 @@
 -- The steps of `employee-gateway erase`: removes the copies of removed rows from the change log and from stored outcomes.
+local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
-local fiber = require('fiber')
 local history = require('records.changes.history')
-local indexes = require('records.catalog.indexes')
-local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
 local spaces = require('records.catalog.spaces')
@@ -13,32 +11,8 @@ local wire = require('records.values.wire')
 
 local erasure = {}
 
--- Of one transaction.
-local MAX_EXAMINED, MAX_BYTES = 500, 2 ^ 20
-
--- Calls `erase` for each row whose key begins with `prefix`, in short transactions. Returns how often it has returned true.
-local function scan(index, prefix, erase)
-    local key, count, last = indexes.definition_of(index), 0, nil
-    repeat
-        -- Sees the writes that wait for their quorum, which would otherwise abort it.
-        box.begin({txn_isolation = 'read-committed'})
-        local rows = index:select(last and key:extract_key(last) or prefix, {iterator = last and 'GT' or 'GE', limit = MAX_EXAMINED})
-        local bytes = 0
-        last = nil
-        for _, row in ipairs(rows) do
-            if bytes >= MAX_BYTES or (prefix ~= nil and row[1] ~= prefix) then
-                break
-            end
-            count, bytes, last = count + (erase(row) and 1 or 0), bytes + row:bsize(), row
-        end
-        leadership.commit()
-        fiber.yield()
-    until last == nil
-    return count
-end
-
 local function erase_changes(space, is_erased)
-    return log.index() and scan(log.index(), space.name, function(entry)
+    return log.index() and batches.change_rows(log.index(), space.name, function(entry)
         local change = entry[4] == 'change' and log.joined(entry)
         -- A change that has lost its first parts can be that of any row.
         if change == nil or (change and is_erased[history.key_of_change(space, change)]) then
@@ -74,7 +48,7 @@ local function erase_outcomes(space, is_erased)
     vinyl_writes.sweep()
     local count = 0
     for _, requests in ipairs(outcomes.spaces()) do
-        count = count + scan(requests.index[0], nil, erase)
+        count = count + batches.change_rows(requests.index[0], nil, erase)
     end
     return count
 end

@@ -15,6 +15,7 @@ local binding = require('records.catalog.binding')
 local collated_fields = require('records.catalog.collated_fields')
 local contradictions = require('records.schema.contradictions')
 local conversions = require('records.values.conversions')
+local field_copies = require('records.schema.field_copies')
 local fun = require('fun')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
@@ -201,6 +202,20 @@ local function drop_reference(space, field, add)
     end
 end
 
+local function erase_copies(space, number)
+    field_copies.erase(space, number)
+    edit(space, number, function(entry)
+        entry.has_values = nil
+        entry.has_no_copies = true
+    end)
+end
+
+-- Frees the names of a field, so that nothing can read or write it.
+local function retire(entry, number)
+    entry.name, entry.is_removed = ('removed %d'):format(number), true
+    entry.names, entry.implied, entry.references, entry.is_pending = nil, nil, nil, nil
+end
+
 -- The name goes first, so that nothing can write the field while its values are erased.
 local function erase(space, field, add)
     local number = field.number
@@ -208,11 +223,11 @@ local function erase(space, field, add)
     add({stage = ALL_AGREE, work = 'erase', text = text, run = function()
         drop_indexes_with(space, number)
         edit(space, number, function(entry)
-            entry.name, entry.is_removed, entry.has_values = ('removed %d'):format(number), true, true
-            entry.names, entry.implied, entry.references, entry.is_pending = nil, nil, nil, nil
+            retire(entry, number)
+            entry.has_values = true
         end)
         backfill.rewrite(space, number, function() return box.NULL end)
-        edit(space, number, function(entry) entry.has_values = nil end)
+        erase_copies(space, number)
     end})
 end
 
@@ -234,6 +249,10 @@ local function of_field(space, field, add)
     drop_reference(space, field, add)
     if field.is_hidden and (field.entry.has_values or alterations.is_removed(space, field.number)) then
         erase(space, field, add)
+    elseif field.entry.is_removed and not field.entry.has_no_copies then
+        -- Version 0.5 erased only the rows.
+        local text = ('clear the removed field %d in the change log and in stored results'):format(field.number)
+        add({stage = ALL_AGREE, text = text, run = function() erase_copies(space, field.number) end})
     end
 end
 

@@ -172,6 +172,27 @@ function outcomes.reserve(write, applied_at, time_left)
     space_for(write.bucket):insert({write.id, write.fingerprint, {}, applied_at, deadline, write.bucket or box.NULL, write.space})
 end
 
+--- Which space each row of a reply is from, by stored names. One name: `rows` has rows of that space. With `rows`: a name for each
+--- row. With `lists`: the reply has a list for each step, and this has the same for each list.
+---@alias RowSpaces string|{rows: string[]}|{lists: RowSpaces[]}
+
+-- Moves `row_spaces` from a reply into the reserved row, unless that has the name of its only space.
+local function store_row_spaces(write, reply)
+    local row_spaces = reply.row_spaces
+    reply.row_spaces = nil
+    if row_spaces ~= nil and write.space == nil and next(reply.rows) ~= nil then
+        space_for(write.bucket):update(key_of(write.id, write.bucket), {{'=', 7, box.NULL}, {'=', 8, row_spaces}})
+    end
+end
+
+-- The RowSpaces of an outcome. Nil if a version before 0.6 has stored it for a transaction, or for vinyl.
+function outcomes.row_spaces(row)
+    if row[7] ~= nil then
+        return row[7]
+    end
+    return row[8]
+end
+
 -- Stores a reply in the row that the open transaction has reserved. A large reply is split into parts, because tuples
 -- have a maximum size. Returns false if its rows exceed MAX_BYTES. Raises an error for a large reply above the soft
 -- limit: large outcomes must not use up the memory that all writes need.
@@ -180,6 +201,7 @@ function outcomes.store(write, reply)
     if write.bucket ~= nil then
         reply.shard = buckets.shard_name()
     end
+    store_row_spaces(write, reply)
     local rows = reply.rows ~= nil and msgpack.encode(reply.rows) or ''
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     if #rows <= size then
@@ -230,6 +252,23 @@ function outcomes.replace_reply(row, reply)
         requests:delete(key_of(part_id(row.id, i), row.bucket_id))
     end
     return requests:update(key_of(row.id, row.bucket_id), {{'=', 'reply', reply}})
+end
+
+-- In the open transaction. The new rows of the reply must not be larger than the stored ones.
+function outcomes.replace_rows(row, rows)
+    local requests = space_for(row.bucket_id)
+    local reply = row.reply
+    if reply.parts == nil then
+        reply.rows = rows
+        requests:update(key_of(row.id, row.bucket_id), {{'=', 'reply', reply}})
+        return
+    end
+    local text = msgpack.encode(rows)
+    local size = math.ceil(#text / reply.parts)
+    for i = 1, reply.parts do
+        local part = text:sub((i - 1) * size + 1, i * size)
+        requests:update(key_of(part_id(row.id, i), row.bucket_id), {{'=', 'reply', part}})
+    end
 end
 
 -- Of the row with the ages, when this node last saw it change: its `applied_at`, and the monotonic time.

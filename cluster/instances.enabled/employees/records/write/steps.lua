@@ -74,8 +74,13 @@ function steps.targets(step, list)
     return list
 end
 
+-- A reply with rows has their `row_spaces`, which storage/outcomes.lua takes from it.
 function steps.apply(step, progress)
-    return step.kind.apply(step.space, step.parsed, progress)
+    local reply = step.kind.apply(step.space, step.parsed, progress)
+    if reply.status == 'ok' and reply.row_spaces == nil then
+        reply.row_spaces = step.space.name
+    end
+    return reply
 end
 
 -- Applies a step of a batch or a sequence. Returns nil for children of a rejected row that have no mistake of their own.
@@ -136,6 +141,7 @@ end
 -- Replies with the rows of each step, or with the first rejection.
 function batch.apply(_, parsed, progress)
     local rows = {}
+    local lists = {}
     for i, step in ipairs(parsed.rejection == nil and parsed.steps or {}) do
         local reply = apply_next(step, progress)
         if reply.status ~= 'ok' then
@@ -143,8 +149,9 @@ function batch.apply(_, parsed, progress)
             return reply
         end
         rows[i] = reply.rows
+        lists[i] = reply.row_spaces
     end
-    return parsed.rejection or {status = 'ok', rows = rows}
+    return parsed.rejection or {status = 'ok', rows = rows, row_spaces = {lists = lists}}
 end
 
 -- A sequence has what a client has given, in steps that are lists. Its places count their rows.
@@ -172,6 +179,7 @@ sequence.targets = batch.targets
 -- Replies with the rows that are no children, or with all rejections.
 function sequence.apply(_, parsed, progress)
     local rows, added, rejection = {}, {}, nil
+    local names = {}
     for _, step in ipairs(parsed.steps) do
         local first = #progress
         local reply = apply_next(step, progress, first > 0)
@@ -182,9 +190,12 @@ function sequence.apply(_, parsed, progress)
                 table.insert(added, #rows + place)
             end
             table.move(reply.rows, 1, #reply.rows, #rows + 1, rows)
+            for place = #names + 1, #rows do
+                names[place] = step.space.name
+            end
         end
     end
-    return rejection or {status = 'ok', rows = rows, added = added}
+    return rejection or {status = 'ok', rows = rows, added = added, row_spaces = {rows = names}}
 end
 
 return steps
