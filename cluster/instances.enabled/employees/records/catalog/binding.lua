@@ -6,11 +6,12 @@
 --   implied              the default that rows without a value show, as in config.yaml
 --   was_required         whether it was required at first, if that has changed: write/fingerprints.lua
 --   is_pending           its position is taken, but it is not served before its index and its values are complete
---   is_removed           its name is free again. `has_values` until they are erased
+--   is_removed           its name is free again. `has_values` until they are erased, then `has_no_copies`: schema/field_copies.lua
 --   references, has_unchecked_rows, has_unconverted_rows, compared_by, sharding   see where they are set
 --
 -- A bound space is a copy of a declared one. Its `name` and the `references` of its fields are stored names; it also has
 -- `declared_name`, its `origin`, its declared fields as `listed`, and possibly a `conflict` that keeps it from being served.
+-- With `changes_meaning`, that conflict is from catalog/meanings.lua.
 -- `fields` has a field for each position; those that are not declared have `is_hidden`. A field keeps its declared `name`, and has
 -- its `stored_name`, `place` in the declaration, `origin`, `entry` (nil if it is new), and `is_incompatible` with the stored type.
 local bucket_field = require('records.catalog.bucket_field')
