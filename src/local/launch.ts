@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
-import { checkAccessMode } from '../config/access-mode.js';
+import { checkAccessMode, webFeaturesOf } from '../config/access-mode.js';
 import type { Address } from '../address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { loadDotEnv } from '../config/dot-env.js';
@@ -147,7 +147,8 @@ async function run(context: Launch): Promise<void> {
   failed.signal.throwIfAborted();
   const { dataDir } = configuration.settings;
   const views = namedViewsOf(shards);
-  const summary = { url: service.url, views, pids: nodes.pids, tarantool, dataDir, seconds };
+  const { pages } = webFeaturesOf(configuration.settings);
+  const summary = { url: service.url, pages, views, pids: nodes.pids, tarantool, dataDir, seconds };
   terminal.say(renderSummary(summary, terminal.paint));
   releases.push(reportShards(shards, { terminal, configPath: configuration.cluster.path }));
   releases.push(superviseNodes(nodes, context));

@@ -9,7 +9,7 @@ import { createContextFactory } from '../../graphql/context.js';
 import { internalCauseOf } from '../../graphql/errors/format-error.js';
 import { silentLog } from '../../observability/log.js';
 import { nodeOpenerOf } from '../../plain/plain-node.js';
-import { declaredOf } from '../../records/model/space.js';
+import { declaredOf, lookUpSpace } from '../../records/model/space.js';
 import { pollArgumentsOf } from '../../records/protocol/declaration.js';
 import { OpenShards } from '../../shards/open-shards.js';
 import { printWarnings, readCommandConfiguration } from '../command-configuration.js';
@@ -33,7 +33,7 @@ export async function withTransfer<T>(
   printWarnings(configuration);
   const { settings, cluster, login } = configuration;
   const [{ spaces }, { requestTimeoutMs }] = [cluster, settings];
-  const space = spaces.find((each) => each.name === name);
+  const space = lookUpSpace(name ?? '', spaces);
   if (space === undefined) {
     const names = declaredOf(spaces).map((each) => each.name);
     throw new OperatorError(`There is no space ${JSON.stringify(name)}`, [`use ${names.join(', ')}`]);

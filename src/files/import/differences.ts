@@ -41,7 +41,7 @@ export async function findStoredRows(
   plan: Plan,
   rows: readonly FileRow[],
   store: Store,
-): Promise<readonly (Row | null)[]> {
+): Promise<readonly (MaskedRow | null)[]> {
   const { space, by } = plan;
   if (by === null) return [];
   return new StoredRows(store, space).find(

@@ -1,4 +1,5 @@
 import { BadInputError } from '../../errors.js';
+import { findFieldByAnyName } from '../../records/model/former-names.js';
 import { orderNameOf, type Fields, type Space } from '../../records/model/space.js';
 import { upsertKeysOf } from '../../records/query/upserts.js';
 import { parseReadOptions, readOptionNames } from '../read/options.js';
@@ -83,7 +84,9 @@ function parseKey(space: Space, text: string): Fields {
     key.map(({ name }) => name).join(','),
     key === space.key ? 'id' : key.map(orderNameOf).join('_AND_'),
   ];
-  const found = keys.find((key) => spellingsOf(key).map(simplify).includes(simplify(text)));
+  const isSpelled = (key: Fields) => spellingsOf(key).map(simplify).includes(simplify(text));
+  const presentNames = text.split(',').map((name) => findFieldByAnyName(space, name.trim())?.graphqlName);
+  const found = keys.find(isSpelled) ?? keys.find((key) => namesOf(key) === presentNames.join(','));
   if (found !== undefined) return found;
   throw new BadInputError('by', `must be a unique key of ${space.name}: ${keys.map(namesOf).join(' or ')}`);
 }

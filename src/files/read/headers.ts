@@ -1,5 +1,10 @@
+import { formerNamesIn, formerOf } from '../../records/model/former-names.js';
 import { relationNameOf, type Space, type SpaceField } from '../../records/model/space.js';
 import { quote, type Problem } from './row-file.js';
+
+/** The GraphQL names of a field, and of its relation. */
+const listNames = (field: SpaceField): readonly string[] =>
+  field.references === null ? [field.graphqlName] : [field.graphqlName, relationNameOf(field)];
 
 /** What a column has: a field, the id of a composite key, or a field that the import cannot set. */
 export type Target = SpaceField | 'id' | 'skipped';
@@ -26,8 +31,11 @@ export class Headers {
       space.fields.map((field) => [nameOf(field), inputs.includes(field) ? field : 'skipped'] as const);
     // Of two that have a name, the later one gets it.
     const names = [
+      ...[...formerNamesIn(space)].flatMap(([former, present]) =>
+        named((field) => (listNames(field).includes(present) ? former : null)),
+      ),
       ...named((field) => (field.references === null ? null : relationNameOf(field))),
-      ...named((field) => field.renamedFrom),
+      ...named((field) => formerOf(field).name),
       ...(space.key.length > 1 ? [['id', 'id'] as const] : []),
       ...named((field) => field.name),
       ...named((field) => field.graphqlName),

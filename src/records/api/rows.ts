@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from '../context.js';
+import { InvalidStoredValueError } from '../model/errors.js';
 import { parseId } from '../model/ids.js';
 import { readOf, selectPermissionsOf } from '../model/permissions.js';
 import { isSentAsStored, outputOf, Row } from '../model/row.js';
@@ -84,7 +86,13 @@ export function whereShown(space: Space, field: SpaceField, resolve: RowResolver
 function readerOf(field: SpaceField): (row: Row) => unknown {
   if (!isSentAsStored(field)) return (row) => outputOf(row, field);
   if (field.defaultsToNow) return (row) => Row.read(row, field) ?? outputOf(row, field);
-  const read = Row.readerOf(field);
+  const readStored = Row.readerOf(field);
+  // A version in the history can be from before a change of the type. The node then sends `{}`. `read` must not throw.
+  const read = (row: Row): unknown => {
+    const value = readStored(row);
+    const isUnfit = typeof value === 'object' && value !== null && isDeepStrictEqual(value, {});
+    return isUnfit ? new InvalidStoredValueError(field) : value;
+  };
   return Object.assign(read, { read });
 }
 

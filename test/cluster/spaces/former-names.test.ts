@@ -114,6 +114,15 @@ test('an operation reads by former names', async () => {
   expect(await client.post('{ readAll }')).toEqual({ data: { readAll: ['x', [7], 1, groups] } });
 });
 
+test('an import takes former names for its columns and its key', async () => {
+  const response = await fetch(new URL('/import/notes.csv?by=body&dry-run', client.url), {
+    method: 'POST',
+    headers: { ...client.headers, 'content-type': 'text/csv' },
+    body: 'body,hitCount,place\nx,6,2\n',
+  });
+  expect(await response.json()).toMatchObject({ outcome: 'checked', added: 0, updated: 1, problems: [] });
+});
+
 test('an operation writes by former names, and changes a copy of a row by either name', async () => {
   expect(await client.post('mutation { writeAll(id: 9) byFormer(id: 9) byPresent(id: 9) }')).toEqual({
     data: { writeAll: ['a0', 'b2', 'b3'], byFormer: ['former3'], byPresent: ['present3'] },
