@@ -13,6 +13,7 @@ import {
   isEntry,
   isIdentifier,
   isPermission,
+  type Entry,
   type Report,
   type Values,
 } from './declared-entries.js';
@@ -92,14 +93,24 @@ export interface FieldPlace {
 
 type FieldKeys = Values<typeof fieldKeys & typeof primaryKeyKeys>;
 
+function checkFieldKeys(given: Entry, { index, path, space }: FieldPlace, report: Report): FieldKeys {
+  if (!space.key.includes(index)) return checkKeys(given, fieldKeys, path, report);
+  if (!space.isSerial) return checkKeys(given, primaryKeyKeys, path, report);
+  const needsGivenIds = (key: string) =>
+    Object.hasOwn(primaryKeyKeys, key) && !Object.hasOwn(serialKeys, key);
+  for (const key of Object.keys(given).filter(needsGivenIds).toSorted())
+    report(`${path}.${key}`, 'is not for a generated id; if clients give the ids, add generated: false');
+  const others = Object.entries(given).filter(([key]) => !needsGivenIds(key));
+  return checkKeys(Object.fromEntries(others), serialKeys, path, report);
+}
+
 export function parseField(given: unknown, place: FieldPlace, report: Report): SpaceField | null {
-  const { index, path, space } = place;
+  const { path, space } = place;
   if (!isEntry(given)) {
     report(path, 'must be a map with name and type');
     return null;
   }
-  const ofKey = space.isSerial ? serialKeys : primaryKeyKeys;
-  const keys: FieldKeys = checkKeys(given, space.key.includes(index) ? ofKey : fieldKeys, path, report);
+  const keys = checkFieldKeys(given, place, report);
   const { type, permission } = keys;
   const name = isIdentifier(keys.name) ? keys.name : null;
   report(`${path}.name`, name === null && identifierRule);

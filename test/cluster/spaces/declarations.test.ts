@@ -261,15 +261,16 @@ const declarations: readonly Story[] = [
     `
     rooms:
       fields:
-        - {name: id, type: unsigned, index: true, min: 5}
+        - {name: id, type: unsigned, index: true, min: 5, references: rooms}
         - {name: title, type: varchar}
         - {name: size}
         - {name: floor, type: unsigned, nullable: true, index: yes please, min: one}
         - {name: key, type: string, permission: secret}
     `,
     [
-      'spaces.rooms.fields[0].index: is unknown; use description, generated, name, renamed_from, type',
-      'spaces.rooms.fields[0].min: is unknown; use description, generated, name, renamed_from, type',
+      'spaces.rooms.fields[0].index: is not for a generated id; if clients give the ids, add generated: false',
+      'spaces.rooms.fields[0].min: is not for a generated id; if clients give the ids, add generated: false',
+      'spaces.rooms.fields[0].references: is not for a generated id; if clients give the ids, add generated: false',
       `spaces.rooms.fields[1].type: must be one of ${type}`,
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',

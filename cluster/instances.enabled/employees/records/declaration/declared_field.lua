@@ -142,14 +142,30 @@ local function parse_default(given, field, path, report)
     return default
 end
 
+-- Like entries.check_keys(), with the keys that a field can have in its place.
+local function check_field_keys(given, place, report)
+    if not place.space.is_key[place.number] then
+        return entries.check_keys(given, FIELD_KEYS, place.path, report)
+    elseif not place.space.is_serial then
+        return entries.check_keys(given, PRIMARY_KEY_KEYS, place.path, report)
+    end
+    local others = table.copy(given)
+    for _, key in ipairs(entries.sorted_keys(given)) do
+        if PRIMARY_KEY_KEYS[key] ~= nil and SERIAL_KEYS[key] == nil then
+            report(place.path .. '.' .. key, 'is not for a generated id; if clients give the ids, add generated: false')
+            others[key] = nil
+        end
+    end
+    return entries.check_keys(others, SERIAL_KEYS, place.path, report)
+end
+
 -- Returns the field, or nil if it is invalid. `place` is {number, path, space, outline_of(name), has_text_times}.
 function declared_field.parse(given, place, report)
     local path, space = place.path, place.space
     if not entries.is_map(given) then
         return report(path, 'must be a map with name and type')
     end
-    local keys = space.is_key[place.number] and (space.is_serial and SERIAL_KEYS or PRIMARY_KEY_KEYS) or FIELD_KEYS
-    given = entries.check_keys(given, keys, path, report)
+    given = check_field_keys(given, place, report)
     report(path .. '.name', not entries.is_name(given.name) and entries.NAME_RULE)
     local wrong_type = problem_with_type(given.type, given.references and place.outline_of(given.references).key_type, space)
     report(path .. '.type', wrong_type)
