@@ -18,6 +18,7 @@ import { fieldPermissionsOf, readOf } from '../../records/model/permissions.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
 import { withoutRulesAndOptions } from '../command-configuration.js';
 import { rulesCheck } from './rules-check.js';
+import { writeOnlyCheck } from './write-only-check.js';
 
 /** The configuration, and facts about the files that it names. */
 interface SettingsFacts extends Configuration {
@@ -109,6 +110,7 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
         : warning('all visitors behind a proxy share the limits of its address', 'set TRUSTED_PROXIES'),
   },
   rules: rulesCheck,
+  'write-only': writeOnlyCheck,
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
     run: ({ cluster, login }) => {

@@ -57,6 +57,25 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toEqual({});
   });
 
+  test('report a role or visitors whose updates and removals return rows that they cannot read', async () => {
+    const findWarning = async (more: Environment) =>
+      (await problemsOf({ ...production(), ...more }))['write-only'];
+    const role = { JWT_ROLE_PERMISSIONS: 'form=employees:write' };
+    expect(await findWarning(role)).toMatch(
+      /^warning: the role form lacks employees:read, but can update and remove rows/,
+    );
+    expect(await findWarning({ ANONYMOUS_PERMISSIONS: 'employees:write' })).toMatch(
+      /^warning: every visitor lacks/,
+    );
+    expect(await findWarning({ JWT_ROLE_PERMISSIONS: 'hr=employees:read,employees:write' })).toBeUndefined();
+    const config = await readFile(own, 'utf8');
+    const update = "update: { permission: 'employees:read' }";
+    await writeFile(own, config.replace(/^( +)fields:/m, `$1${update}\n$&`));
+    expect(await findWarning(role)).toContain('but can remove rows');
+    await writeFile(own, config.replace(/^( +)fields:/m, `$1${update}\n$1remove: false\n$&`));
+    expect(await findWarning(role)).toBeUndefined();
+  });
+
   test('report rules that apply to no client, and fail for a mistake in one', async () => {
     const config = await readFile(own, 'utf8');
     const declare = (rule: string) => writeFile(own, config.replace(/^( +)fields:/m, `$1read: ${rule}\n$&`));
