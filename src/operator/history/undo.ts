@@ -18,6 +18,7 @@ const rejections = z.array(
       /** A unique key can have several fields. */
       field: z.preprocess((given) => [given ?? []].flat().join(' and '), z.string()),
       message: z.string().optional(),
+      referrer: z.string().optional(),
     })
     .nullable(),
 );
@@ -90,14 +91,14 @@ function stepOf({ space, first: { previous, row } }: Reversal): Step {
   return { kind: 'add', space, path: '', values };
 }
 
-function reasonOf({ code, field, message }: Rejection): string {
+function reasonOf({ code, field, message, referrer }: Rejection): string {
   const reasons = {
     CHANGED: 'it has just been changed',
     EXPIRED: `its change has just left the log; ${backupAdvice}`,
     MOVED: `its bucket has moved to another shard; write the values that history shows, or ${backupAdvice}`,
     _EXISTS: `another row has the same ${field || 'unique value'}`,
     _NOT_FOUND: `its ${field} would refer to no row`,
-    _IN_USE: 'other rows refer to it',
+    _IN_USE: `other rows refer to it${referrer === undefined ? '' : `: see ${referrer}`}`,
   };
   return Object.entries(reasons).find(([end]) => code.endsWith(end))?.[1] ?? message ?? code;
 }

@@ -42,6 +42,8 @@ const problemFields = z.object({
   message: z.string().nullish().catch(null),
   /** Of a read; or the space that refers to a row of a cascade. */
   space: z.string().default(''),
+  /** The space that refers to a removed row. Older nodes send none. */
+  referrer: z.string().default(''),
   /** Of the step. */
   place: z.number().nullish(),
 });
@@ -238,11 +240,18 @@ function nameLimits(step: Step | undefined, { field: [name] }: Rejection): strin
   return `: ${graphqlName} must ${limits.length > 0 ? `be ${limits.join(' and ')}` : `fit the type ${type}`}`;
 }
 
+/** Names the referring space only to a caller that may read it. */
+function nameReferrer(_step: Step | undefined, { space, referrer }: Rejection, write: RejectedWrite): string {
+  const ofCascade = space === '' ? '' : ', or to a row that would be removed with it';
+  const name = space || referrer;
+  return name !== '' && write.permissions.has(readOf(name)) ? `${ofCascade}: see ${name}` : ofCascade;
+}
+
 /** By the suffix of a code: the end of its message. */
-const details: Readonly<Record<string, typeof nameRules>> = {
+const details: Readonly<Record<string, typeof nameReferrer>> = {
   _FORBIDDEN: nameRules,
   _OUT_OF_RANGE: nameLimits,
-  _IN_USE: (_step, { space }) => space && `, or to a row that would be removed with it: see ${space}`,
+  _IN_USE: nameReferrer,
 };
 
 function recordErrorOf(rejection: Rejection, write: RejectedWrite, errors: readonly InputError[]): Error {
@@ -255,7 +264,7 @@ function recordErrorOf(rejection: Rejection, write: RejectedWrite, errors: reado
   const text = end === '_EXISTS' && given.length > 0 ? `has the same ${given.join(' and ')}` : message;
   const row = id == null || !isReadable(rejection, write) ? null : formatId(id);
   const unnamed = `${end === '_EXISTS' ? 'Another' : 'The'} ${type}`;
-  const rules = details[end]?.(write.steps[rejection.place ?? 0], rejection) ?? '';
+  const rules = details[end]?.(write.steps[rejection.place ?? 0], rejection, write) ?? '';
   return new RecordError(`${row === null ? unnamed : `${type} ${row}`} ${text}${rules}`, {
     code,
     id: row,

@@ -53,7 +53,7 @@ test('undo keeps references across shards, and names a row whose bucket has move
   );
   expect(await folders()).toEqual(before.slice(0, 3));
   expect((await command('undo folders 1 --since 1h --subject ann --apply')).output).toContain(
-    'other rows refer to it',
+    'other rows refer to it: see folders',
   );
 });
 

@@ -103,7 +103,7 @@ export function describeError({ code, message, reason }: ApiError): string {
     case 'EXISTS':
       return 'This value is already taken.';
     case 'IN_USE':
-      return `${row} is in use: other rows refer to it${/, or to .*/.exec(message)?.[0] ?? ''}.`;
+      return `${row} is in use: other rows refer to it${/(, or to|: see) .*/.exec(message)?.[0] ?? ''}.`;
     case 'NOT_FOUND':
       return `${row} no longer exists.`;
     case 'NO_RESPONSE':

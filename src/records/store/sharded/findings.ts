@@ -45,7 +45,7 @@ export function needsFindings({ space, kind }: Step, spaces: readonly Space[]): 
 
 /** One finding for each step. Rejects like a read. */
 export function readFindings(steps: readonly Step[], search: Search): Promise<readonly Finding[]> {
-  const read = async (step: Step): Promise<Finding> => {
+  const read = async (step: Step): Promise<Finding & { readonly referrer?: string }> => {
     const { space } = step;
     const referrers = space.referrers.filter(
       (referrer) => step.kind === 'remove' && mustAsk(space, referrer, search.spaces),
@@ -55,7 +55,9 @@ export function readFindings(steps: readonly Step[], search: Search): Promise<re
       findMissing(step, search),
       Promise.all(referrers.map((referrer) => isUsedBy(referrer, { id: idOfStep(step), steps }, search))),
     ]);
-    return { bucket, missing, is_referenced: uses.includes(true) };
+    const referrer = referrers[uses.indexOf(true)];
+    if (referrer === undefined) return { bucket, missing, is_referenced: false };
+    return { bucket, missing, is_referenced: true, referrer: referrer.space };
   };
   return Promise.all(steps.map(read));
 }

@@ -138,7 +138,7 @@ local function check_references(item)
     end
     local is_removed = item.wanted == nil and item.stored ~= nil
     local user = is_removed and (item.is_referenced or constraints.is_referenced(item.space, item.key, false))
-    return user and rejections.of_row(item.space, '_IN_USE', {}) or nil
+    return user and rejections.in_use(item.space, nil, user) or nil
 end
 
 -- One transaction. References are checked last, so rows can refer to each other. If a row fails, it returns false without a

@@ -24,6 +24,11 @@ function rejections.of_row(space, suffix, details)
     return details
 end
 
+-- `referrer` is the name of a space that refers to the row; or true, if an older gateway has found that on another shard.
+function rejections.in_use(space, id, referrer)
+    return rejections.of_row(space, '_IN_USE', {id = id, referrer = referrer ~= true and referrer or nil})
+end
+
 function rejections.invalid(message)
     message = utf8.len(message) and utf8.sub(message, 1, MAX_MESSAGE_LENGTH) or 'the space has refused the write'
     return {status = 'rejected', code = 'INVALID_WRITE', message = message}

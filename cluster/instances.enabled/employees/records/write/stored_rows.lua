@@ -169,8 +169,11 @@ local function update_row(space, write, found)
 end
 
 local function check_unreferenced(space, write, user_of_dependent)
-    local is_referenced = user_of_dependent or write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl)
-    return is_referenced and rejections.of_row(space, '_IN_USE', {id = write.id, space = user_of_dependent or nil}) or nil
+    if user_of_dependent then
+        return rejections.of_row(space, '_IN_USE', {id = write.id, space = user_of_dependent})
+    end
+    local referrer = write.is_referenced or constraints.is_referenced(space, write.key, space.is_vinyl)
+    return referrer and rejections.in_use(space, write.id, referrer) or nil
 end
 
 local function find_removable(space, write)

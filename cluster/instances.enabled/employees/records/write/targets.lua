@@ -1,7 +1,7 @@
 -- The rows of a write with sharding, as its steps (write/steps.lua) list them. A target is {space, write, values}, with the
 -- values that it stores by field number. It has either `is_new`, or the `key` of a stored row and possibly `is_removed`.
 -- `write` is the step's own table for the row, which prepare() completes. A gateway sends one finding for each target, about
--- the rows of all shards: {bucket, missing, is_referenced}, as src/records/store/sharded/findings.ts describes it.
+-- the rows of all shards: {bucket, missing, is_referenced, referrer}, as src/records/store/sharded/findings.ts describes it.
 local buckets = require('records.catalog.buckets')
 local indexes = require('records.catalog.indexes')
 local uuid = require('uuid')
@@ -77,7 +77,7 @@ function targets.prepare(target, finding, hold)
         settle_references(target, finding, hold)
     end
     write.is_taken = target.is_new and finding.bucket ~= nil and not hold(finding.bucket)
-    write.is_referenced = write.is_referenced or finding.is_referenced
+    write.is_referenced = write.is_referenced or finding.referrer or finding.is_referenced
 end
 
 return targets
