@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
 import { type ClusterDefinition, readConfigText } from '../config/cluster-config.js';
 import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
@@ -7,6 +8,7 @@ import { NodeSteps } from '../operator/node-steps.js';
 import { makePlan, stages } from '../release/plan.js';
 import { Release } from '../release/release.js';
 import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
+import { parseAs } from '../tarantool/node-status.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
 import { evaluateIn } from './node-console.js';
 import { aboutShard, namedViewsOf } from './shard-reports.js';
@@ -17,6 +19,8 @@ interface NodeReloaderOptions {
   /** Of the shutdown. */
   readonly signal: AbortSignal;
 }
+
+const fieldNames = z.array(z.string());
 
 /** Switches the gateway, after `reloadNodes` has resolved. */
 type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;
@@ -61,7 +65,20 @@ export class NodeReloader {
     }
     [this.#text, this.#outdated] = [text, new Set(release.outdated)];
     if (plan.steps.some(({ stage }) => stage === stages.allAgree)) await release.finish();
-    return plan.warnings;
+    const erasures = plan.steps.flatMap(({ work, subject, text }) =>
+      work === 'erase' ? `ERASES values: ${subject}: ${text}` : [],
+    );
+    const widenings = plan.widenings.map((text) => `More access: ${text}`);
+    return [...plan.warnings, ...widenings, ...erasures];
+  }
+
+  /** Resolves to a line for each field that the nodes erase by the file with which they have started. Rejects with OperatorError. */
+  async describeFirstErasures(): Promise<readonly string[]> {
+    const replies = await Promise.all(
+      this.#nodes.shards.all.map((shard) => this.#nodes.onLeader(shard, 'release.erasures')),
+    );
+    const fields = new Set(replies.flatMap(({ result }) => parseAs(fieldNames, result, 'a list of fields')));
+    return [...fields].map((field) => `ERASES values: ${field} is listed as removed`);
   }
 
   /** Reloads nodes that were frozen or starting during `apply`, once each. Rejects with OperatorError. */

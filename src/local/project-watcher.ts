@@ -5,6 +5,7 @@ import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../c
 import { type Configuration, validateConfiguration } from '../config/configuration.js';
 import { messageOf } from '../errors.js';
 import type { Gateway } from '../gateway.js';
+import { asObject } from '../json.js';
 import { operationsFolderOf } from '../operations/load.js';
 import { findSources } from '../operations/sources.js';
 import { writeSpaceTypes } from '../operations/space-types.js';
@@ -47,6 +48,7 @@ export class ProjectWatcher {
   async run(): Promise<void> {
     const { signal, configuration } = this.#options;
     this.#warn(configuration.cluster);
+    await this.#reportFirstErasures();
     let last = await readVersion(this.#options);
     let dotEnvSavedAt = performance.timeOrigin;
     let handled = last.changedAt < performance.timeOrigin ? last.id : null;
@@ -89,6 +91,18 @@ export class ProjectWatcher {
       const message = `${messageOf(error)}\nNot reloaded: the last good version is still served`;
       if (message !== this.#refusal?.message) this.#say('yellow', message);
       this.#refusal = { message, clusterState };
+    }
+  }
+
+  /** The file can have got `removed` while nothing was running. */
+  async #reportFirstErasures(): Promise<void> {
+    const { declaration } = this.#options.configuration.cluster;
+    const spaces = Object.values(asObject(declaration.given));
+    if (!spaces.some((space) => 'removed' in asObject(space))) return;
+    try {
+      for (const line of await this.#nodes.describeFirstErasures()) this.#say('yellow', line);
+    } catch (error) {
+      this.#say('yellow', messageOf(error));
     }
   }
 

@@ -62,6 +62,7 @@ export function renderPlan(
   return [
     ...section(paint('red', 'In the way'), plan.obstacles),
     ...(steps.length > 0 ? steps : ['Nothing that is stored changes.', '']),
+    ...section(paint('yellow', 'More users can read or write'), plan.widenings),
     ...section(paint('yellow', 'Order'), describeOrder(plan)),
     ...section(paint('yellow', 'Breaks in the GraphQL schema'), breaks),
     ...section(paint('yellow', 'Warnings'), plan.warnings),

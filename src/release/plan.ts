@@ -6,6 +6,8 @@ import { declaredOf, type Space } from '../records/model/space.js';
 import { nodesOf } from '../shards/observed-shards.js';
 import { parseAs } from '../tarantool/node-status.js';
 import type { NodeSteps } from '../operator/node-steps.js';
+import { matchSpaces } from './access/matches.js';
+import { findWidenings } from './access/widenings.js';
 
 /** When a step may run: schema/agreement.lua. */
 export const stages = { atOnce: 1, nodesAgree: 2, allAgree: 3 } as const;
@@ -46,6 +48,8 @@ export interface Plan extends Omit<z.output<typeof shardPlan>, 'current'> {
   readonly currentSpaces: readonly Space[];
   /** The names of the spaces that get their first rule. A node that has it refuses the gateways that lack it. */
   readonly newlyRuled: readonly string[];
+  /** What more users can read or write afterwards. */
+  readonly widenings: readonly string[];
 }
 
 const distinct = (texts: readonly string[]) => [...new Set(texts)].toSorted();
@@ -68,14 +72,15 @@ export async function makePlan(nodes: NodeSteps, { declaration, spaces }: Cluste
   const currentSpaces = parseDeclaration(plans[0]?.current).spaces;
   const lacksRules = ({ name, renamedFrom }: Space) =>
     currentSpaces.some((before) => [name, renamedFrom].includes(before.name) && !before.hasRules);
+  const layoutsByName = new Map(plans.flatMap((each) => each.layouts).map((each) => [each.name, each]));
+  const layouts = [...layoutsByName.values()].toSorted((a, b) => a.name.localeCompare(b.name));
   return {
     steps: mergeSteps(plans.flatMap(({ steps }) => steps)),
     obstacles: distinct(plans.flatMap(({ obstacles }) => obstacles)),
     warnings: distinct(plans.flatMap(({ warnings }) => warnings)),
-    layouts: [
-      ...new Map(plans.flatMap(({ layouts }) => layouts.map((each) => [each.name, each]))).values(),
-    ].toSorted((a, b) => a.name.localeCompare(b.name)),
+    layouts,
     currentSpaces,
+    widenings: findWidenings(matchSpaces(currentSpaces, spaces, layouts)),
     newlyRuled: declaredOf(spaces).flatMap((space) =>
       space.hasRules && lacksRules(space) ? space.name : [],
     ),

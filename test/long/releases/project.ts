@@ -34,17 +34,17 @@ export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
     save,
     post,
     /** Resolves to the data of a response without errors. */
-    async send(query: string) {
+    send: async (query: string) => {
       const { data, errors } = await post(query);
       expect(errors).toBeUndefined();
       return Object(data);
     },
-    async plan(changed: object) {
+    plan: async (changed: object) => {
       await save(changed);
       return command('plan');
     },
     /** Resolves to the output of a complete release. */
-    async release(changed: object) {
+    release: async (changed: object) => {
       await save(changed);
       const { code, output } = await command('release');
       expect(code === 0 ? '' : output).toBe('');

@@ -14,6 +14,9 @@
 -- With `changes_meaning`, that conflict is from catalog/meanings.lua.
 -- `fields` has a field for each position; those that are not declared have `is_hidden`. A field keeps its declared `name`, and has
 -- its `stored_name`, `place` in the declaration, `origin`, `entry` (nil if it is new), and `is_incompatible` with the stored type.
+--
+-- A rename without `renamed_from` stores a second field or space under the new name. When `renamed_from` follows, the field has the
+-- position of that `namesake`, or the space `has_namesake`. It is not served before schema/alterations.lua has removed the namesake.
 local bucket_field = require('records.catalog.bucket_field')
 local conversions = require('records.values.conversions')
 local declared_space = require('records.declaration.declared_space')
@@ -37,10 +40,10 @@ function binding.is_space(row, name)
     return is_among(name, row[3], (row[7][1] or {}).space_names)
 end
 
--- The position of the field that has or had this name, or nil.
-function binding.find_field(format, name)
+-- The position of the field that has or had this name, or nil. Skips the position `except`, if that is given.
+function binding.find_field(format, name, except)
     for number, entry in ipairs(format) do
-        if entry.sharding == nil and not entry.is_removed and is_among(name, entry.name, entry.names) then
+        if number ~= except and entry.sharding == nil and not entry.is_removed and is_among(name, entry.name, entry.names) then
             return number
         end
     end
@@ -64,8 +67,22 @@ local function find_space(name)
     return other_names[name]
 end
 
+-- True if a rename without `renamed_from` can have created the space, and nothing is lost with it. Another shard could have rows.
+local function is_unused(name)
+    local stored = box.space[name]
+    if stored == nil or stored.index[0] == nil or not ownership.is_claimed(name) then
+        return false
+    end
+    local has_other_names = (stored:format()[1] or {}).space_names ~= nil
+    return stored:len() == 0 and not has_other_names and bucket_field.find(name) == nil
+end
+
 -- `space` is {name, renamed_from}.
 function binding.stored_name(space)
+    local former = find_space(space.renamed_from)
+    if former ~= nil and is_unused(space.name) then
+        return former
+    end
     return find_space(space.name) or find_space(space.renamed_from) or space.name
 end
 
@@ -108,8 +125,7 @@ end
 local function place_fields(space, format)
     local fields, new = {}, {}
     for _, field in ipairs(space.listed) do
-        local own, former = binding.find_field(format, field.name), binding.find_field(format, field.renamed_from)
-        local number = own or former
+        local number = binding.find_field(format, field.renamed_from) or binding.find_field(format, field.name)
         if number == nil then
             -- Generated ids are stored first.
             table.insert(new, field.is_serial and 1 or #new + 1, field)
@@ -118,10 +134,12 @@ local function place_fields(space, format)
             table.insert(new, field)
         else
             fields[number] = attach(field, number, format[number])
-            if former ~= nil and former ~= number then
-                space.conflict = ('%s is stored as a field of its own; to give its name to %s, first release it as removed')
-                    :format(field.name, field.renamed_from)
-            end
+            field.namesake = binding.find_field(format, field.name, number)
+        end
+    end
+    for _, field in ipairs(space.listed) do
+        if field.namesake ~= nil and fields[field.namesake] ~= nil then
+            space.conflict = ('%s is a former name of %s; use a name that it never had'):format(field.name, fields[field.namesake].name)
         end
     end
     for _, name in ipairs(space.removed) do
@@ -146,8 +164,10 @@ function binding.bind(declared, all)
     space.name = declared.existing and declared.name or binding.stored_name(declared)
     space.origin, space.declared_name, space.listed = declared, declared.name, space.fields
     if (find_space(declared.renamed_from) or space.name) ~= space.name then
-        space.conflict = ('both %s and %s are stored; use another name, or drop one of them'):format(declared.name, declared.renamed_from)
+        space.conflict = ('both %s and %s are stored; use another name, or drop one of them. An empty %s gives way, unless it is sharded')
+            :format(declared.name, declared.renamed_from, declared.name)
     end
+    space.has_namesake = space.name ~= declared.name and box.space[declared.name] ~= nil
     if not ownership.is_existing(space) then
         place_fields(space, box.space[space.name] and box.space[space.name]:format() or {})
         bucket_field.add_to(space)

@@ -111,6 +111,9 @@ end
 function catalog.conflicts(space, ignores_types)
     local existing = box.space[space.name]
     local message = space.conflict or existing and bucket_field.conflict(space)
+    if message == nil and space.has_namesake and not ignores_types then
+        message = ('the leader has not dropped the empty space %s yet'):format(space.declared_name)
+    end
     return message and {problems.new(space, nil, message)} or existing and layout.conflicts(space, existing, ignores_types) or {}
 end
 

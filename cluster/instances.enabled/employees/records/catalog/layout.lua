@@ -121,12 +121,19 @@ function layout.type_conflict(field)
     return field.is_incompatible and text:format(field.type_name, field.entry.holds or field.entry.type)
 end
 
+-- Why a field cannot have its name while another stored field has it: catalog/binding.lua.
+function layout.name_conflict(field)
+    return field.namesake and ('%s is stored as a field of its own, and must have no values to give its name to %s')
+        :format(field.name, field.renamed_from or field.stored_name)
+end
+
 local function lacks_values(existing, field)
     return field.entry == nil and not layout.entry_of(field).is_nullable and #existing:format() > 0 and existing:len() > 0
         and ('the space has rows without %s; make it nullable, or give it a default, or its former name as renamed_from'):format(field.name)
 end
 
--- The problems that keep a bound space from being served, at most one per field. With `ignores_types`, without those of type_conflict().
+-- The problems that keep a bound space from being served, at most one per field. With `ignores_types`, without those that
+-- a step of a release can resolve: type_conflict() and name_conflict().
 function layout.conflicts(space, existing, ignores_types)
     local of_key = layout.key_conflict(space, existing)
     if of_key ~= nil then
@@ -137,8 +144,8 @@ function layout.conflicts(space, existing, ignores_types)
         of_indexes[wanted.numbers[1]] = of_indexes[wanted.numbers[1]] or difference_in_index(existing, wanted)
     end
     for number, field in ipairs(space.fields) do
-        local message = not field.is_hidden
-            and (not ignores_types and layout.type_conflict(field) or lacks_values(existing, field) or of_indexes[number])
+        local resolvable = not ignores_types and (layout.name_conflict(field) or layout.type_conflict(field))
+        local message = not field.is_hidden and (resolvable or lacks_values(existing, field) or of_indexes[number])
         found[#found + 1] = message and problems.new(space, number, message) or nil
     end
     return found

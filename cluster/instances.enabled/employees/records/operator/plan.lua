@@ -105,14 +105,18 @@ end
 
 local function list_missing(plan, space)
     local current = spaces.declared()[space.name] or {fields = {}}
-    if current.has_rules and not space.has_rules then
-        table.insert(plan.warnings, ('spaces.%s: loses its rules, so its permissions open all rows'):format(space.declared_name))
+    local is_namesake = {}
+    for _, field in ipairs(space.listed) do
+        if field.namesake ~= nil then
+            is_namesake[field.namesake] = true
+        end
     end
     for number, field in ipairs(space.fields) do
         local before = current.fields[number] or {is_hidden = true}
-        if field.is_hidden and not before.is_hidden and not alterations.is_removed(space, number) then
-            local text = 'spaces.%s: %s is no longer declared, and keeps its values; to rename it, use renamed_from; to erase it, removed'
-            table.insert(plan.warnings, text:format(space.declared_name, before.name))
+        if field.is_hidden and not before.is_hidden and not is_namesake[number] and not alterations.is_removed(space, number) then
+            local text = 'spaces.%s: %s is no longer declared, and keeps its values. '
+                .. 'To rename it, add "renamed_from: %s" to the new field. To erase its values, add "removed: [%s]" to the space'
+            table.insert(plan.warnings, text:format(space.declared_name, before.name, before.name, before.name))
         end
     end
 end
@@ -189,12 +193,16 @@ return function(given)
     local plan = {steps = list(), warnings = list(), layouts = list(), current = hash.essence_of(own_file.given)}
     plan.obstacles = setmetatable(problems.texts(problems.sorted(mistakes, left_out)), getmetatable(list()))
     local earlier = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
-    for _, space in pairs(bound) do
+    local is_kept = {}
+    for name, space in pairs(bound) do
         plan_space(plan, space, earlier)
+        is_kept[name] = true
+        is_kept[space.declared_name] = true
     end
     for name, space in pairs(spaces.declared()) do
-        plan.warnings[#plan.warnings + 1] = bound[name] == nil and #mistakes == 0 and not ownership.is_existing(space) and buckets.is_home()
-            and ('spaces: %s is no longer declared, and keeps its rows; to rename it, use renamed_from'):format(space.declared_name) or nil
+        plan.warnings[#plan.warnings + 1] = not is_kept[name] and #mistakes == 0 and not ownership.is_existing(space) and buckets.is_home()
+            and ('spaces: %s is no longer declared, and keeps its rows. To rename it, add "renamed_from: %s" to the new space')
+                :format(space.declared_name, space.declared_name) or nil
     end
     return plan
 end

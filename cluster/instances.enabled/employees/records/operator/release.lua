@@ -1,5 +1,8 @@
 -- The steps of `employee-gateway plan` and `release` (src/release), and of a save under `start`.
 local agreement = require('records.schema.agreement')
+local alterations = require('records.schema.alterations')
+local binding = require('records.catalog.binding')
+local entries = require('records.declaration.entries')
 local layout = require('records.catalog.layout')
 local on_leader = require('records.operator.steps').on_leader
 local own_file = require('records.releases.own_file')
@@ -63,6 +66,20 @@ steps.progress = on_leader(function()
         hash = own_file.hash, is_ensured = is_ensured(), is_changing = schema.is_changing(), stage = agreement.stage(),
         remaining = schema.remaining(), problems = problems.texts(schema.problems()), obstacles = obstacles(), position = own_position(),
     }
+end)
+
+-- Returns `space.field` for each field that this leader has erased since its start, or will erase by its config.yaml.
+steps.erasures = on_leader(function()
+    local is_erased = table.copy(alterations.erased)
+    for _, space in pairs(spaces.declared()) do
+        local format = box.space[space.name] and box.space[space.name]:format() or {}
+        for _, name in ipairs(space.conflict == nil and space.removed or {}) do
+            if binding.find_field(format, name) ~= nil then
+                is_erased[('%s.%s'):format(space.declared_name, name)] = true
+            end
+        end
+    end
+    return setmetatable(entries.sorted_keys(is_erased), {__serialize = 'seq'})
 end)
 
 -- `release` is {id, hash}.

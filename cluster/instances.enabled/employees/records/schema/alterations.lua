@@ -19,9 +19,13 @@ local field_copies = require('records.schema.field_copies')
 local fun = require('fun')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
+local values = require('records.values.values')
 local write_pause = require('records.storage.write_pause')
 
-local alterations = {}
+local alterations = {
+    -- The fields that this process has begun to erase, as `space.field`.
+    erased = {},
+}
 
 local AT_ONCE, NODES_AGREE, ALL_AGREE = agreement.AT_ONCE, agreement.NODES_AGREE, agreement.ALL_AGREE
 -- Beyond it, a field needs the type BigInt in GraphQL.
@@ -221,6 +225,9 @@ local function erase(space, field, add)
     local number = field.number
     local text = field.entry.is_removed and ('finish erasing field %d'):format(number) or 'erase the values of ' .. field.name
     add({stage = ALL_AGREE, work = 'erase', text = text, run = function()
+        if not field.entry.is_removed then
+            alterations.erased[('%s.%s'):format(space.declared_name, alterations.removed_name(space, number))] = true
+        end
         drop_indexes_with(space, number)
         edit(space, number, function(entry)
             retire(entry, number)
@@ -231,17 +238,76 @@ local function erase(space, field, add)
     end})
 end
 
--- True if the declaration lists the field at this position as `removed`.
-function alterations.is_removed(space, number)
+-- A row that has only the default has no value of its own.
+local function find_namesake_values(space, field)
+    local namesake = space.fields[field.namesake]
+    local default = namesake.implied ~= nil and values.key_of({namesake}, {[namesake.number] = namesake.implied})
+    local rows = contradictions.find_rows(space, function(row)
+        return row[namesake.number] ~= nil and values.key_of({namesake}, row) ~= default
+    end)
+    local text = '%s has values of its own in %s. Clear them; or erase them by a release without %s and with "removed: [%s]", then rename'
+    return rows and text:format(field.name, rows, field.name, field.name) or nil
+end
+
+-- Moves a name from the field that has no values to the renamed one.
+local function remove_namesake(space, field, add)
+    local function move_name()
+        -- Again, now that writes wait.
+        local obstacle = find_namesake_values(space, field)
+        if obstacle ~= nil then
+            error(obstacle, 0)
+        end
+        local format = box.space[space.name]:format()
+        local entry = format[field.number]
+        retire(format[field.namesake], field.namesake)
+        format[field.namesake].is_nullable = true
+        if binding.find_field(format, field.name) == nil then
+            entry.names = {field.name, unpack(entry.names or {})}
+        end
+        box.space[space.name]:format(format)
+    end
+    add({
+        stage = NODES_AGREE, number = field.number, work = 'pause', text = 'drop the empty field ' .. field.name,
+        find_obstacle = function() return find_namesake_values(space, field) end,
+        run = function()
+            drop_indexes_with(space, field.namesake)
+            write_pause.alter(space.name, move_name)
+        end,
+    })
+end
+
+local function drop_namesake_space(space, add)
+    local name = space.declared_name
+    add({stage = NODES_AGREE, text = 'drop the empty space ' .. name, run = function()
+        write_pause.alter(name, function() return box.space[name]:len() == 0 and box.space[name]:drop() end)
+    end})
+end
+
+-- The name by which the declaration lists the field at this position as `removed`, or nil.
+function alterations.removed_name(space, number)
     local format = box.space[space.name]:format()
-    return fun.any(function(name) return binding.find_field(format, name) == number end, space.removed)
+    for _, name in ipairs(space.removed) do
+        if binding.find_field(format, name) == number then
+            return name
+        end
+    end
+    return nil
+end
+
+function alterations.is_removed(space, number)
+    return alterations.removed_name(space, number) ~= nil
 end
 
 local function of_field(space, field, add)
+    if field.namesake ~= nil then
+        remove_namesake(space, field, add)
+    end
     if field.is_incompatible then
         return replace_type(space, field, add)
     elseif not field.is_hidden then
-        record_names(space, add, field, field.number)
+        if field.namesake == nil then
+            record_names(space, add, field, field.number)
+        end
         change_type(space, field, add)
         change_default(space, field, add)
     end
@@ -250,7 +316,7 @@ local function of_field(space, field, add)
     if field.is_hidden and (field.entry.has_values or alterations.is_removed(space, field.number)) then
         erase(space, field, add)
     elseif field.entry.is_removed and not field.entry.has_no_copies then
-        -- Version 0.5 erased only the rows.
+        -- Version 0.5 erased only the rows, and a namesake can have had values.
         local text = ('clear the removed field %d in the change log and in stored results'):format(field.number)
         add({stage = ALL_AGREE, text = text, run = function() erase_copies(space, field.number) end})
     end
@@ -306,7 +372,11 @@ function alterations.of(space, earlier)
         create_again(space, add)
         return steps
     end
-    record_names(space, add, {name = space.declared_name, renamed_from = space.renamed_from, stored_name = space.name})
+    if space.has_namesake then
+        drop_namesake_space(space, add)
+    else
+        record_names(space, add, {name = space.declared_name, renamed_from = space.renamed_from, stored_name = space.name})
+    end
     for _, field in ipairs(space.fields) do
         if field.entry ~= nil and field.entry.sharding == nil then
             of_field(space, field, add)
