@@ -16,7 +16,10 @@ const rejections = z.array(
     .object({
       code: z.string(),
       /** A unique key can have several fields. */
-      field: z.preprocess((given) => [given ?? []].flat().join(' and '), z.string()),
+      field: z
+        .union([z.string(), z.array(z.string())])
+        .nullish()
+        .transform((names) => [names ?? []].flat().join(' and ')),
       message: z.string().optional(),
       referrer: z.string().optional(),
     })

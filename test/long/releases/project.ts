@@ -15,8 +15,8 @@ export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
   let gateway: GatewayProcess;
   const lua = (chunk: string, ...args: readonly unknown[]) => onLeader(cluster(), chunk, ...args);
   beforeAll(async () => {
-    const isEnsured = () => lua(`return require('records.schema.schema').is_ensured()`);
-    await waitFor('the leader has made its spaces', isEnsured, patience);
+    const isEnsured = `return require('records.schema.schema').is_ensured()`;
+    await waitFor('the leader has made its spaces', () => lua(isEnsured), patience);
     gateway = await GatewayProcess.start(cluster().definition.path);
   });
   afterAll(() => gateway.end('SIGKILL'));
