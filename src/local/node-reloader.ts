@@ -65,10 +65,10 @@ export class NodeReloader {
     }
     [this.#text, this.#outdated] = [text, new Set(release.outdated)];
     if (plan.steps.some(({ stage }) => stage === stages.allAgree)) await release.finish();
-    const erasures = plan.steps.flatMap(({ work, subject, text }) =>
-      work === 'erase' ? `ERASES values: ${subject}: ${text}` : [],
+    const erasures = plan.steps.flatMap((step) =>
+      step.work === 'erase' ? `ERASES values: ${step.subject}: ${step.text}` : [],
     );
-    const widenings = plan.widenings.map((text) => `More access: ${text}`);
+    const widenings = plan.widenings.map((line) => `More access: ${line}`);
     return [...plan.warnings, ...widenings, ...erasures];
   }
 

@@ -16,7 +16,7 @@ const rejections = z.array(
     .object({
       code: z.string(),
       /** A unique key can have several fields. */
-      field: z.preprocess((given) => [given ?? []].flat().join(' and '), z.string()),
+      field: z.preprocess((given) => [given ?? []].flat(), z.array(z.string())),
       message: z.string().optional(),
       referrer: z.string().optional(),
     })
@@ -96,8 +96,8 @@ function reasonOf({ code, field, message, referrer }: Rejection): string {
     CHANGED: 'it has just been changed',
     EXPIRED: `its change has just left the log; ${backupAdvice}`,
     MOVED: `its bucket has moved to another shard; write the values that history shows, or ${backupAdvice}`,
-    _EXISTS: `another row has the same ${field || 'unique value'}`,
-    _NOT_FOUND: `its ${field} would refer to no row`,
+    _EXISTS: `another row has the same ${field.join(' and ') || 'unique value'}`,
+    _NOT_FOUND: `its ${field.join(' and ')} would refer to no row`,
     _IN_USE: `other rows refer to it${referrer === undefined ? '' : `: see ${referrer}`}`,
   };
   return Object.entries(reasons).find(([end]) => code.endsWith(end))?.[1] ?? message ?? code;

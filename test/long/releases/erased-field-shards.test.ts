@@ -32,12 +32,13 @@ async function release(spaces: object): Promise<void> {
 /** One on each shard. */
 const ids = [1, 28];
 
+const add = (id: number) =>
+  `mutation { addClient(input: { id: ${id}, name: "Ann", fax: "SECRET", city: "Oslo" }) { __typename } }`;
+const update = (id: number) =>
+  `mutation { updateClient(input: { id: ${id}, name: "Anna", idempotencyKey: "k${id}" }) { client { name city } } }`;
+
 test('each shard erases the copies of a field, also in a result that has moved with its bucket', async () => {
   await release(declare('name:string? fax:string? city:string?'));
-  const add = (id: number) =>
-    `mutation { addClient(input: { id: ${id}, name: "Ann", fax: "SECRET", city: "Oslo" }) { __typename } }`;
-  const update = (id: number) =>
-    `mutation { updateClient(input: { id: ${id}, name: "Anna", idempotencyKey: "k${id}" }) { client { name city } } }`;
   for (const id of ids) for (const query of [add(id), update(id)]) await send('ann', query);
   await cluster().moveBucket(2, 'shard-b');
   await release(declare('name:string? city:string?', {}, ['fax']));

@@ -52,11 +52,12 @@ async function askAsAnn(query: string) {
   }
 }
 
+const isAgreed = () => lua(`return box.info.uptime > 3 and require('records.schema.schema').is_ensured()`);
+
 async function restartNode(): Promise<void> {
   await cluster().kill('instance001');
   await cluster().restart('instance001');
   // From then on, a leader can forget the earlier declaration.
-  const isAgreed = () => lua(`return box.info.uptime > 3 and require('records.schema.schema').is_ensured()`);
   await waitFor('the node has run for a while', isAgreed, patience);
 }
 

@@ -14,8 +14,9 @@ export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
   let released = firstSpaces;
   let gateway: GatewayProcess;
   const lua = (chunk: string, ...args: readonly unknown[]) => onLeader(cluster(), chunk, ...args);
+  const isEnsured = () => lua(`return require('records.schema.schema').is_ensured()`);
+
   beforeAll(async () => {
-    const isEnsured = () => lua(`return require('records.schema.schema').is_ensured()`);
     await waitFor('the leader has made its spaces', isEnsured, patience);
     gateway = await GatewayProcess.start(cluster().definition.path);
   });

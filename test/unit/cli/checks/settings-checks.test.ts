@@ -52,14 +52,15 @@ async function fileOf(name: string, content: string, mode: number): Promise<stri
   return path;
 }
 
+const findWarning = async (more: Environment) =>
+  (await problemsOf({ ...production(), ...more }))['write-only'];
+
 describe('the checks of the settings', () => {
   test('pass for a production configuration', async () => {
     expect(await problemsOf(production())).toEqual({});
   });
 
   test('report a role or visitors whose updates and removals return rows that they cannot read', async () => {
-    const findWarning = async (more: Environment) =>
-      (await problemsOf({ ...production(), ...more }))['write-only'];
     const role = { JWT_ROLE_PERMISSIONS: 'form=employees:write' };
     expect(await findWarning(role)).toMatch(
       /^warning: the role form lacks employees:read, but can update and remove rows/,
