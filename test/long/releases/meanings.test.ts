@@ -52,12 +52,13 @@ async function askAsAnn(query: string) {
   }
 }
 
+const isAgreed = () => lua(`return box.info.uptime > 3 and require('records.schema.schema').is_ensured()`);
+
 async function restartNode(): Promise<void> {
   await cluster().kill('instance001');
   await cluster().restart('instance001');
   // From then on, a leader can forget the earlier declaration.
-  const isAgreed = `return box.info.uptime > 3 and require('records.schema.schema').is_ensured()`;
-  await waitFor('the node has run for a while', () => lua(isAgreed), patience);
+  await waitFor('the node has run for a while', isAgreed, patience);
 }
 
 describe('the list of a reference without inverse', () => {
