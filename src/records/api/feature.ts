@@ -15,7 +15,7 @@ import type { Space, SpaceField } from '../model/space.js';
 import type { GivenRow } from '../query/children.js';
 import type { Input } from '../query/inputs.js';
 import type { Step } from '../query/write.js';
-import type { MaskedWritten } from '../store/store.js';
+import type { MaskedWritten } from '../store/masks.js';
 
 /**
  * The estimated size of a list: the value or the length of an argument in `by`, up to `max`, or `otherwise`. A list that lacks its

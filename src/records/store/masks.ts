@@ -1,6 +1,7 @@
 import { Row, rowClassOf } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
+import type { Written } from '../query/write.js';
 
 /* Removes the values that the rules of fields hide from a caller. Only this file keeps the way back to a stored row. */
 
@@ -11,6 +12,11 @@ declare const isMasked: unique symbol;
  * `Store.reveal` has tested it. The `permission` of a field is no rule: GraphQL checks it before the execution.
  */
 export type MaskedRow = Row & { readonly [isMasked]: true };
+
+/** The result of a write, as its caller may see it. */
+export interface MaskedWritten extends Written {
+  readonly rows: readonly MaskedRow[] | null;
+}
 
 interface Origin {
   readonly stored: Row;

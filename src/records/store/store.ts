@@ -30,7 +30,7 @@ import { ShardedFeed } from './changes/sharded-feed.js';
 import type { AttachSources } from './live/followed-space.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
 import { LiveScope } from './live/live-scope.js';
-import { FieldMask, maskLike, storedRowBehind, type MaskedRow } from './masks.js';
+import { FieldMask, maskLike, storedRowBehind, type MaskedRow, type MaskedWritten } from './masks.js';
 import type { Operation } from './operation.js';
 import { homeNameOf, Reader, type Cluster } from './reader.js';
 import { testRow, type TestScope } from './row-tests.js';
@@ -52,11 +52,6 @@ interface Shared extends Pick<Cluster, 'spaces' | 'clock'> {
   readonly permissions: readonly string[];
   /** Those of single fields. */
   readonly privatePermissions: readonly string[];
-}
-
-/** The result of a write, as its caller may see it. */
-export interface MaskedWritten extends Written {
-  readonly rows: readonly MaskedRow[] | null;
 }
 
 interface StoreOptions extends Pick<LogSource, 'isReplaced'> {

@@ -22,7 +22,7 @@ import {
   type StepKind,
   type Write,
 } from '../../query/write.js';
-import type { MaskedWritten } from '../../store/store.js';
+import type { MaskedWritten } from '../../store/masks.js';
 import { fieldTypeOf } from '../../values/field-types.js';
 import {
   callCost,
