@@ -1,0 +1,68 @@
+import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { backUp, restore } from './backup-steps.js';
+import {
+  addProject,
+  addTask,
+  changeProject,
+  importTasks,
+  removeTask,
+  updateTask,
+  type Step,
+} from './client-steps.js';
+import { Comparison } from './comparison.js';
+import { Life } from './life.js';
+import { release } from './release-step.js';
+import { undo } from './undo-step.js';
+
+/*
+ * Runs the random life of a project on real nodes, and compares all that each user can read with a model after every step.
+ * LIVES=100-160 runs other seeds.
+ */
+
+const fixedSeeds = [1, 2];
+const stepsPerLife = 70;
+
+/** Each with its weight. */
+const steps: readonly (readonly [Step, number])[] = [
+  [addProject, 8],
+  [changeProject, 5],
+  [addTask, 10],
+  [updateTask, 4],
+  [removeTask, 5],
+  [importTasks, 3],
+  [release, 7],
+  [undo, 4],
+  [backUp, 1],
+  [restore, 2],
+];
+const weightedSteps = steps.flatMap(([step, weight]) => Array.from({ length: weight }, () => step));
+/** So that the later steps have rows. */
+const opening = [addProject, addProject, addProject, addTask, addTask, addTask, addTask, backUp];
+
+function listSeeds(range: string | undefined): readonly number[] {
+  if (range === undefined) return fixedSeeds;
+  const [first = 0, last = first] = range.split('-').map(Number);
+  return Array.from({ length: last - first + 1 }, (_, at) => first + at);
+}
+
+test.each(listSeeds(process.env['LIVES']))(
+  'in the life with the seed %i, each user sees what the model says',
+  async (seed) => {
+    const story: string[] = [];
+    onTestFailed(() => void process.stderr.write(`The life with the seed ${seed}:\n${story.join('\n')}\n`));
+    const life = await Life.start(seed, seed % 2 === 0 ? ['a1', 'a2', 'a3'] : ['a1']);
+    onTestFinished(() => life.stop());
+    const comparison = new Comparison(life);
+
+    for (let number = 0; number < stepsPerLife; number += 1) {
+      const step = opening[number] ?? life.pick(weightedSteps) ?? addProject;
+      story.push(await step(life));
+      await comparison.run();
+      await life.updatePermissions();
+    }
+
+    // A product that refuses everything would equal the model too.
+    const refused = story.filter((line) => line.startsWith('refused'));
+    expect(refused.length).toBeLessThan(0.7 * stepsPerLife);
+  },
+);

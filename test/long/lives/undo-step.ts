@@ -1,0 +1,58 @@
+import { expect } from 'vitest';
+import type { Step } from './client-steps.js';
+import type { Life } from './life.js';
+import { fitsDesign, put, type Change, type Table } from './model.js';
+
+/** The rows that `undo` says it has put back, such as `projects 5`. */
+function listReverted(output: string): readonly string[] {
+  const blocks = output.matchAll(/^(\w+): (?:remove|bring back|change back) .*\n((?: {2}\d+ .*\n)+)/gm);
+  const planned = [...blocks].flatMap(([, space, lines = '']) =>
+    Array.from(lines.matchAll(/^ {2}(\d+)/gm), ([, id]) => `${space} ${id}`),
+  );
+  return planned.filter((row) => !output.includes(`  ${row} stays: `));
+}
+
+const canUndo = ({ isUndo, transaction }: Change<unknown>) => !isUndo && transaction !== null;
+
+/** Mostly a recent change, or one whose row no longer fits the declaration. */
+function pickChange(life: Life): { readonly space: string; readonly transaction: string } | null {
+  const { data, design } = life;
+  const tasks = data.tasks.log.filter(canUndo);
+  const isLatest = (change: Change<unknown>) =>
+    data.tasks.log.findLast(({ id }) => id === change.id) === change;
+  const unfit = tasks.filter(
+    (change) => change.before && !fitsDesign(change.before, design) && isLatest(change),
+  );
+  const isOfProjects = unfit.length === 0 && life.chance(0.5);
+  const recent = (isOfProjects ? data.projects.log.filter(canUndo) : tasks).slice(-4);
+  const transaction = life.pick<Change<unknown>>(
+    unfit.length > 0 && life.chance(0.7) ? unfit : recent,
+  )?.transaction;
+  return transaction == null ? null : { space: isOfProjects ? 'projects' : design.tasks.name, transaction };
+}
+
+function revert<Row>(table: Table<Row>, transaction: string, isReverted: (id: number) => boolean): void {
+  for (const change of table.log.filter((each) => each.transaction === transaction && isReverted(each.id)))
+    put(table, change.id, change.before, { isUndo: true });
+}
+
+export const undo: Step = async (life) => {
+  const picked = pickChange(life);
+  if (picked === null) return 'refused: nothing to undo';
+  const { data, design } = life;
+  const { space, transaction } = picked;
+  const { output } = await life.run(['undo', space, '--transaction', transaction, '--apply']);
+  const reverted = listReverted(output);
+  expect(output).toMatch(new RegExp(`Nothing to put back|Put back ${reverted.length} row`));
+
+  revert(data.projects, transaction, (id) => reverted.includes(`projects ${id}`));
+  revert(data.tasks, transaction, (id) => reverted.includes(`${design.tasks.name} ${id}`));
+  for (const task of data.tasks.rows.values()) {
+    expect(fitsDesign(task, design), `The task ${task.id} fits its type after:\n${output}`).toBe(true);
+    const project = data.projects.rows.get(task.project);
+    expect(project?.serial, `The task ${task.id} has its own project after:\n${output}`).toBe(
+      task.projectSerial,
+    );
+  }
+  return `${reverted.length === 0 ? 'refused: ' : ''}undo ${space}\n${output}`;
+};
