@@ -446,9 +446,9 @@ describe('with many rows', () => {
   });
 
   test('a filter list or an id list above the maximum length is rejected', async () => {
-    const filter = { salary: { in: Array.from({ length: 101 }, (_, n) => n) } };
+    const filter = { salary: { in: Array.from({ length: 501 }, (_, n) => n) } };
     await expect(ask(leader, 'pages', { ...asked, filter })).rejects.toThrow(
-      'a list of 101 values in a filter: 100 are the most',
+      'a list of 501 values in a filter: 500 are the most',
     );
     await expect(
       readRows(

@@ -40,10 +40,12 @@ async function startWorld() {
 
 type World = Awaited<ReturnType<typeof startWorld>>;
 
+type Events = readonly unknown[];
+
 const selections = { member: 'login score secret', note: 'title memberId', team: 'title' };
 
 /** Resolves to the function that ends the subscriptions of ann, and resolves to their events. */
-async function listen({ ann, replace }: World): Promise<() => Promise<unknown>> {
+async function listen({ ann, replace }: World): Promise<() => Promise<readonly Events[]>> {
   const subscriptions = await Promise.all(
     Object.entries(selections).map(async ([one, selection]) => {
       const { data } = await ann.post<{ list: { changesCursor: string } }>(
@@ -66,6 +68,15 @@ async function listen({ ann, replace }: World): Promise<() => Promise<unknown>> 
     await Promise.all(subscriptions.map((subscription) => subscription.stop()));
     return subscriptions.map(({ events }) => events);
   };
+}
+
+/**
+ * A subscription that a related change ends drops the events that it has not sent yet, and their number depends on timing.
+ * So if both subscriptions have expired, only the events that both had time to send are compared.
+ */
+function limitToSentByBoth(events: Events, others: Events = []): Events {
+  const haveExpired = events.at(-1) === 'CURSOR_EXPIRED' && others.at(-1) === 'CURSOR_EXPIRED';
+  return haveExpired ? events.slice(0, Math.min(events.length, others.length) - 1) : events;
 }
 
 test('every request gets the same response in both, also beside a caller that sees everything', async () => {
@@ -94,8 +105,11 @@ test('every request gets the same response in both, also beside a caller that se
       seen.rows += text.split('"id"').length - 1;
       seen.differences += Number(JSON.stringify(ofAdmin[0]) !== JSON.stringify(ofAdmin[1]));
     }
-    const [first, second] = await Promise.all(finishers.map((finish) => finish()));
-    expect(second, `seed ${seed}: events`).toEqual(first);
+    const [first = [], second = []] = await Promise.all(finishers.map((finish) => finish()));
+    expect(
+      second.map((events, at) => limitToSentByBoth(events, first[at])),
+      `seed ${seed}: events`,
+    ).toEqual(first.map((events, at) => limitToSentByBoth(events, second[at])));
     seen.events += JSON.stringify(first).split('"kind"').length - 1;
   }
   // The requests have reached rows and rules, and the worlds do differ.
