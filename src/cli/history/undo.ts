@@ -1,4 +1,5 @@
 import { OperatorError } from '../../errors.js';
+import type { Confusion, RowLog } from '../../operator/history/reused-ids.js';
 import { planUndo, type Reversal, type UndoPlan } from '../../operator/history/undo-plan.js';
 import { applyUndo } from '../../operator/history/undo.js';
 import type { Arguments } from '../command.js';
@@ -20,9 +21,9 @@ export const undo = (signal: AbortSignal, args: Arguments): Promise<number> =>
           'employee-gateway history shows times and transactions',
         ]);
       const plan = await planUndo(source, selection);
-      const { selected, reversals, overtaken } = plan;
+      const { selected, reversals, overtaken, confusions } = plan;
       terminal.say(renderPlan(plan, limit).join('\n'));
-      let stayed = overtaken.length;
+      let stayed = overtaken.length + confusions.size;
       if (reversals.length === 0) {
         terminal.say('Nothing to put back');
       } else if (args.options.includes('--apply')) {
@@ -52,7 +53,8 @@ export const undo = (signal: AbortSignal, args: Arguments): Promise<number> =>
     }),
   );
 
-function renderPlan({ selected, reversals, overtaken, unknown }: UndoPlan, limit: number): readonly string[] {
+function renderPlan(plan: UndoPlan, limit: number): readonly string[] {
+  const { selected, reversals, overtaken, confusions, unknown } = plan;
   const transactions = new Map(selected.map((change) => [change.transaction, change]));
   const groups = [...new Set(reversals.map(actionOf))].flatMap((action) => {
     const rows = reversals.filter((each) => actionOf(each) === action);
@@ -79,10 +81,24 @@ function renderPlan({ selected, reversals, overtaken, unknown }: UndoPlan, limit
       ({ space, later: { id, kind, at, author } }) =>
         `${space.name} ${word(id)}  ${kind.toLowerCase()} at ${at.toISOString()} by ${authorText(author)}`,
     ),
+    ...(confusions.size > 0
+      ? [`Left alone, because an id was used again for another row: ${counted(confusions.size, 'row')}`]
+      : []),
+    ...list([...confusions], limit, ([staying, confusion]) => explainConfusion(staying, confusion)),
     ...unknown.map(
       ({ name }) => `The log of ${name} begins later: whatever these transactions have changed there stays`,
     ),
   ];
+}
+
+const nameRow = ({ space, id }: RowLog): string => `${space.name} ${word(id)}`;
+
+function explainConfusion(staying: RowLog, { child, field, parent }: Confusion): string {
+  const reason =
+    staying === child
+      ? `its former ${field.graphqlName} meant an earlier ${nameRow(parent)}`
+      : `${nameRow(child)} refers to the row that has this id now`;
+  return `${nameRow(staying)}  ${reason}`;
 }
 
 const actionOf = ({ space, first, last }: Reversal): string =>

@@ -47,3 +47,9 @@ export const valueIn = (row: Row | null, field: SpaceField): unknown => row && R
 
 export const changedFields = ({ fields }: Space, a: Row | null, b: Row | null): readonly SpaceField[] =>
   fields.filter((field) => !isDeepStrictEqual(valueIn(a, field), valueIn(b, field)));
+
+/** Times that the leader sets do not count. */
+export const isSameRow = (space: Space, a: Row | null, b: Row | null): boolean =>
+  changedFields(space, a, b).every(({ isUpdateTime }) => isUpdateTime);
+
+export const isUndo = ({ author }: PastChange): boolean => author?.operation === 'undo';

@@ -3,7 +3,8 @@ import type { Transfer } from '../../files/transfer.js';
 import type { Row } from '../../records/model/row.js';
 import { declaredOf, type Space } from '../../records/model/space.js';
 import type { PastChange } from '../../records/store/changes/history.js';
-import { changedFields, readChanges, unlessUnrecorded, type Selection } from './selection.js';
+import { findConfusions, type Confusion, type RowLog } from './reused-ids.js';
+import { isSameRow, isUndo, readChanges, unlessUnrecorded, type Selection } from './selection.js';
 
 /** Takes one row from what `last` has left back to what `first` has found. */
 export interface Reversal {
@@ -23,6 +24,8 @@ export interface UndoPlan {
   readonly selected: readonly PastChange[];
   readonly reversals: readonly Reversal[];
   readonly overtaken: readonly Overtaken[];
+  /** The rows that stay because an id was reused. */
+  readonly confusions: ReadonlyMap<RowLog, Confusion>;
   /** Spaces whose logs begin after a selected transaction. */
   readonly unknown: readonly Space[];
 }
@@ -30,8 +33,6 @@ export interface UndoPlan {
 export const backupAdvice = 'take the rows from a backup: docs/backup.md#rows-from-a-backup';
 /** Of one space, in memory: five times a log of the default size. */
 const maxChanges = 1_000_000;
-
-const isUndo = ({ author }: PastChange): boolean => author?.operation === 'undo';
 
 /** Changes nothing. Rejects with OperatorError if the log lacks a part, and like `readChanges`. */
 export async function planUndo(source: Transfer, selection: Selection): Promise<UndoPlan> {
@@ -45,8 +46,10 @@ export async function planUndo(source: Transfer, selection: Selection): Promise<
     selected.at(-1)?.at,
     new Set(selected.map(({ transaction }) => transaction)),
   ];
-  const [reversals, overtaken, unknown]: [Reversal[], Overtaken[], Space[]] = [[], [], []];
-  if (since === undefined) return { selected, reversals, overtaken, unknown };
+  const overtaken: Overtaken[] = [];
+  const unknown: Space[] = [];
+  if (since === undefined) return { selected, reversals: [], overtaken, confusions: new Map(), unknown };
+  const decided = new Map<RowLog, Reversal | undefined>();
   for (const space of declaredOf(source.context.spaces)) {
     const log = await readAll(source, { space, filter: { since } }).catch(unlessUnrecorded);
     if (log === null) continue;
@@ -55,13 +58,16 @@ export async function planUndo(source: Transfer, selection: Selection): Promise<
         throw expired(space, log.reach.at);
       unknown.push(space);
     }
-    for (const ofRow of byRow(log.changes)) {
+    for (const [id, ofRow] of byRow(log.changes)) {
       const { reversal, later } = decideRow(space, ofRow, transactions);
-      if (reversal !== undefined) reversals.push(reversal);
+      decided.set({ space, id, changes: ofRow, undoneFrom: reversal?.first }, reversal);
       if (later !== undefined) overtaken.push({ space, later });
     }
   }
-  return { selected, reversals: reversals.toSorted(newestFirst), overtaken, unknown };
+  const confusions = findConfusions([...decided.keys()]);
+  for (const staying of confusions.keys()) decided.delete(staying);
+  const reversals = [...decided.values()].filter((reversal) => reversal !== undefined);
+  return { selected, reversals: reversals.toSorted(newestFirst), overtaken, confusions, unknown };
 }
 
 /** `changes` are those of one row, the newest first. Undoes those of `transactions`, back to the first `later` change of another. */
@@ -70,8 +76,7 @@ export function decideRow(
   changes: readonly PastChange[],
   transactions: ReadonlySet<string>,
 ): { readonly reversal?: Reversal | undefined; readonly later?: PastChange | undefined } {
-  const isSame = (a: Row | null, b: Row | null) =>
-    changedFields(space, a, b).every(({ isUpdateTime }) => isUpdateTime);
+  const isSame = (a: Row | null, b: Row | null) => isSameRow(space, a, b);
   const [newest, own] = [changes[0], changes.filter(({ transaction }) => transactions.has(transaction))];
   if (newest === undefined || own.length === 0 || isSame(newest.row, own.at(-1)?.previous ?? null)) return {};
   let [reversal, state, later]: [Reversal | undefined, Row | null, PastChange | undefined] = [
@@ -94,13 +99,13 @@ export function decideRow(
   return { reversal };
 }
 
-function byRow(changes: readonly PastChange[]): Iterable<readonly PastChange[]> {
+function byRow(changes: readonly PastChange[]): ReadonlyMap<string, readonly PastChange[]> {
   const rows = new Map<string, PastChange[]>();
   for (const change of changes) {
     if (!rows.has(change.id)) rows.set(change.id, []);
     rows.get(change.id)?.push(change);
   }
-  return rows.values();
+  return rows;
 }
 
 /** Keeps the rows of a transaction together: its id begins with its time. */
