@@ -1,27 +1,16 @@
 import { createHash } from 'node:crypto';
-import { BadInputError, type InputError } from '../../errors.js';
-import {
-  BytesExceededError,
-  RecordError,
-  RuleTooExpensiveError,
-  SeveralShardsError,
-} from '../../records/model/errors.js';
 import { idOf } from '../../records/model/row.js';
-import { maxSteps, sequenceOf, type Step, type Written } from '../../records/query/write.js';
+import type { Write } from '../../records/query/write.js';
 import type { FileRow, Problem } from '../read/row-file.js';
 import type { Transfer } from '../transfer.js';
 import { batchTimeoutMs } from './batches.js';
 import type { Check } from './check.js';
+import { sendInParts, type Item, type Refusal } from './parts.js';
 import type { Plan } from './plan.js';
 import type { Batch, Run } from './run.js';
 import { StoredRows } from './stored-rows.js';
 
 type Compared = Pick<Check, 'hasCompared'>;
-
-interface Item {
-  readonly row: FileRow;
-  readonly step: Step;
-}
 
 /**
  * Writes one batch, in parts if the nodes refuse it whole, and without the rows that they refuse. The nodes store refusals like any
@@ -45,7 +34,9 @@ export class BatchWriter {
 
   /** Rejects like `Transfer.nextBatch` and `Store.write`, except for what is wrong with a row. */
   async write(rows: readonly FileRow[], check: Compared) {
-    await this.#send(await this.#itemsOf(rows, check));
+    const items = await this.#itemsOf(rows, check);
+    const refusals = await sendInParts(items, (write, part) => this.#commit(write, part));
+    this.#result.problems.push(...refusals.map((refusal) => this.#explain(refusal)));
     return this.#result;
   }
 
@@ -78,76 +69,29 @@ export class BatchWriter {
     });
   }
 
-  async #send(items: readonly Item[]): Promise<void> {
-    if (items.length === 0) return;
-    let written: Written;
-    try {
-      written = await this.#commit(items);
-    } catch (error) {
-      for (const part of this.#partsAfter(error, items)) await this.#send(part);
-      return;
-    }
+  async #commit(write: Write, items: readonly Item[]): Promise<void> {
+    const run = this.#run;
+    const batch = this.#batch;
+    const key = `${run.id}:${batch.pass}:${batch.from}:${this.#writes++}`;
+    // After a bucket has moved, a part can have other rows. It is then refused, not taken for written.
+    const lines = items.map(({ row }) => row.line).join();
+    const digest = createHash('sha1').update(`${run.digest} ${lines}`).digest('base64');
+    const store = await this.#transfer.nextBatch(batchTimeoutMs);
+    run.onSending?.(batch);
+    const advancesIds = run.isByOperator && batch.pass === 'withIds';
+    const keepsTimes = run.isByOperator && batch.pass === 'references';
+    const written = await store.write({ ...write, digest, advancesIds, keepsTimes }, key, 'import');
     const added = written.added.length + items.filter(({ step }) => step.kind === 'add').length;
     this.#result.added += added;
     this.#result.updated += items.length - added;
   }
 
-  async #commit(items: readonly Item[]): Promise<Written> {
-    const [run, batch] = [this.#run, this.#batch];
-    const key = `${run.id}:${batch.pass}:${batch.from}:${this.#writes++}`;
-    // After a bucket has moved, a part can have other rows. It is then refused, not taken for written.
-    const lines = items.map(({ row }) => row.line).join();
-    const digest = createHash('sha1').update(`${run.digest} ${lines}`).digest('base64');
-    const write = sequenceOf(listsOf(items).map((list) => ({ steps: list.map(({ step }) => step) })));
-    const store = await this.#transfer.nextBatch(batchTimeoutMs);
-    run.onSending?.(batch);
-    const advancesIds = run.isByOperator && batch.pass === 'withIds';
-    const keepsTimes = run.isByOperator && batch.pass === 'references';
-    return store.write({ ...write, digest, advancesIds, keepsTimes }, key, 'import');
-  }
-
-  /** What to send in place of refused items. Throws an error that is not about them. */
-  #partsAfter(error: unknown, items: readonly Item[]): readonly (readonly Item[])[] {
-    if (error instanceof SeveralShardsError && error.groups.length > 1)
-      return error.groups.map((places) => places.flatMap((place) => items[place] ?? []));
-    if (error instanceof BytesExceededError || error instanceof RuleTooExpensiveError) {
-      const half = Math.ceil(items.length / 2);
-      if (items.length > 1) return [items.slice(0, half), items.slice(half)];
-      this.#result.problems.push(
-        ...items.map(({ row }) => ({ line: row.line, column: null, message: error.message })),
-      );
-      return [];
-    }
-    if (!(error instanceof RecordError || error instanceof BadInputError)) throw error;
-    // The rows of a refused list are missing for the later lists, whose errors can follow from that.
-    const lists = listsOf(items);
-    if (lists.length > 1) return lists;
-    const errors = error instanceof RecordError ? error.details.errors : error.errors;
-    const others = items.filter((item) => !this.#report(item, errors));
-    if (others.length === items.length) throw error;
-    return [others];
-  }
-
-  /** False if none of the errors is about this item. */
-  #report({ row, step }: Item, errors: readonly InputError[]): boolean {
-    const own = errors.filter(({ field }) => field.split('.', 1)[0] === step.path);
+  #explain(refusal: Refusal): Problem {
+    const { row } = refusal;
+    if ('limit' in refusal) return { line: row.line, column: null, message: refusal.limit.message };
+    const { fields, reason } = refusal.mistake;
     const suffix =
       this.#batch.pass === 'references' ? ': the row was written without its references to other lines' : '';
-    for (const { field: path, reason } of own) {
-      const fields = step.space.fields.filter(({ graphqlName }) => path === `${step.path}.${graphqlName}`);
-      this.#result.problems.push(this.#plan.problemOf(row, fields, reason + suffix));
-    }
-    return own.length > 0;
+    return this.#plan.problemOf(row, fields, reason + suffix);
   }
-}
-
-/** A list of a sequence has steps of one kind. */
-function listsOf(items: readonly Item[]): readonly (readonly Item[])[] {
-  const lists: Item[][] = [];
-  for (const item of items) {
-    const last = lists.at(-1);
-    if (last?.[0]?.step.kind === item.step.kind && last.length < maxSteps) last.push(item);
-    else lists.push([item]);
-  }
-  return lists;
 }

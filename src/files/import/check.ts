@@ -2,7 +2,6 @@ import { UnreadableFileError, type FileRow, type Problem, type Rows } from '../r
 import type { Transfer } from '../transfer.js';
 import { batchesOf, batchTimeoutMs } from './batches.js';
 import { estimateChangeBytes } from './change-bytes.js';
-import { checkInCluster } from './cluster-check.js';
 import { changedFields, findStoredRows, previewOf, targetsOf, type Target } from './differences.js';
 import { assertColumns, assertIdKey, assertPermitted, checkRow } from './file-check.js';
 import { maxFileRows, type ImportOptions } from './options.js';
@@ -12,6 +11,7 @@ import { askAboutKeys, askAboutValues } from './reformatted.js';
 import type { ImportPreview, ImportProgress } from './report.js';
 import { isIn, passes, type Pass } from './run.js';
 import { StoredRows } from './stored-rows.js';
+import { tryRows } from './trial.js';
 import { askAboutTwins } from './repeats/stored-twins.js';
 
 const previewRows = 20;
@@ -90,7 +90,7 @@ export class Check {
     };
   }
 
-  /** Rejects with UnreadableFileError, and like a read. */
+  /** Rejects with UnreadableFileError, like a read, and like `tryRows`. */
   async *run(depth: Depth): AsyncGenerator<Advance> {
     const { plan, file } = this;
     const transfer = this.#transfer;
@@ -116,7 +116,7 @@ export class Check {
     yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
   }
 
-  /** Finds the stored row of each row of a batch, and the problems that reads can tell. */
+  /** Finds the stored row of each row of a batch, and the problems that depend on stored rows. */
   async #compare(rows: readonly FileRow[], { isEmpty }: { readonly isEmpty: boolean }) {
     const { plan } = this;
     const transfer = this.#transfer;
@@ -128,8 +128,7 @@ export class Check {
       const unmatched = rows.filter((_, at) => stored[at] === null);
       problems.push(...askAboutValues(plan, rows, targets), ...(await askAboutKeys(plan, unmatched, store)));
     }
-    const scope = { plan, store, isEmpty, spaces: transfer.context.spaces };
-    if (this.hasCompared) problems.push(...(await checkInCluster(rows, stored, scope)));
+    if (this.hasCompared) problems.push(...(await tryRows(rows, stored, { plan, store, isEmpty })));
     return { problems, targets };
   }
 

@@ -26,6 +26,7 @@ import {
   KeyUnusedError,
   maxSteps,
   newRowOf,
+  TrialPassedError,
   writeRulesOf,
   type InputAt,
   type Step,
@@ -120,6 +121,7 @@ function errorOfRejection(rejection: ReturnType<typeof parseRejection>, write: R
   if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(write.idempotencyKey);
   if (code === 'RESULT_ERASED') return new ResultErasedError();
   if (code === 'KEY_UNUSED') return new KeyUnusedError();
+  if (code === 'TRIAL_PASSED') return new TrialPassedError();
   const limit = limitErrors[code];
   if (limit !== undefined) return limit(max);
   if (code === 'TOO_MANY_WRITES') return new BadInputError(path, `would change more than ${maxSteps} rows`);

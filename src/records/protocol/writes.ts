@@ -65,6 +65,7 @@ export type WriteRequest = ReturnType<typeof requestOf> & {
 export function requestOf(write: Write, { idempotencyKey, repeatableBy }: Attempt, deadline: number) {
   const sender = { repeatable_by: repeatableBy, request_id: idempotencyKey, deadline };
   if (write.isProbe === true) Object.assign(sender, { is_probe: true });
+  if (write.isTrial === true) Object.assign(sender, { is_trial: true });
   const [{ access }, reads] = [write, write.reads?.map(repetitionOf)];
   // Older nodes refuse `reads`, even an empty list.
   return Object.assign(

@@ -88,6 +88,8 @@ export interface Write {
   readonly keepsTimes?: boolean;
   /** True to get only a stored outcome. Without one, the write is rejected with KeyUnusedError. */
   readonly isProbe?: boolean;
+  /** True to run only the checks, for a write with a `digest`. A write that passes them is rejected with TrialPassedError. */
+  readonly isTrial?: boolean;
   /** The default uses the paths of the steps. */
   readonly inputAt?: InputAt;
   /** The `Store` sets it if a written or referenced space has rules. */
@@ -110,6 +112,9 @@ export interface Written {
 
 /** No write has used the idempotency key of a probe, or its outcome has expired. The key is still unused. */
 export class KeyUnusedError extends Error {}
+
+/** No check has refused a trial. Nothing was stored. */
+export class TrialPassedError extends Error {}
 
 export const isComputed = (origin: Origin): origin is Extract<Origin, { name: string }> =>
   origin.kind === 'resolver' || origin.kind === 'operation';

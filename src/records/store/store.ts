@@ -2,7 +2,7 @@ import type { ClosableGenerator } from '../../closable-generator.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { attachToShards } from '../../shards/shards.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';
-import { Row, rowClassOf } from '../model/row.js';
+import { rowClassOf, type Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { Entry } from '../protocol/changes.js';
 import { digestOf } from '../protocol/reads.js';
@@ -18,7 +18,7 @@ import {
   type ReadLog,
   type Results,
 } from '../query/read.js';
-import type { FieldValues, Step, Write, Written } from '../query/write.js';
+import type { Step, Write, Written } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { Access, type Caller } from './access.js';
 import { CallerView } from './changes/caller-view.js';
@@ -254,7 +254,7 @@ export class Store {
     return this.#access?.presetOf(field, field.graphqlName) ?? null;
   }
 
-  /** Like `Access.ruleOfStep`. Only the node decides on a write: this and `matches` predict it. */
+  /** Like `Access.ruleOfStep`. */
   ruleOfStep(step: Step, kind: 'add' | 'update'): RowFilter {
     return this.#access?.ruleOfStep(step, kind) ?? everyRow;
   }
@@ -263,19 +263,6 @@ export class Store {
   matches(space: Space, rule: RowFilter, row: Row, mode = leaderMode): boolean | Promise<boolean> {
     const scope = this.#scope(() => this.#operation, mode);
     return testRow(space, rule, storedRowBehind(row), scope);
-  }
-
-  /** Tests a rule on what a stored row would become. `changes` has the names of the declaration. */
-  matchesAfter(
-    space: Space,
-    rule: RowFilter,
-    { stored, changes }: { stored: Row; changes: FieldValues },
-  ): boolean | Promise<boolean> {
-    const whole = storedRowBehind(stored);
-    const values = space.fields.map((field) =>
-      field.name in changes ? changes[field.name] : Row.raw(whole, field),
-    );
-    return this.matches(space, rule, new Row(values));
   }
 
   /**

@@ -206,7 +206,12 @@ test('rules by row are checked before the first write, and presets come from the
   const foreign = await upload(bob, 'articles.csv?upsert', 'id,author,isPublic\n1,,false\n3,ann,\n4,,');
   expect(foreign).toMatchObject({ outcome: 'refused', problems: [{ line: 2 }, { line: 3 }] });
   // Only the node knows the row that Bob cannot see.
-  const unseen = await upload(bob, 'articles.csv?upsert', 'id,isPublic\n2,true\n4,true');
+  const withUnseen = 'id,isPublic\n2,true\n4,true';
+  expect(await upload(bob, 'articles.csv?upsert', withUnseen)).toMatchObject({
+    outcome: 'refused',
+    problems: [{ line: 2, column: 'id' }],
+  });
+  const unseen = await upload(bob, 'articles.csv?upsert&skip-invalid', withUnseen);
   expect(unseen).toMatchObject({
     outcome: 'imported',
     added: 1,

@@ -281,6 +281,7 @@ export class FakeRecords {
   #write(request: WriteRequest, wallClockMs: number): Reply {
     if (!Number.isInteger(request.deadline)) throw new Error('A deadline is whole milliseconds');
     if (wallClockMs > request.deadline) throw new Error('The write came after its deadline');
+    if ('is_trial' in request) return { status: 'rejected', code: 'TRIAL_PASSED' };
     const { space, operation, identity, repeatable_by: repeatableBy } = request;
     const fingerprint = JSON.stringify([space, operation, identity ?? request.arguments, repeatableBy]);
     const known = this.#requests.get(request.request_id);

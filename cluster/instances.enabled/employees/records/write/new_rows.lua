@@ -100,6 +100,9 @@ end
 -- Adds the omitted key to a row, unless the index does, and its bucket. Returns a rejection, or nil.
 local function complete_key(space, row, write)
     if space.has_serial_ids and row[1] == nil then
+        if write.is_trial then
+            return nil
+        end
         row[1] = ids.next(space, space.sharding_key and write.bucket, write.given_ids)
         if row[1] == nil then
             return {status = 'rejected', code = 'IDS_EXHAUSTED'}
@@ -131,6 +134,8 @@ local function add_row(space, write)
         or rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write.known, write.guard))
     if rejection ~= nil then
         return nil, rejection
+    elseif write.is_trial then
+        return row
     end
     return box.space[space.name]:insert(binary.pack(row))
 end
@@ -163,7 +168,16 @@ end
 
 local add = {arguments = validation.set({'rows'})}
 
-function add.parse(space, given, _, reference)
+-- A trial also takes incomplete rows: an import leaves out the values that it could not read.
+local function allow_missing(invalid, row_values)
+    for number in pairs(invalid) do
+        if row_values[number] == nil then
+            invalid[number] = nil
+        end
+    end
+end
+
+function add.parse(space, given, _, reference, _, is_trial)
     local writes = {}
     for i, row_values in ipairs(given.rows) do
         row_values = wire.parse_row(space, row_values)
@@ -175,11 +189,16 @@ function add.parse(space, given, _, reference)
         if reference ~= nil then
             invalid[reference.number] = nil
         end
+        if is_trial then
+            allow_missing(invalid, row_values)
+        end
         local number, problem = next(invalid)
         if problem ~= nil then
             return writes, rejections.of_value(space.fields[number], problem, row_values[number], i - 1)
         end
-        check_key(space, row, reference)
+        if not is_trial or has_key(space, row) then
+            check_key(space, row, reference)
+        end
         writes[i] = {row = row, reference = reference, known = constraints.look_ahead(space, row)}
     end
     if #writes < 1 or #writes > constraints.MAX_ROWS then

@@ -4,13 +4,14 @@
 --   arguments                     the set of their names. write/fingerprints.lua covers new ones by itself
 --   parse(space, arguments)       validates them before the transaction. Returns `parsed`, a list if it has several rows. At
 --                                 an invalid value, it returns what it has so far, and the result of rejections.of_value().
---                                 More arguments can follow: the place of an item, the field that refers to a parent, and
---                                 the hash of the gateway's declaration
+--                                 More arguments can follow: the place of an item, the field that refers to a parent,
+--                                 the hash of the gateway's declaration, and whether the write is a trial
 --   targets(space, parsed, list)  with sharding or rules: adds its rows to the list, as write/targets.lua describes them
 --   apply(space, parsed, progress)  returns the reply, in the open transaction. The caller rolls back after a rejection.
 --                                 It must ask the `guard` of each target, if there is one: write/guards.lua
 --
 -- `progress` belongs to one attempt. It has the id of each row so far by its place, from 1, and what write/dependents.lua has spent.
+-- In a trial, which has only additions, upserts and updates, a step checks its rows and stores none.
 -- With `omits_rows`, no step has a parent and the reply is sent without its rows, so they need no conversion.
 local children = require('records.write.children')
 local constraints = require('records.write.constraints')
@@ -46,7 +47,7 @@ local KINDS = {
 }
 
 -- Returns {kind, space, first_space, parent, parsed, problem}. `first_space` is nil for an empty batch. A sequence adds its `targets`.
-function steps.parse(given, hash)
+function steps.parse(given, hash, is_trial)
     local catalog = spaces.catalog(hash)
     if given.space ~= nil and write_pause.wait(catalog.stored_names[given.space] or given.space) then
         catalog = spaces.catalog(hash)
@@ -62,7 +63,7 @@ function steps.parse(given, hash)
         validation.lack(space.write_obstacle)
     end
     local parent = given.parent and children.parse_parent(space, given.parent)
-    local parsed, problem = kind.parse(space, given.arguments, nil, parent and parent.field, hash)
+    local parsed, problem = kind.parse(space, given.arguments, nil, parent and parent.field, hash, is_trial)
     local first_space = kind ~= batch and space or parsed.first_space
     return {kind = kind, space = space, first_space = first_space, parent = parent, parsed = parsed, problem = problem}
 end
@@ -155,11 +156,11 @@ function batch.apply(_, parsed, progress)
 end
 
 -- A sequence has what a client has given, in steps that are lists. Its places count their rows.
-function sequence.parse(_, given, _, _, hash)
+function sequence.parse(_, given, _, _, hash, is_trial)
     local parsed, count = {steps = {}}, 0
     for i, write in ipairs(given.writes) do
         validation.check_keys(write, STEP, 'a write')
-        local step = steps.parse(write, hash)
+        local step = steps.parse(write, hash, is_trial)
         if step.problem ~= nil then
             return parsed, type(step.problem) == 'table' and rejections.join(nil, step.problem, count) or step.problem
         end

@@ -166,6 +166,8 @@ local function update_row(space, write, found)
     rejection = constraints.check(space, changed, row, write.known, write.guard)
     if rejection ~= nil then
         return nil, rejection
+    elseif write.is_trial then
+        return changed
     end
     return box.space[space.name]:replace(changed)
 end

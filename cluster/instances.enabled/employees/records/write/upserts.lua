@@ -54,9 +54,9 @@ local function changes_of(row, choices)
     return changes
 end
 
-function upsert.parse(space, given)
+function upsert.parse(space, given, _, _, hash, is_trial)
     local find, count = finder_of(space, table.concat(given.by, ', ')), 0
-    local writes, problem = new_rows.add.parse(space, given)
+    local writes, problem = new_rows.add.parse(space, given, nil, nil, hash, is_trial)
     for _, item in ipairs(given.items) do
         local choices = parse_choices(space, item)
         for i = count + 1, math.min(#writes, count + item.count) do

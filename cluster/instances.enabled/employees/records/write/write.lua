@@ -23,10 +23,10 @@ local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe` and those of sharding must be part of the fingerprint.
+-- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial` and those of sharding must be part of the fingerprint.
 local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
-    'given', 'omits_rows', 'is_probe',
+    'given', 'omits_rows', 'is_probe', 'is_trial',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -48,7 +48,7 @@ local function parse(request, options, hash)
     end
     local catalog = spaces.catalog(hash)
     local columns = catalog.is_translated and translation.reorder(request, catalog) or nil
-    local step = steps.parse(request, hash)
+    local step = steps.parse(request, hash, request.is_trial)
     if step.problem ~= nil then
         error(step.problem, 0)
     end
@@ -182,6 +182,17 @@ local function run(write)
     return reply
 end
 
+-- Like run(), for a write whose steps only check their rows. Needs no transaction, and stores no outcome.
+local function run_trial(write)
+    local done, reply = pcall(write.apply)
+    if not done then
+        return (reply_to_error(reply, 'row'))
+    elseif reply.status == 'ok' then
+        return {status = 'rejected', code = 'TRIAL_PASSED'}
+    end
+    return reply
+end
+
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
@@ -213,8 +224,9 @@ local function serve(request, options, hash, author, extras)
         or step.first_space == nil and reads ~= nil and repeated_reads.are_in_vinyl(reads)
     local targets = steps.targets(step, {})
     local ids_of_write = given_ids.collect(targets)
-    for _, target in ipairs(extras.keeps_times and targets or {}) do
-        target.write.keeps_times = true
+    for _, target in ipairs(targets) do
+        target.write.keeps_times = extras.keeps_times
+        target.write.is_trial = request.is_trial
     end
     local write = {
         id = key, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
@@ -236,7 +248,8 @@ local function serve(request, options, hash, author, extras)
         end,
         targets = buckets.is_on() and targets,
     }
-    local reply = write.targets and placement.run(request, write, run, stored_reply) or run(write)
+    local run_write = request.is_trial and run_trial or run
+    local reply = write.targets and placement.run(request, write, run_write, stored_reply) or run_write(write)
     if reply.status == 'ok' then
         reply.columns = step.columns
     end
