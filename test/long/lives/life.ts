@@ -106,7 +106,10 @@ export class Life {
     if (this.#permittedSpace === this.design.tasks.name) return;
     this.#permittedSpace = this.design.tasks.name;
     await this.#gateway?.stop();
-    const gateway = await startWithTokens(this.cluster);
+    // Without the former name: a gateway refuses a release that removes a permission of its roles.
+    const ofSpaces = ['projects', this.#permittedSpace].flatMap((name) => [`${name}:read`, `${name}:write`]);
+    const roles = [...ofSpaces, 'history:view', everything].map((each) => `${each}=${each}`);
+    const gateway = await startWithTokens(this.cluster, { JWT_ROLE_PERMISSIONS: roles.join(';') });
     this.#gateway = gateway;
     for (const user of users) {
       const claims = user === admin ? { sub: user.sub } : { ...user };
