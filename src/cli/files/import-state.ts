@@ -6,10 +6,13 @@ import { BadInputError, OperatorError } from '../../errors.js';
 import type { Import } from '../../files/import/import.js';
 import { Journal } from '../../files/import/journal.js';
 import type { PreviousImport } from '../../files/import/repeats/repeats.js';
+import { readNewest } from '../../files/import/repeats/stored-twins.js';
 import type { Batch } from '../../files/import/run.js';
 import { StoredRows } from '../../files/import/stored-rows.js';
 import type { Source } from '../../files/read/row-file.js';
 import type { Transfer } from '../../files/transfer.js';
+import { listSpaceNames } from '../../records/model/former-names.js';
+import { Row } from '../../records/model/row.js';
 
 /* What the command `import` knows about its earlier runs. */
 
@@ -71,7 +74,7 @@ function findNeighbor(own: Journal, { transfer: { space, context } }: Command): 
   const folder = dirname(own.path);
   try {
     const [newest] = readdirSync(folder)
-      .filter((name) => name.endsWith(`.${space.name}.import`))
+      .filter((name) => listSpaceNames(space).some((each) => name.endsWith(`.${each}.import`)))
       .map((name) => join(folder, name))
       .map((path) => ({ path, stats: statSync(path) }))
       .filter(({ stats }) => stats.isFile())
@@ -81,6 +84,30 @@ function findNeighbor(own: Journal, { transfer: { space, context } }: Command): 
     // The files of other imports can be unreadable, or disappear. That must not stop this import.
     return null;
   }
+}
+
+/** Resolves to the parts of the highest id; to undefined if the space is empty, or its ids have no order. */
+export async function readLastId(transfer: Transfer): Promise<PreviousImport['lastId']> {
+  for await (const row of readNewest(transfer, 1)) {
+    const parts = transfer.space.key.map((field) => Row.idPart(row, field));
+    if (parts.every((part) => typeof part === 'string' || typeof part === 'number')) return parts;
+  }
+  return undefined;
+}
+
+/** Rejects with OperatorError if a restore or an undo can have taken back the previous import. */
+export async function assertStillStored({ lastId, path }: PreviousImport, transfer: Transfer): Promise<void> {
+  const { space } = transfer;
+  if (lastId === undefined) return;
+  const [row] = await new StoredRows(await transfer.nextBatch(), space).find(space.key, [lastId]);
+  if (row !== null) return;
+  throw new OperatorError(
+    `This file was imported, as ${path} records, but the last row of that time is gone: ${space.name} ${lastId.join(', ')}`,
+    [
+      'if a restore or an undo has taken back the import, use --restart to add all rows again',
+      'otherwise the other rows are still stored, and there is nothing to import',
+    ],
+  );
 }
 
 /** @throws OperatorError if to go on could double rows */
@@ -106,7 +133,8 @@ export function reachedBy({ checkpoints }: Journal): string {
 
 /** The nodes keep the outcome of a batch for a limited time. After it, only the user can tell whether it was written. */
 function settleDoubt(journal: Journal, command: Command): void {
-  const [{ doubt }, { cluster, transfer }] = [journal, command];
+  const { doubt } = journal;
+  const { cluster, transfer } = command;
   const { parameters, space, context } = transfer;
   const line = parameters.get('resume-at');
   if (line !== undefined) {

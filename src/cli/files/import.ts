@@ -12,7 +12,14 @@ import { internalCauseOf } from '../../graphql/errors/format-error.js';
 import { openTerminal } from '../../terminal.js';
 import { renderProgress, withProgressBar, type Progress } from '../progress-bar.js';
 import type { Arguments } from '../command.js';
-import { assertResumable, reachedBy, readState, type Command } from './import-state.js';
+import {
+  assertResumable,
+  assertStillStored,
+  reachedBy,
+  readLastId,
+  readState,
+  type Command,
+} from './import-state.js';
 import { counted, renderChanges, renderProblem, renderSummary } from './import-text.js';
 import { warnBeforeWriting } from './import-warnings.js';
 import { formatOf, withTransfer } from './transfer.js';
@@ -85,6 +92,7 @@ async function run(
 ): Promise<ImportSummary | null> {
   const { transfer, job, path } = command;
   const { journal, content, previous } = await readState(source, command);
+  if (previous?.relation === 'sameCommand') await assertStillStored(previous, transfer);
   if (previous?.relation === 'sameCommand' && previous.skipped.length === 0) {
     say(`${path} was imported already, as ${journal.path} records. To add its rows again, use --restart`);
     if (!job.options.isDryRun) return null;
@@ -100,7 +108,7 @@ async function run(
     if (summary.outcome !== 'imported') return summary;
     const rows = repeats.listImported();
     if (rows === null) journal.remove();
-    else journal.complete(rows);
+    else journal.complete({ ...rows, lastId: await readLastId(transfer) });
     return summary;
   } catch (cause) {
     if (!journal.hasBegun || (internalCauseOf(cause) !== undefined && !transfer.signal.aborted)) throw cause;

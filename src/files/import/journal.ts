@@ -7,7 +7,18 @@ import { parseJson } from '../../json.js';
 import { passes, type Batch, type Checkpoint, type Run } from './run.js';
 
 const batch = z.object({ pass: z.enum(passes), from: z.number(), to: z.number() });
-const importedRows = z.object({ content: z.string(), hashes: z.string(), skipped: z.array(z.number()) });
+const importedRows = z.object({
+  /** The digest of the bytes of its file. */
+  content: z.string(),
+  /** A hash of each row that another import would double. */
+  hashes: z.string(),
+  /** The names of the file's fields, on which the hashes depend. */
+  fields: z.array(z.string()).default([]),
+  /** The lines that were not written. */
+  skipped: z.array(z.number()),
+  /** The parts of the highest id afterwards. If that row is gone, a restore or an undo can have taken back the import. */
+  lastId: z.array(z.union([z.string(), z.number()])).optional(),
+});
 const entry = z.discriminatedUnion('is', [
   z.object({
     is: z.literal('begun'),
@@ -27,10 +38,7 @@ const entry = z.discriminatedUnion('is', [
 ]);
 type Entry = z.output<typeof entry>;
 
-/**
- * What a complete import has written. `content` is the digest of the bytes of its file, `hashes` has a hash of each row that
- * another import would double, and `skipped` has the lines that were not written.
- */
+/** What a complete import has written. */
 export type ImportedRows = z.output<typeof importedRows>;
 
 /**
@@ -88,7 +96,7 @@ export class Journal implements Run {
   /** The rows that a complete run has written. */
   get importedRows(): ImportedRows {
     const refused = this.checkpoints.flatMap((checkpoint) => checkpoint.refused);
-    return this.#all('complete')[0]?.rows ?? { content: '', hashes: '', skipped: refused };
+    return this.#all('complete')[0]?.rows ?? { content: '', hashes: '', fields: [], skipped: refused };
   }
 
   get isComplete(): boolean {

@@ -1,3 +1,5 @@
+import { formerOf } from '../../../records/model/former-names.js';
+import type { SpaceField } from '../../../records/model/space.js';
 import { UnreadableFileError, type FileRow, type Rows } from '../../read/row-file.js';
 import type { ImportedRows, Journal } from '../journal.js';
 import { maxFileRows, repeatedChoices, type ImportOptions } from '../options.js';
@@ -19,8 +21,8 @@ interface RepeatsOptions {
   readonly onOmitted: (count: number) => void;
 }
 
-const hashRow = ({ space }: Plan, { values }: FileRow): number =>
-  hashValues(space.fields, ({ index }) => values[index]);
+const hashRow = (fields: readonly SpaceField[], { values }: FileRow): number =>
+  hashValues(fields, ({ index }) => values[index]);
 
 /**
  * Keeps the command from adding a row without an id twice. It finds the rows of a file that the previous import has written, and
@@ -32,6 +34,7 @@ export class Repeats {
   /** The line of each row that can double, and at the same index its hash. */
   readonly #lines: number[] = [];
   readonly #hashes: number[] = [];
+  #columns: ReadonlyMap<SpaceField, string> = new Map();
   #skipped: ReadonlySet<number> = new Set();
 
   constructor(journal: Journal, options: RepeatsOptions) {
@@ -41,6 +44,7 @@ export class Repeats {
 
   /** The rows to import. Rejects with UnreadableFileError, also to ask what to do with repeated ones. */
   async select(plan: Plan): Promise<Rows> {
+    this.#columns = plan.file.columns;
     // A resumed run must have the same batches.
     if (!this.#journal.hasBegun) this.#journal.omitted = await this.#chooseOmitted(plan);
     const omitted = new Set(this.#journal.omitted);
@@ -48,7 +52,7 @@ export class Repeats {
     const remember = (row: FileRow) => {
       if (row.line <= (this.#lines.at(-1) ?? 0) || !plan.canDouble(row)) return;
       this.#lines.push(row.line);
-      this.#hashes.push(hashRow(plan, row));
+      this.#hashes.push(hashRow(plan.space.fields, row));
     };
     return {
       async *rows() {
@@ -80,6 +84,7 @@ export class Repeats {
     return {
       content: this.#options.content,
       hashes: Buffer.from(Float64Array.from(hashes).buffer).toString('base64'),
+      fields: Array.from(this.#columns.keys(), ({ name }) => name),
       skipped: [...new Set([...this.#skipped, ...incomplete])],
     };
   }
@@ -89,8 +94,12 @@ export class Repeats {
     if (previous === null) return [];
     const isRetry = previous.relation === 'sameCommand';
     if (answer === 'add' && !isRetry) return [];
-    const isWritten =
-      isRetry || previous.content === content ? matchByLine(previous) : matchByValues(plan, previous);
+    const hasSameBytes = isRetry || previous.content === content;
+    const fields = nameFieldsAsBefore(plan, previous);
+    const lost = previous.fields.filter((name) => !fields.some((field) => field.name === name));
+    if (!hasSameBytes && lost.length > 0 && previous.relation === 'sameFile')
+      throw askAboutLostFields(lost, previous);
+    const isWritten = hasSameBytes ? matchByLine(previous) : matchByValues(fields, previous);
     const repeated: number[] = [];
     let count = 0;
     for await (const rows of plan.file.rows()) {
@@ -109,6 +118,10 @@ export class Repeats {
   }
 }
 
+/** A field that was renamed since the previous import gets the name that it had then. */
+const nameFieldsAsBefore = ({ space }: Plan, previous: ImportedRows): readonly SpaceField[] =>
+  space.fields.map((field) => (previous.fields.includes(formerOf(field).name) ? formerOf(field) : field));
+
 /** For the same bytes, whose values other options can read differently. */
 function matchByLine({ skipped }: ImportedRows): (row: FileRow) => boolean {
   const lines = new Set(skipped);
@@ -116,7 +129,7 @@ function matchByLine({ skipped }: ImportedRows): (row: FileRow) => boolean {
 }
 
 /** Each row of the previous import matches one row: a file can have a third payment that equals two earlier ones. */
-function matchByValues(plan: Plan, { hashes }: ImportedRows): (row: FileRow) => boolean {
+function matchByValues(fields: readonly SpaceField[], { hashes }: ImportedRows): (row: FileRow) => boolean {
   const bytes = Uint8Array.from(Buffer.from(hashes, 'base64'));
   const counts = new Map<number, number>();
   for (const hash of new Float64Array(
@@ -126,7 +139,7 @@ function matchByValues(plan: Plan, { hashes }: ImportedRows): (row: FileRow) => 
   ))
     counts.set(hash, (counts.get(hash) ?? 0) + 1);
   return (row) => {
-    const hash = hashRow(plan, row);
+    const hash = hashRow(fields, row);
     const left = counts.get(hash) ?? 0;
     if (left === 0 || row.problems.length > 0) return false;
     counts.set(hash, left - 1);
@@ -142,4 +155,11 @@ function askAboutRepeats(lines: readonly number[], { count, path }: { count: num
   return new UnreadableFileError([
     { line: lines[0] ?? null, column: null, message: `${fact}: ${advice}`, question },
   ]);
+}
+
+function askAboutLostFields(names: readonly string[], { path }: PreviousImport): Error {
+  const fact = `The rows cannot be compared with the previous import, which ${path} records, because the space no longer has ${names.join(', ')}`;
+  const advice = 'remove the imported rows from the file, and use --repeated add';
+  const question = { option: 'repeated', choices: ['add'] } as const;
+  return new UnreadableFileError([{ line: null, column: null, message: `${fact}: ${advice}`, question }]);
 }

@@ -59,13 +59,14 @@ const isComparable = (field: SpaceField): boolean =>
   field.permission === null &&
   field.readRule === null;
 
-async function* readNewest(transfer: Transfer, count: number): AsyncGenerator<Row> {
+/** Yields about `count` rows, from the highest id down; none if the primary index has no order. */
+export async function* readNewest(transfer: Transfer, count: number): AsyncGenerator<Row> {
   const page = {
     ...firstRows({ space: transfer.space, filter: everyRow, mode: leaderMode }, pageRows),
     descending: true,
   };
   let after: Key | null = null;
-  let limit = pageRows;
+  let limit = Math.min(count, pageRows);
   for (let left = count; left > 0;) {
     const store = await transfer.nextBatch(batchTimeoutMs);
     let rows: readonly Row[];
