@@ -22,7 +22,8 @@ const plannedStep = z.object({
   refuses_older_gateways: z.boolean().default(false),
 });
 
-const layout = z.object({
+/** How a declaration maps to one stored space. */
+export const layout = z.object({
   name: z.string(),
   stored_name: z.string(),
   /** In their stored order. One that is not declared has no `name`. */

@@ -16,6 +16,9 @@ import {
   explainLoss,
   type NextId,
 } from '../../operator/backup/restore-text.js';
+import { parseDeclaration } from '../../records/declaration/declaration.js';
+import { matchSpaces } from '../../release/access/matches.js';
+import { findWidenings } from '../../release/access/widenings.js';
 import type { Terminal } from '../../terminal.js';
 import { readWriter } from '../data-directory.js';
 import { nodeDirectory } from '../node-command.js';
@@ -48,6 +51,9 @@ interface PreparedShard {
   readonly copies: readonly { readonly from: string; readonly to: string; readonly uuid: string }[];
   readonly comparison: Comparison | undefined;
   readonly nextIds: readonly NextId[];
+  /** `spaces` of the backup, as JSON. */
+  readonly declaration: string | undefined;
+  readonly layouts: Parameters<typeof matchSpaces>[2] | undefined;
 }
 
 /** Reads the manifest of a backup, or makes one for a bare snapshot. Rejects with OperatorError. */
@@ -78,7 +84,7 @@ export async function planRestoration(
     for (const { shard, target } of targets) {
       const restored = target.members.filter(({ name }) => names.includes(name));
       if (restored.length === 0) continue;
-      const { files, buckets, comparison, nextIds } = await openShard(shard, {
+      const { files, buckets, comparison, nextIds, declaration, layouts } = await openShard(shard, {
         ...restoration,
         scratch,
         target,
@@ -94,7 +100,7 @@ export async function planRestoration(
           uuid,
         })),
       );
-      prepared.push({ copies, comparison, nextIds });
+      prepared.push({ copies, comparison, nextIds, declaration, layouts });
     }
     return prepared;
   };
@@ -113,7 +119,9 @@ export async function planRestoration(
       if (!isBareSnapshot(folder)) terminal.say(describeBackup(manifest));
       const prepared = await terminal.during('Loading the backup', prepare(scratch));
       const comparison = mergeComparisons(prepared.flatMap((shard) => shard.comparison ?? []));
-      terminal.say(describeComparison(comparison, cluster.path));
+      terminal.say(
+        describeComparison({ ...comparison, widenings: listWidenings(prepared, cluster) }, cluster.path),
+      );
       checkConsent(comparison, restoration);
       await terminal.during('Restoring', write(prepared.flatMap(({ copies }) => copies)));
       terminal.say(
@@ -124,6 +132,14 @@ export async function planRestoration(
       );
       return names;
     });
+}
+
+/** What more users can read or write than under the declaration of the backup. Backups from before version 0.5.0 have none. */
+function listWidenings(prepared: readonly PreparedShard[], { spaces }: ClusterDefinition): readonly string[] {
+  const declaration = prepared[0]?.declaration;
+  if (declaration === undefined || prepared.some((shard) => shard.layouts === undefined)) return [];
+  const layouts = prepared.flatMap((shard) => shard.layouts ?? []);
+  return findWidenings(matchSpaces(parseDeclaration(JSON.parse(declaration)).spaces, spaces, layouts));
 }
 
 /** @throws OperatorError if the nodes would hide, erase or refuse data without an option that allows it */

@@ -9,6 +9,7 @@ import { messageOf, OperatorError } from '../../errors.js';
 import { asObject } from '../../json.js';
 import { comparison } from '../../operator/backup/comparison.js';
 import { measureFile, selectSnapshotFiles, type ShardBackup } from '../../operator/backup/manifest.js';
+import { layout } from '../../release/plan.js';
 import { forNodes, ownApplication } from '../node-command.js';
 import type { TarantoolBinary } from '../tarantool-binary.js';
 import type { Target } from './targets.js';
@@ -29,8 +30,9 @@ const content = z.object({
   files: z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles),
   /** `spaces` of config.yaml as JSON; absent from the data of versions before 0.5.0. */
   declaration: z.string().optional(),
-  /** Only with a target, like `nextIds`. */
+  /** Only with a target, like `layouts` and `nextIds`. */
   comparison: comparison.optional(),
+  layouts: z.array(layout).optional(),
   nextIds: z.array(z.object({ space: z.string(), id: z.string().optional() })).default([]),
 });
 

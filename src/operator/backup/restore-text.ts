@@ -15,7 +15,11 @@ const section = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
 
 /** What the nodes will do with the data of the backup when they start with the file at `path`. */
-export function describeComparison({ steps, obstacles, warnings, losses }: Comparison, path: string): string {
+export function describeComparison(
+  plan: Comparison & { readonly widenings: readonly string[] },
+  path: string,
+): string {
+  const { steps, obstacles, warnings, losses, widenings } = plan;
   const stepLines = alignColumns(steps.map(({ subject, text }) => [subject, text]));
   const listLosses = (kind: Loss['kind']) =>
     alignColumns(
@@ -26,6 +30,7 @@ export function describeComparison({ steps, obstacles, warnings, losses }: Compa
       `Plan from the backup to ${path}`,
       steps.length > 0 ? stepLines : ['Nothing that is stored changes.'],
     ),
+    ...section('More users can read or write', widenings),
     ...section('Warnings', warnings),
     ...section('In the way', obstacles),
     ...section('Hides', listLosses('hide')),

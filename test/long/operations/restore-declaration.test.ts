@@ -170,6 +170,21 @@ test('generated ids go on after the same gap on each host, also in existing spac
     );
 });
 
+test('the plan names what more users can read than in the backup', async () => {
+  const spaces = { notes: { fields: [id, text], read: { text: { claim: 'sub' } } } };
+  const ruled = await TestCluster.start({ names: ['n1'], adjust: withSettings({ spaces }) });
+  onTestFinished(() => ruled.stop());
+  await waitFor('the space exists', () =>
+    ruled.evaluate('n1', `return require('records.schema.schema').is_ensured()`),
+  );
+  const backup = join(ruled.directory, 'backup');
+  await expectExit(commandFor(ruled, ['backup', backup]), 0);
+
+  const cluster = await prepare({ notes: { fields: [id, text] } });
+  const output = await expectExit(commandFor(cluster, ['restore', backup, '--ignore-obstacles']), 0);
+  expect(output).toMatch(/More users can read or write\n +notes: it loses its rules/);
+});
+
 test('--id-gap sets the gap', async () => {
   const cluster = await prepare(original);
   expect(await expectExit(restore(cluster, '--id-gap', '1e3'), 2)).toContain('use a whole number from 0');

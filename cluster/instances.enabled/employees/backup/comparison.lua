@@ -138,11 +138,12 @@ end
 
 ---@param in_use table[] the declarations of the backup: backup/declarations.lua
 ---@param given table `spaces` of the new config.yaml
----@return {steps: table[], obstacles: string[], warnings: string[], losses: Loss[]}
+---@return {steps: table[], obstacles: string[], warnings: string[], losses: Loss[]} comparison
+---@return table[]? layouts how the new declaration maps to the stored spaces: operator/plan.lua
 function comparison.compare(in_use, given)
     local plan = plan_release(in_use[#in_use], given)
     local losses = find_losses(declarations.find_shown(in_use), declarations.bind(given))
-    return {steps = plan.steps, obstacles = plan.obstacles, warnings = plan.warnings, losses = losses}
+    return {steps = plan.steps, obstacles = plan.obstacles, warnings = plan.warnings, losses = losses}, plan.layouts
 end
 
 return comparison

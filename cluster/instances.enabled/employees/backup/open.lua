@@ -55,11 +55,11 @@ local function restore(request, in_use, complete)
     if target.sharding ~= nil then
         vshard.assume(target.sharding.bucketCount, target.sharding.index)
     end
-    local compared = comparison.compare(in_use, target.spaces)
+    local compared, layouts = comparison.compare(in_use, target.spaces)
     complete()
     local next_ids = id_gap.leave(declarations.bind(target.spaces), target.idGap, request.time)
     box.snapshot()
-    return {comparison = compared, nextIds = next_ids}
+    return {comparison = compared, layouts = layouts, nextIds = next_ids}
 end
 
 local function open(request)
