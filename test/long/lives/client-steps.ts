@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { chosenIds } from './comparison.js';
 import { camelCase, listDeclaredFields, nameApi, type TaskField } from './design.js';
 import { admin, users, type Life } from './life.js';
-import { put, removeProject, type Task, type User } from './model.js';
+import { listFractions, put, removeProject, type Task, type User } from './model.js';
 
 /* What clients do. A step resolves to a line that says what it did, or begins with "refused". */
 
@@ -94,7 +94,8 @@ function drawTask(life: Life, user: User, stored?: Task): Omit<Task, 'id'> {
   const { design, data } = life;
   const project = pickId(life, user, 'projects');
   const number = life.nextNumber();
-  const hasFraction = design.creditType === 'number' && life.chance(0.3);
+  // A fraction stands in the way of another type, so few tasks get one.
+  const hasFraction = design.creditType === 'number' && life.chance(0.3) && listFractions(data).length === 0;
   return {
     project,
     projectSerial: data.projects.rows.get(project)?.serial ?? 0,
@@ -151,10 +152,7 @@ export const updateTask: Step = async (life) => {
 };
 
 export const removeTask: Step = async (life) => {
-  // A fraction stands in the way of another type.
-  const fraction = life.pick(
-    [...life.data.tasks.rows.values()].filter(({ credit }) => !Number.isInteger(credit)),
-  );
+  const fraction = life.pick(listFractions(life.data));
   const user = fraction === undefined ? pickUser(life) : admin;
   const id = fraction?.id ?? pickId(life, user, 'tasks');
   const result = await mutate(life, user, { verb: 'remove', space: life.design.tasks.name, input: { id } });

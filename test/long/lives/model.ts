@@ -78,6 +78,10 @@ export function overwriteEverywhere({ tasks }: Data, values: Partial<Task>): voi
   );
 }
 
+/** The stored tasks whose credit is no whole number. */
+export const listFractions = ({ tasks }: Data): readonly Task[] =>
+  [...tasks.rows.values()].filter(({ credit }) => !Number.isInteger(credit));
+
 export const fitsDesign = ({ credit }: Task, design: Design): boolean =>
   design.creditType === 'number' || Number.isInteger(credit);
 

@@ -1,7 +1,7 @@
 import type { Step } from './client-steps.js';
 import { listDeclaredFields, projectRules, taskRules, type Design, type Naming } from './design.js';
 import type { Life } from './life.js';
-import { overwriteEverywhere } from './model.js';
+import { listFractions, overwriteEverywhere } from './model.js';
 
 type Edit = (design: Design, life: Life) => void;
 
@@ -60,11 +60,17 @@ const edits: readonly (readonly [Edit, number])[] = [
   [changeRules, 0.35],
 ];
 
+/** Then a narrower type is accepted, and the history has values that no longer fit. Chance alone rarely finds this moment. */
+const hasOnlyPastFractions = ({ data }: Life): boolean =>
+  listFractions(data).length === 0 &&
+  data.tasks.log.slice(-10).some(({ before }) => before !== null && !Number.isInteger(before.credit));
+
 export const release: Step = async (life) => {
   const next = structuredClone(life.design);
   // A former name lasts for one release.
   for (const naming of [next.tasks, ...Object.values(next.fields)]) naming.former = null;
   for (const [edit, probability] of edits) if (life.chance(probability)) edit(next, life);
+  if (hasOnlyPastFractions(life)) next.creditType = 'unsigned';
 
   await life.saveDesign(next);
   const { isOk, output } = await life.run(['release']);
