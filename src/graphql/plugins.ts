@@ -31,6 +31,9 @@ export function checkPlugins(all: readonly unknown[], settings: { readonly direc
 /** The name by which Apollo Server knows one of its own plugins. */
 export const readPluginId = (plugin: object): unknown => Reflect.get(plugin, '__internal_plugin_id__');
 
-/** That plugin edits the errors of Apollo Server's validation, but clients get the errors of the pipeline. */
+/**
+ * True if the list has `ApolloServerPluginDisableSuggestions`. The plugin edits the errors of Apollo Server's validation, but clients
+ * get the errors of the pipeline.
+ */
 export const disablesSuggestions = (all: readonly object[]): boolean =>
   all.some((plugin) => readPluginId(plugin) === 'DisableSuggestions');

@@ -41,7 +41,7 @@ function toArgument(value: string): ArgumentNode {
 
 export interface Column {
   readonly field: SpaceField;
-  /** Its name in the file: the former name of the field if the request has that. */
+  /** The header of the column: the field's name as the request spells it, present or former. */
   readonly title: string;
 }
 

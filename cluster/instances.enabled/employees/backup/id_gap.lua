@@ -3,16 +3,16 @@
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local entries = require('records.declaration.entries')
+local ids = require('records.write.ids')
 local internal_spaces = require('records.storage.internal_spaces')
 local ownership = require('records.catalog.ownership')
 
 local id_gap = {}
 
--- These four constants are those of records/write/ids.lua.
-local MAX_ID = 2 ^ 53 - 1
-local UNREACHABLE = 2 ^ 52
-local EPOCH = 1577836800
-local IDS_PER_SECOND = 3e6
+local MAX_ID = ids.LIMITS.MAX_ID
+local UNREACHABLE = ids.LIMITS.UNREACHABLE
+local EPOCH = ids.LIMITS.EPOCH
+local IDS_PER_SECOND = ids.LIMITS.IDS_PER_SECOND
 
 local ENTRY_SUFFIX = '_sequence'
 

@@ -182,8 +182,11 @@ function Catalog:find_stored(name)
     if self.served[name] == nil and space ~= nil then
         local need = self.differences[name] == nil and readiness.problem()
         local problem = (self.differences[name] or {})[1] or problems.new(space, nil, need or 'the leader has not created it yet')
-        local refuse = (need or space.changes_meaning or ownership.is_existing(space)) and validation.lack or validation.explain
-        refuse(problems.text(problem))
+        if need or space.changes_meaning or ownership.is_existing(space) then
+            validation.lack(problems.text(problem))
+        else
+            validation.explain(problems.text(problem))
+        end
     end
     return self.served[name]
 end

@@ -154,7 +154,9 @@ end
 local function own_spaces()
     local list = {}
     for _, space in pairs(spaces.declared()) do
-        list[#list + 1] = not ownership.is_existing(space) and not space.changes_meaning and space.origin or nil
+        if not ownership.is_existing(space) and not space.changes_meaning then
+            list[#list + 1] = space.origin
+        end
     end
     return list
 end

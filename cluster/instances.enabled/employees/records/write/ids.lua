@@ -27,6 +27,9 @@ local EPOCH = 1577836800
 -- With vshard's 3,000 buckets, one id per bucket and millisecond. That reaches UNREACHABLE in 2067, with any number of buckets.
 local IDS_PER_SECOND = 3e6
 
+-- For backup/id_gap.lua.
+ids.LIMITS = {MAX_ID = MAX_ID, UNREACHABLE = UNREACHABLE, EPOCH = EPOCH, IDS_PER_SECOND = IDS_PER_SECOND}
+
 local function entry_of(space)
     return box.space._schema:get(space.name .. '_sequence')
 end
