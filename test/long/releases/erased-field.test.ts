@@ -93,10 +93,21 @@ test('the copies that version 0.5 has left are erased, too', async () => {
     box.space.clients:format(format)
     local outcome = requests:pairs():filter(function(row) return row.id:find('both') end):nth(1)
     local reply = outcome.reply
-    reply.rows[2][3] = 'SECRET'
+    reply.rows[2][3] = 'resembles a value'
     requests:replace(outcome:update({{'=', 3, reply}}):transform(8, 1))
+    local single = requests:pairs():filter(function(row) return row.id:find('update') end):nth(1)
+    reply = single.reply
+    reply.rows[1][3] = 'SECRET'
+    requests:replace(single:update({{'=', 3, reply}}))
     log:replace(log.index[0]:select('clients', {limit = 2})[2]:update({{'=', '[6][3]', 'SECRET'}}))`);
   expect(await release({})).toContain('clear the removed field 3 in the change log');
   expect(await lua(hasNoSecret)).toBe(true);
+  expect(await send(transaction)).toEqual(firstResults[1]);
+});
+
+test('a transaction that version 0.5 has stored loses its result if it can have a newly removed value', async () => {
+  await release(
+    clients('id:unsigned name:string note:string?', { removed: ['fax', 'rate'], search: ['name'] }),
+  );
   expect(JSON.stringify(await post(transaction))).toContain('RESULT_ERASED');
 });

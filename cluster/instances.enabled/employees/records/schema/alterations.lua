@@ -206,8 +206,8 @@ local function drop_reference(space, field, add)
     end
 end
 
-local function erase_copies(space, number)
-    field_copies.erase(space, number)
+local function erase_copies(space, number, options)
+    field_copies.erase(space, number, options)
     edit(space, number, function(entry)
         entry.has_values = nil
         entry.has_no_copies = true
@@ -234,7 +234,7 @@ local function erase(space, field, add)
             entry.has_values = true
         end)
         backfill.rewrite(space, number, function() return box.NULL end)
-        erase_copies(space, number)
+        erase_copies(space, number, {is_recent = true})
     end})
 end
 
@@ -318,7 +318,7 @@ local function of_field(space, field, add)
     elseif field.entry.is_removed and not field.entry.has_no_copies then
         -- Version 0.5 erased only the rows, and a namesake can have had values.
         local text = ('clear the removed field %d in the change log and in stored results'):format(field.number)
-        add({stage = ALL_AGREE, text = text, run = function() erase_copies(space, field.number) end})
+        add({stage = ALL_AGREE, text = text, run = function() erase_copies(space, field.number, {is_recent = false}) end})
     end
 end
 

@@ -58,15 +58,16 @@ local function can_have_value(list, column, width)
     return false
 end
 
-local function erase_in_outcome(space, column, outcome)
+local function erase_in_outcome(space, column, outcome, options)
     local reply = outcomes.reply_about(outcome, space.name)
     if reply == nil or reply.rows == nil then
         return
     end
     local row_spaces = outcomes.row_spaces(outcome)
     if row_spaces == nil then
-        -- Version 0.5 did not store the spaces of a transaction, so its result cannot be kept in part.
-        if can_have_value(reply.rows, column, #space.fields) then
+        -- Version 0.5 did not store the spaces of a transaction, so its result cannot be kept in part. If the field was
+        -- removed earlier, the result is almost certainly younger than that, and only resembles a row of the space.
+        if options.is_recent and can_have_value(reply.rows, column, #space.fields) then
             outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
         end
         return
@@ -85,11 +86,14 @@ end
 
 ---@param space table A bound space: catalog/binding.lua.
 ---@param number integer The position of the field.
-function field_copies.erase(space, number)
+---@param options {is_recent: boolean} True if the field had values until now.
+function field_copies.erase(space, number, options)
     erase_in_log(space, number)
     local column = find_column(space, number)
     for _, requests in ipairs(outcomes.spaces()) do
-        batches.change_rows(requests.index[0], nil, function(outcome) erase_in_outcome(space, column, outcome) end)
+        batches.change_rows(requests.index[0], nil, function(outcome)
+            erase_in_outcome(space, column, outcome, options)
+        end)
     end
 end
 
