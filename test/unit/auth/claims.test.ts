@@ -1,15 +1,15 @@
-import fc from 'fast-check';
+import { array, assert, integer, property, stringMatching } from 'fast-check';
 import { expect, test } from 'vitest';
 import { claimIn, type Claims } from '../../../src/claims.js';
 
-const name = fc.stringMatching(/^[a-c:/][a-c:/.]{0,5}$/);
+const name = stringMatching(/^[a-c:/][a-c:/.]{0,5}$/);
 
 const nest = (names: readonly string[], value: unknown): unknown =>
   names.reduceRight((inner, each) => ({ [each]: inner }), value);
 
 test('a nested claim is found, wherever its names have dots', () => {
-  fc.assert(
-    fc.property(name, fc.array(name, { maxLength: 3 }), fc.integer(), (first, others, value) => {
+  assert(
+    property(name, array(name, { maxLength: 3 }), integer(), (first, others, value) => {
       const claims: Claims = { [first]: nest(others, value) };
       const path = [first, ...others].join('.');
       expect(claimIn(claims, path)).toBe(value);
