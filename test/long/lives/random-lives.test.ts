@@ -61,6 +61,11 @@ test.each(listSeeds(process.env['LIVES']))(
       await life.updatePermissions();
     }
 
+    // The first backup is the one from which the declaration has moved furthest.
+    life.backups.splice(1);
+    story.push(await restore(life));
+    await comparison.run();
+
     // A product that refuses everything would equal the model too.
     const refused = story.filter((line) => line.startsWith('refused'));
     expect(refused.length).toBeLessThan(0.7 * stepsPerLife);
