@@ -208,3 +208,13 @@ test.each([
   expect((await ann.post(mutation)).errors).toBeUndefined();
   expect(await rowsIn(`${space}.csv`)).toEqual(['1,given', '2,given', '3,generated']);
 });
+
+test('a dry run finds a taken id in vinyl, takes no id itself, and calls no trigger', async () => {
+  const run = (chunk: string) => cluster().evaluate('instance001', chunk);
+  await run(`box.space.tickets:replace({50, 'stored'})
+    rawset(_G, 'calls', 0)
+    box.space.tickets:before_replace(function() calls = calls + 1 end)`);
+  const result = await upload(ann, 'tickets.csv?dry-run', 'id,name\n,new\n50,again');
+  expect(result).toMatchObject({ added: 1, problems: [{ line: 3, column: 'id', upsertBy: 'id' }] });
+  expect(await run('return {calls, box.sequence.tickets_seq:current()}')).toEqual([0, 50]);
+});
