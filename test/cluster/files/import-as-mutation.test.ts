@@ -53,10 +53,10 @@ const spaces = {
 const cluster = useCluster({ names: ['instance001'], adjust: withSettings({ spaces }) });
 let gateway: GatewayWithTokens;
 let ann: Caller;
+const run = (chunk: string) => cluster().evaluate('instance001', chunk);
 const rowsIn = async (file: string, caller = ann) => linesOf(await download(caller, file));
 
 beforeAll(async () => {
-  const run = (chunk: string) => cluster().evaluate('instance001', chunk);
   await waitFor('the spaces exist', () => run(`return require('records.schema.schema').is_ensured()`));
   await run(`
     local tickets = box.schema.space.create('tickets', {engine = 'vinyl', format = {{'id', 'unsigned'}, {'name', 'string'}}})
@@ -210,7 +210,6 @@ test.each([
 });
 
 test('a dry run finds a taken id in vinyl, takes no id itself, and calls no trigger', async () => {
-  const run = (chunk: string) => cluster().evaluate('instance001', chunk);
   await run(`box.space.tickets:replace({50, 'stored'})
     rawset(_G, 'calls', 0)
     box.space.tickets:before_replace(function() calls = calls + 1 end)`);
