@@ -31,10 +31,8 @@ function pickChange(life: Life): { readonly space: string; readonly transaction:
   return transaction == null ? null : { space: isOfProjects ? 'projects' : design.tasks.name, transaction };
 }
 
-function revert<Row>(table: Table<Row>, transaction: string, isReverted: (id: number) => boolean): void {
-  for (const change of table.log.filter((each) => each.transaction === transaction && isReverted(each.id)))
-    put(table, change.id, change.before, { isUndo: true });
-}
+const listChanges = <Row>({ log }: Table<Row>, transaction: string): readonly Change<Row>[] =>
+  log.filter((change) => change.transaction === transaction);
 
 export const undo: Step = async (life) => {
   const picked = pickChange(life);
@@ -45,8 +43,15 @@ export const undo: Step = async (life) => {
   const reverted = listReverted(output);
   expect(output).toMatch(new RegExp(`Nothing to put back|Put back ${reverted.length} row`));
 
-  revert(data.projects, transaction, (id) => reverted.includes(`projects ${id}`));
-  revert(data.tasks, transaction, (id) => reverted.includes(`${design.tasks.name} ${id}`));
+  for (const { id, before } of listChanges(data.projects, transaction))
+    if (reverted.includes(`projects ${id}`)) put(data.projects, id, before, { isUndo: true });
+  for (const { id, before } of listChanges(data.tasks, transaction)) {
+    if (!reverted.includes(`${design.tasks.name} ${id}`)) continue;
+    const stored = data.tasks.rows.get(id);
+    // An undo does not change back a field that is not declared.
+    const kept = design.note === 'hidden' && stored !== undefined ? { note: stored.note } : {};
+    put(data.tasks, id, before && { ...before, ...kept }, { isUndo: true });
+  }
   for (const task of data.tasks.rows.values()) {
     expect(fitsDesign(task, design), `The task ${task.id} fits its type after:\n${output}`).toBe(true);
     const project = data.projects.rows.get(task.project);
