@@ -33,7 +33,10 @@ interface Remainder {
   readonly parts: readonly (readonly Item[])[];
 }
 
-/** The same replies lead to the same parts, in the same order. Rejects with an error of `send` that is not about rows. */
+/**
+ * Sends the items, and resolves to the refused rows. A repetition that gets equal replies sends equal parts, in the same order.
+ * Rejects with an error of `send` that is not about rows.
+ */
 export async function sendInParts(items: readonly Item[], send: SendPart): Promise<readonly Refusal[]> {
   if (items.length === 0) return [];
   const lists = splitIntoLists(items).map((list) => ({ steps: list.map(({ step }) => step) }));
