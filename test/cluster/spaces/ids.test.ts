@@ -28,6 +28,12 @@ const add = (space: string, id: number | null = null): Promise<number> =>
   change('add', space, { rows: [[id, 'A']] });
 const remove = (space: string, id: number): Promise<number> => change('remove', space, { id });
 
+/** One transaction, which a majority holds: the leader must not complete the schema between two statements. */
+async function evaluateInTransaction(statements: string): Promise<void> {
+  const leader = await cluster().waitForLeader();
+  await cluster().evaluate(leader, `box.begin() ${statements} require('replicaset.leadership').commit()`);
+}
+
 async function redeclare(spaces: object): Promise<void> {
   await cluster().reconfigure((config) => {
     Object(config['roles_cfg'])['roles.records'].spaces = spaces;
@@ -85,9 +91,7 @@ test('not after clients have chosen and removed more ids than are recorded', asy
 
 test('not after `singular` was changed, nor with the sequence of version 0.3.0', async () => {
   // As version 0.3.0 left them: a name of its own rule, and one that was changed since.
-  const leader = await cluster().waitForLeader();
-  await cluster().evaluate(
-    leader,
+  await evaluateInTransaction(
     `box.space._schema:delete('movies_sequence')
      box.space._schema:delete('employees_sequence')
      box.sequence.movie_ids:drop()
