@@ -16,6 +16,7 @@
  * A request that times out changes nothing here. A node that is silent for a whole poll timeout is `unreachable` although
  * its connection is open: by then the other nodes have elected another leader, or are about to.
  */
+import type { SicknessReason } from '../tarantool/node-health.js';
 import type { NodeClocks, NodeStatus } from '../tarantool/node-status.js';
 import { reduceDeclarationProblems } from './declaration-problems.js';
 import {
@@ -60,6 +61,8 @@ export interface ReplicaSetState {
   /** By node: the revision at which its last observation was applied. */
   readonly observedAt: ReadonlyMap<string, number>;
   readonly leaderOfTerm: string | null;
+  /** The term of the last leader before the current observation; 0 before the first one. */
+  readonly lastLedTerm: number;
   readonly claimBackoff: ClaimBackoff | null;
   readonly boots: KnownBoots;
   /** Monotonic time of the last event; null before the first one. */
@@ -88,6 +91,7 @@ export function initialState(nodes: readonly Member[], date: Date): ReplicaSetSt
     revision: 0,
     observedAt: new Map(),
     leaderOfTerm: null,
+    lastLedTerm: 0,
     claimBackoff: null,
     boots: new Map(),
     changedAt: null,
@@ -208,11 +212,14 @@ function decide(state: ReplicaSetState, nodes: readonly NodeView[], { now, date 
     ),
     observedAt: date,
   };
-  const next = { ...state, view, changedAt, leaderOfTerm, boots, claimBackoff: memory.claimBackoff };
+  const lastLedTerm = last.leader === null ? state.lastLedTerm : last.term;
+  const { claimBackoff } = memory;
+  const next = { ...state, view, changedAt, leaderOfTerm, lastLedTerm, boots, claimBackoff };
   if (!hasChanged) return { state: next, event: null };
 
   const sequence = state.sequence + 1;
-  const common = { sequence, term, previousLeader, at: date };
+  const reason = findResignationReason(nodes, { leader: previousLeader, term: lastLedTerm });
+  const common = { sequence, term, previousLeader, at: date, ...(reason !== null && { reason }) };
   return {
     state: { ...next, sequence },
     event:
@@ -220,6 +227,18 @@ function decide(state: ReplicaSetState, nodes: readonly NodeView[], { now, date 
         ? { ...common, kind: 'LOST', leader: null, leaderlessMs: null }
         : { ...common, kind: 'ELECTED', leader, leaderlessMs: leaderlessMs(state, now) },
   };
+}
+
+/** Why a leader has given up its term, if any node reports that. */
+function findResignationReason(
+  nodes: readonly NodeView[],
+  { leader, term }: { readonly leader: string | null; readonly term: number },
+): SicknessReason | null {
+  for (const { status } of nodes) {
+    const resignation = status?.health?.resignation;
+    if (resignation?.leader === leader && resignation.term === term) return resignation.reason;
+  }
+  return null;
 }
 
 function addIgnoredClaim(node: NodeView, leadership: Leadership): NodeView {

@@ -1,3 +1,4 @@
+import type { SicknessReason } from '../tarantool/node-health.js';
 import type { BucketStatus, DeclarationProblem, NodeClocks, NodeStatus } from '../tarantool/node-status.js';
 
 /** A node of the replica set. */
@@ -16,6 +17,8 @@ export interface NodeView extends Member {
   readonly problem: string | null;
   /** True if it is `unreachable` only because it refuses the login of the gateway. */
   readonly refusesPassword?: boolean | undefined;
+  /** The node through which this gateway reaches this one; absent while the direct connection works. */
+  readonly via?: string | undefined;
   readonly lastSeenAt: Date | null;
   /** How far its clocks are ahead of this process's, accurate to the duration of a poll; null if not known. */
   readonly clocksAhead: NodeClocks | null;
@@ -61,6 +64,10 @@ export interface LeadershipEvent {
    * `LOST`: null.
    */
   readonly leaderlessMs: number | null;
+  /** Why `previousLeader` has resigned; absent if it was not sick, or if no node has reported that yet. */
+  readonly reason?: SicknessReason | undefined;
+  /** The node through which this gateway reaches `leader`; absent while the direct connection works. */
+  readonly via?: string | undefined;
 }
 
 /** As the leader reports them, or else any reachable node; null if none does. */

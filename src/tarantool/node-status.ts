@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { nodeHealth, type NodeHealth } from './node-health.js';
 
 /** The result of the Lua function `replicaset.status`. */
 export interface NodeStatus {
@@ -44,6 +45,8 @@ export interface NodeStatus {
   readonly buckets?: BucketStatus | undefined;
   /** Since the start of the node; absent from older nodes. */
   readonly fiberFailures?: readonly FiberFailure[] | undefined;
+  /** Absent from older nodes, on Tarantool 2.6, and without `roles.failover`. */
+  readonly health?: NodeHealth | undefined;
   readonly replication: readonly ReplicationLink[];
 }
 
@@ -243,6 +246,7 @@ const nodeStatus = z
     declaration_problems: declarationProblems.nullish(),
     buckets: bucketStatus.nullish(),
     fiber_failures: z.array(fiberFailure).optional(),
+    health: nodeHealth.optional(),
     replication: z
       .array(z.object({ peer: text, upstream: orNull(stream), downstream: orNull(stream) }))
       .max(100),
