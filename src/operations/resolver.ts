@@ -1,7 +1,12 @@
 import type { GraphQLFieldResolver } from 'graphql';
 import { parseBoth } from '../errors.js';
 import { beginMutation, type MutationCall } from '../records/api/mutations/mutation.js';
-import { ConflictError, IdempotencyKeyReusedError, ScanUnfinishedError } from '../records/model/errors.js';
+import {
+  ConflictError,
+  IdempotencyKeyReusedError,
+  ScanUnfinishedError,
+  UnconfirmedWriteError,
+} from '../records/model/errors.js';
 import { listSpaceNames } from '../records/model/former-names.js';
 import { rowClassOf } from '../records/model/row.js';
 import type { Space } from '../records/model/space.js';
@@ -40,6 +45,7 @@ const interruptions = [
   OverloadedError,
   ScanUnfinishedError,
   StoppingError,
+  UnconfirmedWriteError,
   UnfinishedError,
 ];
 

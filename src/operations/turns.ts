@@ -2,6 +2,16 @@
 export class Turns {
   /** By key: resolves when the last call that has asked for it is done. */
   readonly #ends = new Map<string, Promise<unknown>>();
+  #progressAt = -Infinity;
+
+  /** Monotonic: when a call last succeeded, or saw the write of another. */
+  get progressAt(): number {
+    return this.#progressAt;
+  }
+
+  noteProgress(now: number): void {
+    this.#progressAt = now;
+  }
 
   get isEmpty(): boolean {
     return this.#ends.size === 0;

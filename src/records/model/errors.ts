@@ -94,6 +94,14 @@ export class ConflictError extends StoreError {
   }
 }
 
+/** A serializable mutation has waited until its deadline for a write that no majority confirmed. Nothing was applied. */
+export class UnconfirmedWriteError extends StoreError {
+  constructor(name: string) {
+    const message = `The leader has not confirmed an earlier write to what ${name} reads; nothing was applied`;
+    super('CLUSTER_UNAVAILABLE', message, {});
+  }
+}
+
 /** The transaction of a serializable mutation cannot check one of its reads. Nothing was applied. */
 export class ReadNotRepeatableError extends StoreError {
   constructor({ reason, space, max }: { reason: 'shard' | 'engine' | 'scan'; space: string; max: number }) {
