@@ -47,6 +47,8 @@ export interface NodeStatus {
   readonly fiberFailures?: readonly FiberFailure[] | undefined;
   /** Absent from older nodes, on Tarantool 2.6, and without `roles.failover`. */
   readonly health?: NodeHealth | undefined;
+  /** Only from the node that was joined, while there are any. */
+  readonly disturbedJoins?: readonly DisturbedJoin[] | undefined;
   readonly replication: readonly ReplicationLink[];
 }
 
@@ -78,6 +80,12 @@ export interface DeclarationStatus {
   readonly release: { readonly id: string; readonly hash: string } | null;
   /** True if it does not know the declaration of the gateway that polls it. */
   readonly needsOutline: boolean;
+}
+
+/** A node that has not joined yet, because another program had a write in flight when its copy of the data ended. */
+export interface DisturbedJoin {
+  readonly node: string;
+  readonly attempts: number;
 }
 
 /** The uncaught errors in the fibers of one name. */
@@ -247,6 +255,7 @@ const nodeStatus = z
     buckets: bucketStatus.nullish(),
     fiber_failures: z.array(fiberFailure).optional(),
     health: nodeHealth.optional(),
+    disturbed_joins: z.array(z.object({ node: text, attempts: count })).optional(),
     replication: z
       .array(z.object({ peer: text, upstream: orNull(stream), downstream: orNull(stream) }))
       .max(100),
@@ -266,6 +275,7 @@ const nodeStatus = z
       buckets,
       fiber_failures,
       handover_term,
+      disturbed_joins,
       ...same
     }): NodeStatus => ({
       ...same,
@@ -274,6 +284,7 @@ const nodeStatus = z
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,
       handoverTerm: handover_term,
+      disturbedJoins: disturbed_joins,
       clocks:
         monotonic_time === null || wall_time === null
           ? null

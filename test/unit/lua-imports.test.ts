@@ -23,6 +23,8 @@ const order = [
   'records/releases',
   'records/declaration',
   'records/values',
+  'replicaset/health',
+  'replicaset/joins',
   'replicaset',
 ];
 const maxFilesPerFolder = 20;

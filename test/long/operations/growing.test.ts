@@ -34,18 +34,7 @@ async function topology(): Promise<Topology> {
 async function grow(name: string): Promise<void> {
   await cluster().addNodes([name]);
   await cluster().restart(name);
-  let advancedAt = performance.now();
-  const hasJoined = async () => {
-    // On Tarantool 3 a join fails or hangs if rows wait for their quorum at its end. docs/maintenance.md: remove the data and restart.
-    const node = cluster().process(name);
-    if (!/final data received\s*$/.test(await node.lastLogLines())) advancedAt = performance.now();
-    if (performance.now() - advancedAt > 3_000) await cluster().kill(name);
-    if (node.hasExited()) {
-      await cluster().wipe(name);
-      await cluster().restart(name);
-    }
-    return (await cluster().status(name)).role === 'follower';
-  };
+  const hasJoined = async () => (await cluster().status(name)).role === 'follower';
   await waitFor(`${name} has joined`, hasJoined, { timeoutMs: 60_000 });
   await operate(cluster(), 'release');
   await operate(cluster(), 'wait');

@@ -1,4 +1,5 @@
 -- replicaset.status(): the state of this node and of its replication. The gateway polls it on every node.
+local admission = require('replicaset.joins.admission')
 local capacity = require('records.storage.capacity')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -12,6 +13,7 @@ local grants = require('replicaset.grants')
 local handover = require('replicaset.handover')
 local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
+local resignation = require('replicaset.health.resignation')
 local schema = require('records.schema.schema')
 local version = require('records.releases.version')
 
@@ -110,6 +112,8 @@ local function status(caller)
         declaration = declaration(caller),
         declaration_problems = declaration_problems(),
         buckets = shard.status(),
+        health = resignation.report(),
+        disturbed_joins = admission.disturbed_joins(),
         fiber_failures = fibers.failures(),
         -- Seconds. Deadlines are measured by the monotonic clock; the gateway compares the wall clock with its own.
         monotonic_time = clock.monotonic(),

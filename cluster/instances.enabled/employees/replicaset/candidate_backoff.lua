@@ -26,6 +26,7 @@ local is_electing = false
 local backs_off_until = 0
 local is_excluded_orphan = false
 local is_retired = false
+local is_abstaining = false
 
 -- Half of what a split vote costs.
 local function duration()
@@ -47,7 +48,7 @@ function candidate_backoff.is_active()
 end
 
 local function stand_again()
-    if not is_retired then
+    if not is_retired and not is_abstaining then
         box.cfg({election_mode = 'candidate'})
     end
 end
@@ -63,6 +64,16 @@ end
 function candidate_backoff.step_down()
     box.cfg({election_mode = 'voter'})
     stand_again()
+end
+
+-- Ends the leadership of this node at once. The node is no candidate until `wait` has returned.
+function candidate_backoff.abstain_during(wait)
+    box.cfg({election_mode = 'voter'})
+    is_abstaining = true
+    fibers.finally(function()
+        is_abstaining = false
+        stand_again()
+    end, wait)
 end
 
 local function back_off(term)

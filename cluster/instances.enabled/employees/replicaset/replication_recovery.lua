@@ -10,7 +10,7 @@
 -- load, measured). Only the memory is wrong: the log has both records in order, so a restart recovers.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
-local fio = require('fio')
+local files = require('replicaset.files')
 local log = require('log')
 local members = require('replicaset.members')
 local process = require('replicaset.process')
@@ -23,8 +23,6 @@ local FIRST_BACKOFF, LONGEST_BACKOFF = 0.1, 30
 local RECOVERED_AFTER = 1
 -- While it waits for an unreachable peer, Tarantool accepts no new follower and no other setting.
 local CONNECT_TIMEOUT = 0.5
--- Bytes. Tarantool preallocates this much for its log, and fails to write without it.
-local LOG_RESERVE = 1024 * 1024
 -- Environment variable: the term in which this process was restarted.
 local RESTART_TERM = 'REPLICASET_RESTARTED_IN_TERM'
 
@@ -58,20 +56,6 @@ function recovery.restart(reason)
     end
 end
 
--- Writes a file, because free space alone says nothing about quotas and limits. fio reports a partial write as a
--- success.
-local function can_write_log()
-    local path = fio.pathjoin(box.cfg.wal_dir, 'disk_check.tmp')
-    local file = fio.open(path, {'O_WRONLY', 'O_CREAT', 'O_TRUNC'}, tonumber('600', 8))
-    if file == nil then
-        return false
-    end
-    local done = file:write(('\0'):rep(LOG_RESERVE)) and file:stat().size == LOG_RESERVE
-    file:close()
-    fio.unlink(path)
-    return done
-end
-
 -- Reconnects on Tarantool 3. It does so only when the list of peers changes, for which another order is enough, and
 -- keeps the connections that work.
 function recovery.reconnect()
@@ -101,7 +85,7 @@ function recovery.watch(reconnect)
         backoff = is_new and FIRST_BACKOFF or math.min(2 * backoff, LONGEST_BACKOFF)
         log.warn('Replication has stopped; reconnecting in %.1f s, or when the disk has room: %s', backoff, reason)
         fiber.sleep(backoff)
-        while not can_write_log() do
+        while not files.can_write_log() do
             fiber.sleep(DISK_CHECK_INTERVAL)
         end
         reconnected_at = fiber.clock()

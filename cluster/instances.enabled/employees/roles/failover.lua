@@ -1,5 +1,7 @@
 -- Fast failover on Tarantool 3: a leader that is stopped resigns first, and followers start an election as soon as the
--- leader's process has exited. A frozen process or a broken network is still detected by Tarantool's heartbeats.
+-- leader's process has exited. A sick leader resigns. A frozen process or a broken network is still detected by Tarantool's
+-- heartbeats.
+local admission = require('replicaset.joins.admission')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local early_election = require('replicaset.early_election')
 local fiber = require('fiber')
@@ -10,6 +12,7 @@ local passwords = require('replicaset.passwords')
 local process = require('replicaset.process')
 local readiness = require('replicaset.readiness')
 local replication_recovery = require('replicaset.replication_recovery')
+local resignation = require('replicaset.health.resignation')
 
 -- Seconds. Tarantool ends all shutdown triggers after three.
 local RESIGN_TIMEOUT = 1
@@ -72,6 +75,8 @@ function role.apply()
         replication_recovery.watch(replication_recovery.reconnect),
         candidate_backoff.watch_orphan(),
         passwords.watch(),
+        resignation.start(),
+        admission.watch(),
     }
     box.ctl.on_shutdown(resign)
 end

@@ -25,6 +25,7 @@ local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
 local spaces = require('records.catalog.spaces')
 local status = require('records.status')
+local succession = require('replicaset.health.succession')
 local sweeper = require('records.storage.sweeper')
 local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
@@ -40,6 +41,14 @@ local function get(request, ...)
     return (type(request) == 'table' and request.changes ~= nil and read_changes or query.get)(request, ...)
 end
 
+-- The questions of a sick leader have no function of their own, because an existing config.yaml would not grant it.
+local function can_take_over(request)
+    if request.sickness ~= nil then
+        return succession.answer(request)
+    end
+    return transfer_target.can_take_over(request)
+end
+
 -- config.yaml grants them by name.
 local API = {
     ['replicaset.status'] = status,
@@ -51,7 +60,7 @@ local API = {
     ['replicaset.transfer_leadership'] = transfer.transfer_leadership,
     -- For the peers.
     ['replicaset.is_transferring'] = transfer.is_transferring,
-    ['replicaset.can_take_over'] = transfer_target.can_take_over,
+    ['replicaset.can_take_over'] = can_take_over,
     ['replicaset.start_election'] = transfer_target.start_election,
     ['replicaset.yield_candidacy'] = candidate_backoff.yield_candidacy,
     ['replicaset.is_leader_down'] = early_election.is_leader_down,

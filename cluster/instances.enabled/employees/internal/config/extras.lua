@@ -13,11 +13,7 @@ local function has_data(options)
     return #files.find(directory, '*.snap') > 0
 end
 
--- Replaces the first box.cfg().
-local function start(options)
-    if options.replication == nil or has_data(options) then
-        return box.cfg(options)
-    end
+local function join_or_found(options)
     local bootstrap = require('replicaset.bootstrap')
     -- Includes this node.
     local nodes = {}
@@ -39,6 +35,16 @@ local function start(options)
     box.cfg(options)
     stop_watching()
     box.cfg({replication_connect_timeout = timeout})
+end
+
+-- Replaces the first box.cfg().
+local function start(options)
+    if options.replication == nil or has_data(options) then
+        return box.cfg(options)
+    end
+    local stop_watching = require('replicaset.joins.stuck_join').watch()
+    join_or_found(options)
+    stop_watching()
 end
 
 function extras.initialize()

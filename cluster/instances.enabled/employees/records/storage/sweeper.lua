@@ -1,4 +1,5 @@
 -- Background work in batches, mostly the removal of rows that are no longer needed.
+local admission = require('replicaset.joins.admission')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local garbage = require('records.storage.garbage')
@@ -29,6 +30,7 @@ end
 -- have a `busy_pause` and an `idle_pause` in seconds, and a `condition` that ends them.
 function sweeper.start(name, job)
     return fibers.loop(name, function()
+        admission.wait()
         local pause = job.sweep() and (job.busy_pause or 0) or job.idle_pause or 1
         if job.condition ~= nil then
             job.condition:wait(pause)

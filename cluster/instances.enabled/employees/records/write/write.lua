@@ -1,6 +1,7 @@
 -- records.write: one call is one synchronous transaction, which stores the change, the request id and the reply. A
 -- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
 -- finished request therefore changes nothing.
+local admission = require('replicaset.joins.admission')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -177,6 +178,7 @@ local function run(write)
         reply, is_pending = attempt_once(write)
         if is_pending then
             fiber.sleep(PENDING_PAUSE)
+            admission.wait()
         end
     until not is_pending or clock.monotonic() > write.expires_at or not leadership.may_write()
     return reply
@@ -213,6 +215,7 @@ local function serve(request, options, hash, author, extras)
     if #step.parsed > MANY_ROWS then
         fiber.yield()
     end
+    admission.wait()
     if clock.monotonic() > expires_at then
         return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
     end

@@ -1,0 +1,91 @@
+-- Tracks the asynchronous transactions of a leader. Such a transaction commits without a majority. If the next leader lacks it,
+-- Tarantool stops replication with a split brain as soon as the former leader sends it. The roles write synchronously, but other
+-- programs may not.
+local asynchronous_writes = {}
+
+local TRIGGER_NAME = 'replicaset.asynchronous_writes'
+
+-- The number of asynchronous transactions that are on their way to the log.
+local in_flight = 0
+-- The LSN of this node after its last asynchronous transaction.
+local last_lsn = 0
+-- The term that this node has given up.
+local resigned_term
+
+---@param statements fun(): function the argument of a trigger of `box.before_commit`
+---@return boolean
+local function is_asynchronous(statements)
+    local is_replicated = false
+    for _, _, _, space_id in statements() do
+        local space = box.space[space_id]
+        if space == nil then
+            is_replicated = true
+        elseif space.is_sync or (space.state ~= nil and space.state.is_sync) then
+            return false
+        elseif not space.is_local and not space.temporary then
+            is_replicated = true
+        end
+    end
+    return is_replicated
+end
+
+local function note_commit()
+    in_flight = in_flight - 1
+    last_lsn = box.info.lsn
+end
+
+local function note_rollback()
+    in_flight = in_flight - 1
+end
+
+local function before_commit(statements)
+    if box.session.type() == 'applier' or not is_asynchronous(statements) then
+        return
+    end
+    -- Tarantool would commit a transaction that began before the resignation.
+    if box.info.ro and resigned_term == box.info.synchro.queue.term then
+        box.error(box.error.READONLY)
+    end
+    in_flight = in_flight + 1
+    box.on_commit(note_commit)
+    box.on_rollback(note_rollback)
+end
+
+-- A follower writes nothing, and the trigger would slow down its replication.
+local function attach_unless_follower()
+    local trigger = require('trigger')
+    local is_follower = box.info.election.state == 'follower'
+    local owns_queue = box.info.synchro.queue.owner == box.info.id
+    if is_follower and not owns_queue then
+        trigger.del('box.before_commit', TRIGGER_NAME)
+    else
+        trigger.set('box.before_commit', TRIGGER_NAME, before_commit)
+    end
+end
+
+-- True if every asynchronous transaction of this node is in the log of a peer that has its rows up to `lsn`.
+---@param lsn integer
+---@return boolean
+function asynchronous_writes.are_replicated_at(lsn)
+    return in_flight == 0 and lsn >= last_lsn
+end
+
+-- Refuses asynchronous transactions until another leader has taken over from `term`.
+---@param term integer
+function asynchronous_writes.refuse_after(term)
+    resigned_term = term
+end
+
+-- Returns a function that ends the tracking.
+---@return fun()
+function asynchronous_writes.watch()
+    local trigger = require('trigger')
+    trigger.set('box.ctl.on_election', TRIGGER_NAME, attach_unless_follower)
+    attach_unless_follower()
+    return function()
+        trigger.del('box.ctl.on_election', TRIGGER_NAME)
+        trigger.del('box.before_commit', TRIGGER_NAME)
+    end
+end
+
+return asynchronous_writes

@@ -1,0 +1,62 @@
+-- Remembers the longest delays of this node in the last hour. `employee-gateway check` advises a replication.timeout by them.
+local clock = require('clock')
+
+local delays = {}
+
+local SLOT_SECONDS = 300
+local SLOTS = 12
+
+---@class Delays
+---@field pause number the longest time in which no fiber ran, in seconds
+---@field disk number the longest wait for the log, in seconds
+---@field long_pauses integer the number of pauses after which a leader is fenced
+
+---@type table<integer, Delays> by the number of the slot since the start of the monotonic clock
+local slots = {}
+
+local function current_slot_number()
+    return math.floor(clock.monotonic() / SLOT_SECONDS)
+end
+
+local function forget_old_slots()
+    local oldest = current_slot_number() - SLOTS
+    for number in pairs(slots) do
+        if number < oldest then
+            slots[number] = nil
+        end
+    end
+end
+
+---@return Delays
+local function current_slot()
+    local number = current_slot_number()
+    if slots[number] == nil then
+        forget_old_slots()
+        slots[number] = {pause = 0, disk = 0, long_pauses = 0}
+    end
+    return slots[number]
+end
+
+---@param pause number seconds in which no fiber ran
+---@param disk_wait number seconds for which the log has been waiting
+function delays.note(pause, disk_wait)
+    local slot = current_slot()
+    slot.pause = math.max(slot.pause, pause)
+    slot.disk = math.max(slot.disk, disk_wait)
+    if pause > 2 * box.cfg.replication_timeout then
+        slot.long_pauses = slot.long_pauses + 1
+    end
+end
+
+---@return Delays
+function delays.in_last_hour()
+    local result = {pause = 0, disk = 0, long_pauses = 0}
+    for _, slot in pairs(slots) do
+        result.pause = math.max(result.pause, slot.pause)
+        result.disk = math.max(result.disk, slot.disk)
+        result.long_pauses = result.long_pauses + slot.long_pauses
+    end
+    return result
+end
+
+return delays
