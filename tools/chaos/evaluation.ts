@@ -4,6 +4,7 @@ import { type BatchRead, checkBatches } from './checks/check-batches.js';
 import { checkCounters } from './checks/check-counters.js';
 import { type FeedHistory, checkFeed } from './checks/check-feed.js';
 import { checkLiveQuery } from './checks/check-live-queries.js';
+import { checkProgress, leavesMajority } from './checks/check-progress.js';
 import { checkReferences } from './checks/check-references.js';
 import {
   type StoredShop,
@@ -22,6 +23,7 @@ import { registerPosition } from './clients/registers.js';
 import { writerPosition } from './clients/writers.js';
 import type { FinalState, RowsByNode } from './final-state.js';
 import type { Run } from './run.js';
+import { measureWriteGaps } from './write-gaps.js';
 
 /** One guarantee, and what violates it. */
 export interface Check {
@@ -46,6 +48,7 @@ export function evaluate(run: Run): readonly Check[] {
     checkOrder(run),
     checkResponses(run),
     checkAccounting(run),
+    ...(run.mode === 'chaos' && !run.engine.startsWith('Tarantool 2.') ? [checkWriteGaps(run)] : []),
     {
       name: 'service',
       basis: 'writes, and reads and lists of each consistency, at the end',
@@ -162,6 +165,15 @@ function checkLiveQueries({ liveQueries }: Run): Check {
     problems: liveQueries.flatMap((query) =>
       Array.from(checkLiveQuery(query), (problem) => `${query.name}: ${problem}`),
     ),
+  };
+}
+
+function checkWriteGaps({ faults, api, endedAt }: Run): Check {
+  const gaps = measureWriteGaps(faults, api.acknowledgedAt, endedAt);
+  return {
+    name: 'progress',
+    basis: `writes during ${gaps.filter(leavesMajority).length} faults that left a healthy majority`,
+    problems: [...checkProgress(gaps)],
   };
 }
 

@@ -1,4 +1,14 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import {
+  aTenthOfTheTime,
+  type Cure,
+  delayLogWrites,
+  halfOfTheTime,
+  hungDiskMs,
+  throttle,
+} from '../testkit/sickness.js';
 import { waitFor } from '../testkit/wait-for.js';
+import { checkReplication } from './checks/check-view.js';
 import type { TargetCluster } from './running-cluster.js';
 import type { End, PlannedFault, Role } from './schedule.js';
 
@@ -12,17 +22,24 @@ export interface InjectedFault {
   /** When another leader was writable, if that was awaited. */
   reelectedAt: number | null;
   recoveredAt: number | null;
+  /** When the gateway first had another leader, if that was before the recovery. */
+  replacedAt: number | null;
+  /** True if all nodes were healthy and replicated when the fault began. */
+  readonly wasHealthy: boolean;
 }
 
 /** Tarantool gives its triggers three seconds. */
 const stopTimeoutMs = 8_000;
 const leaderTimeoutMs = 3_000;
+/** Several attempts to join, and the time for which a node counts as sick after its recovery. */
+const healthTimeoutMs = 30_000;
 
 /** Injects faults into a cluster, one after another. */
 export class Injector {
   readonly #cluster: TargetCluster;
   readonly #injected: InjectedFault[] = [];
   #lastLeader = '';
+  #isHealthy = false;
 
   constructor(cluster: TargetCluster) {
     this.#cluster = cluster;
@@ -39,6 +56,22 @@ export class Injector {
       () => this.#lastLeader,
     );
     return this.#lastLeader;
+  }
+
+  /** Resolves to false unless all nodes are healthy and replicate in time. */
+  waitForHealth(): Promise<boolean> {
+    const options = { timeoutMs: healthTimeoutMs };
+    return waitFor('all nodes are healthy', () => this.checkHealth(), options).catch(() => false);
+  }
+
+  /** Resolves to true if all nodes are healthy and replicate. The next fault records the result. */
+  async checkHealth(): Promise<boolean> {
+    const statuses = await this.#cluster.truth();
+    this.#isHealthy =
+      statuses.length === this.#cluster.names.length &&
+      statuses.some(({ writable }) => writable) &&
+      statuses.every((status) => checkReplication(status).length === 0 && !status.health?.sickness);
+    return this.#isHealthy;
   }
 
   /**
@@ -59,6 +92,8 @@ export class Injector {
       injectedAt,
       reelectedAt: null,
       recoveredAt: null,
+      replacedAt: null,
+      wasHealthy: this.#isHealthy,
     };
     this.#injected.push(fault);
     const applied = apply();
@@ -90,6 +125,7 @@ export class Injector {
       case 'freeze':
         return { target, apply: () => cluster.freeze(node), recover: async () => cluster.thaw(node) };
       case 'partition':
+      case 'hide':
         return { target, apply: each((from, to) => cluster.links.partition(from, to)), recover: heal };
       case 'partition-oneway':
         return {
@@ -117,6 +153,18 @@ export class Injector {
           apply: async () => void (await Promise.all(cluster.names.map((name) => cluster.kill(name)))),
           recover: () => cluster.restart(...cluster.names),
         };
+      case 'hang-disk':
+        return planSickness(target, () => delayLogWrites(cluster.process(node).pid, hungDiskMs));
+      case 'slow-disk':
+        return planSickness(target, () => delayLogWrites(cluster.process(node).pid, fault.amount));
+      case 'throttle':
+        return planSickness(target, () => throttle([cluster.process(node).pid], aTenthOfTheTime));
+      case 'throttle-all': {
+        const pids = cluster.names.map((name) => cluster.process(name).pid);
+        return planSickness('all', () => throttle(pids, halfOfTheTime));
+      }
+      case 'join':
+        return { target, apply: () => cluster.kill(node), recover: () => this.#join(node) };
       default:
         return fault.kind satisfies never;
     }
@@ -126,6 +174,17 @@ export class Injector {
   async #stop(node: string): Promise<void> {
     const overdue = setTimeout(() => void this.#cluster.kill(node), stopTimeoutMs);
     await this.#cluster.kill(node, 'SIGTERM').finally(() => clearTimeout(overdue));
+  }
+
+  /** The next fault must wait for the copy: a node without data has forgotten the writes that it has acknowledged. */
+  async #join(node: string): Promise<void> {
+    const { logPath } = this.#cluster.process(node);
+    const log = await readFile(logPath);
+    await this.#cluster.wipe(node);
+    // The checks read it at the end.
+    await writeFile(logPath, log);
+    await this.#cluster.restart(node);
+    if (!(await this.waitForHealth())) throw new Error(`${node} has not joined in ${healthTimeoutMs} ms`);
   }
 
   #pairsOf([one, other]: readonly [End, End], leader: string): readonly (readonly [string, string])[] {
@@ -154,4 +213,15 @@ interface Plan {
   readonly target: string;
   readonly apply: () => Promise<void>;
   readonly recover: () => Promise<void>;
+}
+
+function planSickness(target: string, infect: () => Promise<Cure>): Plan {
+  let cure: Cure | null = null;
+  return {
+    target,
+    apply: async () => {
+      cure = await infect();
+    },
+    recover: async () => cure?.(),
+  };
 }

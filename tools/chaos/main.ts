@@ -11,6 +11,7 @@ import { type Target, findBinary, findRunningCluster, startPrivateCluster } from
 import { renderReport, renderSummary } from './report.js';
 import { summarize } from './results.js';
 import { type Run, type RunPlan, runFaults } from './run.js';
+import { tarantool3Kinds } from './schedule.js';
 
 /** `npm run chaos`, and `npm run drill` with `drill` as the first argument. */
 await runCommand(async (shutdown) => {
@@ -25,7 +26,8 @@ await runCommand(async (shutdown) => {
     terminal.say(usage[mode]);
     return 0;
   }
-  const { plan, json } = wanted;
+  const { json } = wanted;
+  const plan = await fitToEngine(wanted.plan, terminal, signal);
   if (plan.mode === 'chaos')
     terminal.say(`Seed ${plan.seed}, ${plan.durationMs / 60_000} min of ${plan.kinds.join(', ')}`);
   const directory = await createDirectory(wanted.directory);
@@ -54,6 +56,21 @@ await runCommand(async (shutdown) => {
     if (!isEvidence) await rm(directory, { recursive: true, force: true });
   }
 });
+
+/** Leaves out the faults that the engine is not meant to handle. Rejects with OperatorError if none remains. */
+async function fitToEngine(plan: RunPlan, terminal: Terminal, signal: AbortSignal): Promise<RunPlan> {
+  if (plan.mode === 'drill') return plan;
+  const omitted = plan.kinds.filter((kind) => tarantool3Kinds.includes(kind));
+  if (omitted.length === 0) return plan;
+  const { engine } = await findBinary(terminal, signal);
+  if (engine === 'tarantool3') return plan;
+
+  const problem = `${omitted.join(', ')} need Tarantool 3: name its binary in TARANTOOL`;
+  const kinds = plan.kinds.filter((kind) => !omitted.includes(kind));
+  if (kinds.length === 0) throw new OperatorError('No fault can be injected', [problem]);
+  terminal.say(problem);
+  return { ...plan, kinds };
+}
 
 interface OpenOptions {
   readonly terminal: Terminal;

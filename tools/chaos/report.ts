@@ -11,19 +11,20 @@ const shown = 5;
 /** The timeline of a drill, then write gaps, responses and checks. */
 export function renderReport(run: Run, results: Results, checks: readonly Check[], paint: Paint): string {
   const { degradedView } = run;
-  const faults = results.faults.map(({ fault, count, worstRecoveryMs, ...gaps }) => [
+  const faults = results.faults.map(({ fault, count, worstRecoveryMs, replacements, ...gaps }) => [
     fault,
     String(count),
     ...inMs(gaps),
     `${worstRecoveryMs} ms`,
+    replacements.count === 0 ? '' : `${replacements.count} after ${replacements.p50Ms} ms`,
   ]);
   return [
     ...(run.mode === 'drill' ? [renderTimeline(findEvents(run), paint), ''] : []),
     ...(degradedView === null ? [] : [renderTopology(run.clusterName, degradedView, paint), '']),
     ...renderTable(paint, [
-      ['fault', 'times', 'write gap p50', 'p99', 'worst', 'worst during recovery'],
+      ['fault', 'times', 'write gap p50', 'p99', 'worst', 'worst during recovery', 'new leaders, p50'],
       ...faults,
-      ['baseline: before each fault', '', ...inMs(results.baseline), ''],
+      ['baseline: before each fault', '', ...inMs(results.baseline), '', ''],
     ]),
     '',
     ...renderTable(paint, [

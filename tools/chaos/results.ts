@@ -15,6 +15,8 @@ interface FaultResults extends Percentiles {
   readonly fault: string;
   readonly count: number;
   readonly worstRecoveryMs: number;
+  /** How many of these faults have changed the leader, and the median time until then. */
+  readonly replacements: { readonly count: number; readonly p50Ms: number };
 }
 
 export type Results = ReturnType<typeof summarize>;
@@ -57,8 +59,17 @@ export function summarizeGaps(gaps: readonly WriteGap[]): readonly FaultResults[
       count: own.length,
       ...percentilesOf(own.map(({ gapMs }) => gapMs)),
       worstRecoveryMs: Math.round(Math.max(...own.map(({ recoveryMs }) => recoveryMs))),
+      replacements: summarizeReplacements(own),
     };
   });
+}
+
+function summarizeReplacements(gaps: readonly WriteGap[]): FaultResults['replacements'] {
+  const times = gaps.flatMap(({ fault }) => {
+    const replacedAt = fault.replacedAt ?? fault.reelectedAt;
+    return replacedAt === null ? [] : [replacedAt - fault.injectedAt];
+  });
+  return { count: times.length, p50Ms: percentilesOf(times).p50Ms };
 }
 
 function percentilesOf(values: readonly number[]): Percentiles {

@@ -18,9 +18,9 @@ import { LiveLists } from './clients/live-lists.js';
 import { startLiveQueries } from './clients/live-queries.js';
 import { type DrillPlan, type RunContext, type TimelineEvent, runDrill } from './drill.js';
 import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
-import { Injector } from './injector.js';
+import { type InjectedFault, Injector } from './injector.js';
 import type { Target } from './open-cluster.js';
-import { type SchedulePlan, planFaults } from './schedule.js';
+import { type SchedulePlan, planFaults, tarantool3Kinds } from './schedule.js';
 import { starve } from './starvation.js';
 
 /** Faults from a seed, or the drill. */
@@ -208,20 +208,31 @@ async function readFinalCounts({ shard }: Served) {
   return shard.replicaSet.counts;
 }
 
-/** Injects the faults of a seed at their times. */
-async function runSchedule(plan: SchedulePlan, { injector, signal, setPhase }: RunContext): Promise<void> {
-  const startedAt = performance.now();
-  const endsAt = startedAt + plan.durationMs;
+/** Injects the faults of a seed at their times. A wait for healthy nodes postpones the later faults. */
+async function runSchedule(plan: SchedulePlan, context: RunContext): Promise<void> {
+  const { injector, signal, setPhase } = context;
+  const endsAt = performance.now() + plan.durationMs;
   setPhase(() => `${Math.ceil(Math.max(0, endsAt - performance.now()) / 1_000)} s left`);
-  const waitUntil = (time: number) => delay(Math.max(0, time - performance.now()), undefined, { signal });
+  let lastEndMs = 0;
   await injector.findLeader();
   for (const fault of planFaults(plan)) {
-    await waitUntil(startedAt + fault.at);
-    // A fault may take longer than planned, such as a node that is slow to stop; the run ends in time nevertheless.
+    await delay(fault.at - lastEndMs, undefined, { signal });
+    lastEndMs = fault.at + fault.durationMs;
+    if (!tarantool3Kinds.includes(fault.kind)) await injector.checkHealth();
+    else if (!(await injector.waitForHealth())) {
+      context.problems.push(`the nodes have not recovered before fault ${fault.number}`);
+      return;
+    }
     if (performance.now() >= endsAt) return;
-    await injector.inject(fault, await injector.findLeader(), () =>
-      delay(fault.durationMs, undefined, { signal }),
-    );
+    await injector.inject(fault, await injector.findLeader(), (injected) => observeFault(injected, context));
   }
-  await waitUntil(endsAt);
+  await delay(Math.max(0, endsAt - performance.now()), undefined, { signal });
+}
+
+/** Resolves when the fault has lasted as planned. Notes when the leader is replaced. */
+async function observeFault(fault: InjectedFault, { observer, signal }: RunContext): Promise<void> {
+  const stopListening = observer.onLeadership(({ leader }) => {
+    if (leader !== null && leader !== fault.leader) fault.replacedAt ??= performance.now();
+  });
+  await delay(fault.planned.durationMs, undefined, { signal }).finally(stopListening);
 }

@@ -9,7 +9,18 @@ import { findKillObstacle, findLauncher, stateOf } from './processes.js';
 /** What a run needs to know and to do about the nodes. */
 export type TargetCluster = Pick<
   PrivateCluster,
-  'names' | 'deaths' | 'links' | 'truth' | 'leader' | 'kill' | 'freeze' | 'thaw' | 'restart' | 'stop'
+  | 'names'
+  | 'deaths'
+  | 'links'
+  | 'truth'
+  | 'leader'
+  | 'kill'
+  | 'freeze'
+  | 'thaw'
+  | 'restart'
+  | 'stop'
+  | 'process'
+  | 'wipe'
 > & {
   /** With the data and the logs of the nodes; null if they belong to an operator. */
   readonly directory: string | null;
@@ -52,6 +63,14 @@ export class RunningCluster implements TargetCluster {
 
   get links(): never {
     throw new Error('A running cluster has no proxies on its links');
+  }
+
+  process(): never {
+    throw new Error('The processes of a running cluster are only killed and frozen');
+  }
+
+  wipe(): never {
+    throw new Error('The data of a running cluster is never removed');
   }
 
   truth(): Promise<readonly NodeStatus[]> {

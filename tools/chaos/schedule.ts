@@ -10,11 +10,27 @@ export const faultDescriptions = {
   reset: 'a connection breaks after the commit, before the reply',
   delay: 'a link gets slow',
   killall: 'SIGKILL for all nodes at once',
+  'hang-disk': 'a node cannot write its log for 4.5 to 6 s (Tarantool 3, strace)',
+  'slow-disk': 'each write to a log takes 0.4 s (Tarantool 3, strace)',
+  throttle: 'a node runs a tenth of the time (Tarantool 3)',
+  'throttle-all': 'all nodes run half of the time (Tarantool 3)',
+  hide: 'the gateways cannot reach the leader, but the nodes can (Tarantool 3)',
+  join: 'a follower loses its data, and joins again (Tarantool 3)',
 } as const;
 export type FaultKind = keyof typeof faultDescriptions;
 
 export const isFaultKind = (name: string): name is FaultKind => Object.hasOwn(faultDescriptions, name);
 export const faultKinds = Object.keys(faultDescriptions).filter(isFaultKind);
+
+/** Faults that only Tarantool 3 is meant to handle. Each begins when all nodes are healthy, so that its pause is its own. */
+export const tarantool3Kinds: readonly FaultKind[] = [
+  'hang-disk',
+  'slow-disk',
+  'throttle',
+  'throttle-all',
+  'hide',
+  'join',
+];
 
 /** The node is determined when the fault is injected. Followers are numbered by name. */
 export type Role = 'leader' | 'follower 1' | 'follower 2';
@@ -29,11 +45,11 @@ export interface PlannedFault {
   readonly kind: FaultKind;
   /** Until recovery begins. */
   readonly durationMs: number;
-  /** Null for faults of links, and for `killall`. */
+  /** Null for faults of links, and of all nodes. */
   readonly victim: Role | null;
   /** For `partition-oneway`, from the first to the second. */
   readonly link: readonly [End, End] | null;
-  /** `delay`: by how much. `reset`: the number of bytes of the reply that still pass. Otherwise 0. */
+  /** `delay` and `slow-disk`: by how much. `reset`: the number of bytes of the reply that still pass. Otherwise 0. */
   readonly amount: number;
 }
 
@@ -92,10 +108,24 @@ function draw(kind: FaultKind, random: SeededRandom): Drawn {
     }
     case 'killall':
       return { ...nothing, durationMs: random.between(200, 2_000) };
+    case 'hang-disk':
+    case 'throttle':
+      return { ...nothing, victim: drawRole(random), durationMs: drawSicknessMs(random) };
+    case 'slow-disk':
+      return { ...nothing, victim: drawRole(random), amount: 400, durationMs: drawSicknessMs(random) };
+    case 'throttle-all':
+      return { ...nothing, durationMs: drawSicknessMs(random) };
+    case 'hide':
+      return { ...nothing, link: ['gateway', 'leader'], durationMs: drawSicknessMs(random) };
+    case 'join':
+      return { ...nothing, victim: random.pick(['follower 1', 'follower 2']), durationMs: 100 };
     default:
       return kind satisfies never;
   }
 }
+
+/** Longer than a sick leader may stay: checks/check-progress.ts. */
+const drawSicknessMs = (random: SeededRandom): number => random.between(4_500, 6_000);
 
 /** Mostly the leader: its failure has the greatest effect. */
 function drawRole(random: SeededRandom): Role {

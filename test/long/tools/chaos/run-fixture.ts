@@ -33,6 +33,8 @@ export function injected(
     leader: 'a',
     injectedAt,
     reelectedAt: null,
+    replacedAt: null,
+    wasHealthy: true,
     recoveredAt: null,
     ...changes,
   };

@@ -63,8 +63,9 @@ test('faults are grouped by their kind and by the roles of their targets', () =>
   const gap = { endedAt: 0, baselineMs: 1 };
   const gaps = [30, 10, 20].map((gapMs) => ({ ...gap, fault: injected(0), gapMs, recoveryMs: 2 * gapMs }));
   const follower = { ...gap, fault: injected(0, { victim: 'follower 1' }), gapMs: 5, recoveryMs: 1 };
+  const replacements = { count: 0, p50Ms: 0 };
   expect(summarizeGaps([...gaps, follower])).toEqual([
-    { fault: 'kill follower', count: 1, p50Ms: 5, p99Ms: 5, worstMs: 5, worstRecoveryMs: 1 },
-    { fault: 'kill leader', count: 3, p50Ms: 20, p99Ms: 30, worstMs: 30, worstRecoveryMs: 60 },
+    { fault: 'kill follower', count: 1, p50Ms: 5, p99Ms: 5, worstMs: 5, worstRecoveryMs: 1, replacements },
+    { fault: 'kill leader', count: 3, p50Ms: 20, p99Ms: 30, worstMs: 30, worstRecoveryMs: 60, replacements },
   ]);
 });
