@@ -184,9 +184,9 @@ const transferMessages = {
   /** Only an operator can make the node replicate again. */
   DIVERGED: (transfer: RefusedTransfer) =>
     `Replication has stopped on ${transfer.to}, which needs an operator; ${leaderOf(transfer)}`,
-  /** Tarantool calls the node an orphan: it would be read-only as the leader. */
+  /** Tarantool calls the node an orphan: it would be read-only as the leader. Or it has resigned, and is still sick. */
   NOT_READY: (transfer: RefusedTransfer) =>
-    `${transfer.to} has started but is not in sync with the other nodes yet; ${leaderOf(transfer)}`,
+    `${transfer.to} has started but is not in sync with the other nodes yet, or is sick; ${leaderOf(transfer)}`,
   /** No majority has confirmed the last writes of the leader, so a transfer could lose them. */
   NO_QUORUM: (transfer: RefusedTransfer) =>
     `No majority confirms the leader's last writes; ${leaderOf(transfer)}`,

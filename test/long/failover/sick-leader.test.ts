@@ -73,6 +73,10 @@ describe.runIf(isTarantool3)('A replica set', () => {
       sickness: { reason: 'slow-disk', obstacle: null },
       resignation,
     });
+    const transfer = { to: leader, timeout: 4 };
+    expect(await cluster().call(next, 'replicaset.transfer_leadership', transfer)).toMatchObject({
+      reason: 'NOT_READY',
+    });
     await cure();
     await load.stop();
     await expectNothingLost(cluster(), load.ledger);

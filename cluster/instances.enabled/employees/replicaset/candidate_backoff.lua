@@ -76,6 +76,10 @@ function candidate_backoff.abstain_during(wait)
     end, wait)
 end
 
+function candidate_backoff.is_abstaining()
+    return is_abstaining
+end
+
 local function back_off(term)
     backs_off_until = fiber.clock() + duration()
     if candidate_backoff.is_active() then

@@ -104,7 +104,7 @@ local function find_obstacle(peer, term, deadline)
     if answer.has_stopped then
         return refused('DIVERGED')
     end
-    if answer.is_orphan then
+    if answer.is_orphan or answer.is_abstaining then
         return refused('NOT_READY')
     end
     -- A copy: rows written from now on need not be there yet.

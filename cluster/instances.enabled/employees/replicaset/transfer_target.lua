@@ -19,6 +19,7 @@ function transfer_target.can_take_over(request)
         status = 'ok',
         has_stopped = upstream ~= nil and upstream.status == 'stopped',
         is_orphan = candidate_backoff.is_orphan(),
+        is_abstaining = candidate_backoff.is_abstaining(),
         -- Tarantool 2.6 requests votes on separate connections.
         lacks_voters = box.info.election ~= nil and not candidate_backoff.has_voters(),
     }
