@@ -16,6 +16,7 @@ import {
   type PubSub,
 } from 'type-graphql';
 import { subgraphPermission } from '../auth/field-permissions.js';
+import { printHealthTypes } from '../leadership/health.type.js';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
 import { TopologySnapshot } from '../leadership/leadership.type.js';
 import { DeclarationProblem, ShardBuckets } from '../leadership/topology.type.js';
@@ -23,7 +24,7 @@ import type { OwnOperation } from '../operations/declaration.js';
 import { addOperations } from '../operations/schema.js';
 import { shapesOf } from '../operations/type-defs.js';
 import { addSubgraphDirectives, entities } from '../records/api/entities.js';
-import { addFeatures } from '../records/api/feature.js';
+import { addFeatures, extend } from '../records/api/feature.js';
 import { addFormerNames } from '../records/api/former-names.js';
 import { avoiding, topologiesQueryOf } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
@@ -78,12 +79,20 @@ export function buildGatewaySchema(
     orphanedTypes: rowTypesOf(spaces),
   });
   const withOperations = addOperations(addFeatures(schema, spaces, firstFeatures), operations);
-  const complete = addFormerNames(addFeatures(withOperations, spaces, laterFeatures));
+  const withFeatures = addFormerNames(addFeatures(withOperations, spaces, laterFeatures));
+  const complete = addHealthTypes(withFeatures);
   if (!federation) return complete;
   const requires = introspection ? [] : [subgraphPermission];
   return addFeatures(complete, spaces, [
     () => entities(spaces, { requires, printSdl: () => printSubgraph(complete, spaces) }),
   ]);
+}
+
+/** Version 0.5 did not have these types, so their names give way to all others. */
+function addHealthTypes(schema: GraphQLSchema): GraphQLSchema {
+  const taken = Object.keys(schema.getTypeMap());
+  const typeDefs = printHealthTypes((wanted) => avoiding(wanted, taken));
+  return extend(schema, [{ typeDefs, members: {} }], { assumeValidSDL: true });
 }
 
 /** Version 0.3 did not have these types, so a project can have their names. */

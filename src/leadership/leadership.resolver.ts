@@ -71,7 +71,7 @@ export class LeadershipResolver {
 
   @Subscription(() => LeadershipChange, {
     description:
-      'Sends the current leader, then an event whenever a leader is lost or elected, in order. ' +
+      'Sends the current leader, then an event whenever a leader is lost or elected, or a detour to it begins or ends, in order. ' +
       'A slow subscriber gets only the newest event.',
     subscribe: ({ context, args }: Subscriber) => context.leadership.of(args.shard).leadershipChanges(),
   })

@@ -1,5 +1,6 @@
 import { GraphQLDateTime } from 'graphql-scalars';
 import { Extensions, Field, Int, ObjectType, registerEnumType } from 'type-graphql';
+import type { SicknessReasonValue } from './health.type.js';
 import { ClusterNode, Topology } from './topology.type.js';
 
 export const LeadershipChangeKind = { CURRENT: 'CURRENT', ELECTED: 'ELECTED', LOST: 'LOST' } as const;
@@ -10,7 +11,9 @@ registerEnumType(LeadershipChangeKind, {
     CURRENT: {
       description: 'The current state, not a change. Always the first event of a subscription.',
     },
-    ELECTED: { description: 'A leader is available and accepts writes.' },
+    ELECTED: {
+      description: 'A leader is available and accepts writes. `isElection` tells whether it is a new one.',
+    },
     LOST: { description: 'The leader has become unavailable.' },
   },
 });
@@ -60,6 +63,23 @@ export class LeadershipChange {
       'Null for LOST, for CURRENT with a leader, and if the time is unknown.',
   })
   readonly leaderlessMs!: number | null;
+
+  @Field(() => Boolean, {
+    description:
+      'True for ELECTED with a new leader or term. False if the gateway has only reconnected to the same leader, ' +
+      'or if a detour begins or ends. False for LOST and CURRENT.',
+  })
+  readonly isElection!: boolean;
+
+  @Field(() => String, {
+    nullable: true,
+    description:
+      'For a detour: the name of the node through which the gateway reaches `leader` after this change. Otherwise null.',
+  })
+  readonly via!: string | null;
+
+  /** health.type.ts declares this field. */
+  readonly reason!: SicknessReasonValue | null;
 }
 
 /** An estimate: no client can make the list longer, and it needs no call to a node. */

@@ -6,6 +6,8 @@ import type { LeadershipEvent } from '../replicaset/view.js';
 import type { Shard, Shards } from '../shards/shards.js';
 import { type BroadcasterOptions, createBroadcaster, type Subscribe } from './broadcaster.js';
 import { conflate } from './conflate.js';
+import { isElection } from './elections.js';
+import { toReasonValue } from './health.js';
 import type { LeadershipChange } from './leadership.type.js';
 import { digestOf, nodeNamed, topologyOf } from './topology.js';
 import type { Topology } from './topology.type.js';
@@ -48,13 +50,16 @@ export function createShardFeed(own: Shard, { shards, clock }: { shards: Shards;
     return values;
   }
 
-  function changeOf({ leader, previousLeader, ...event }: LeadershipEvent): LeadershipChange {
-    const { view } = observer;
+  function changeOf(event: LeadershipEvent): LeadershipChange {
+    const { view, history } = observer;
     return {
       ...event,
       shard,
-      leader: nodeNamed(leader, view),
-      previousLeader: nodeNamed(previousLeader, view),
+      leader: nodeNamed(event.leader, view),
+      previousLeader: nodeNamed(event.previousLeader, view),
+      isElection: isElection(event, history),
+      via: event.via ?? null,
+      reason: toReasonValue(event.reason),
     };
   }
 
@@ -63,15 +68,20 @@ export function createShardFeed(own: Shard, { shards, clock }: { shards: Shards;
     const last = history.at(-1);
     const at = clock.date();
     const isKnownLoss = view.leader === null && last?.kind === 'LOST';
+    const leader = nodeNamed(view.leader, view);
+    const lastSuccession = history.findLast((event) => event.kind === 'LOST' || isElection(event, history));
     return {
       shard,
       sequence: last?.sequence ?? 0,
       kind: 'CURRENT',
       term: view.term,
-      leader: nodeNamed(view.leader, view),
+      leader,
       previousLeader: nodeNamed(view.previousLeader, view),
       at,
       leaderlessMs: isKnownLoss ? Math.max(0, at.getTime() - last.at.getTime()) : null,
+      isElection: false,
+      via: leader?.via ?? null,
+      reason: toReasonValue(lastSuccession?.reason),
     };
   }
 

@@ -1,6 +1,7 @@
 import { bucketStatusOf, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
 import { isHomeShard } from '../shards/bucket-report.js';
 import type { ReplicationStream as StreamStatus } from '../tarantool/node-status.js';
+import { toClusterNodeHealth } from './health.js';
 import type { NodeRole, ClusterNode, ReplicationStream, Topology } from './topology.type.js';
 
 const roles = { leader: 'LEADER', follower: 'FOLLOWER', candidate: 'CANDIDATE' } as const;
@@ -27,7 +28,7 @@ export function nodeNamed(name: string | null, view: ReplicaSetView): ClusterNod
   return node === undefined ? null : nodeOf(node, view);
 }
 
-/** Equal for views that differ only in what changes with every poll: log positions, lag, idle times, uptimes and times of day. */
+/** Equal for views that differ only in what changes with every poll: log positions, lag, delays, durations and times of day. */
 export function digestOf({ term, leader, nodes, declarationProblems, buckets }: Topology): string {
   const facts = nodes.map((node) => [
     node.name,
@@ -39,12 +40,16 @@ export function digestOf({ term, leader, nodes, declarationProblems, buckets }: 
     node.packageVersion,
     node.declarationHash,
     node.term,
+    node.via,
+    node.health?.sickness?.reason,
+    node.health?.sickness?.obstacle,
+    node.health?.resignation?.term,
     node.replication.map(({ peer, upstream, downstream }) => [peer, upstream?.status, downstream?.status]),
   ]);
   return JSON.stringify([term, leader?.name, facts, declarationProblems, buckets]);
 }
 
-function nodeOf({ name, uri, reach, status, lastSeenAt }: NodeView, view: ReplicaSetView): ClusterNode {
+function nodeOf({ name, uri, reach, status, via, lastSeenAt }: NodeView, view: ReplicaSetView): ClusterNode {
   const heard = reach === 'reachable' ? status : null;
   const role: NodeRole = heard === null ? 'UNREACHABLE' : roles[heard.role];
   return {
@@ -52,6 +57,8 @@ function nodeOf({ name, uri, reach, status, lastSeenAt }: NodeView, view: Replic
     uri,
     role,
     reachable: heard !== null,
+    via: heard === null ? null : (via ?? null),
+    health: heard?.health === undefined ? null : toClusterNodeHealth(heard.health),
     writable: name === view.leader,
     readOnlyReason: heard?.readOnlyReason ?? null,
     term: status?.term ?? null,

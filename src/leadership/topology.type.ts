@@ -1,6 +1,7 @@
 import 'reflect-metadata';
 import { GraphQLDateTime } from 'graphql-scalars';
 import { Field, Float, Int, ObjectType, registerEnumType } from 'type-graphql';
+import type { ClusterNodeHealth } from './health.type.js';
 
 export const NodeRole = {
   LEADER: 'LEADER',
@@ -75,6 +76,16 @@ export class ClusterNode {
 
   @Field(() => Boolean, { description: 'Whether the node responds to the gateway.' })
   readonly reachable!: boolean;
+
+  @Field(() => String, {
+    nullable: true,
+    description:
+      'For a detour: the name of the node through which the gateway reaches this one. Null while the direct connection works.',
+  })
+  readonly via!: string | null;
+
+  /** health.type.ts declares this field. */
+  readonly health!: ClusterNodeHealth | null;
 
   @Field(() => Boolean, {
     description: 'Whether the gateway sends writes to this node. True for at most one node.',

@@ -1,7 +1,9 @@
 import { OperatorError } from '../errors.js';
 import { pageNames, type PageName } from '../http/pages/page-names.js';
+import { isElection } from '../leadership/elections.js';
 import type { ErrorLine } from '../observability/log.js';
 import type { LeadershipEvent, ReplicaSetView } from '../replicaset/view.js';
+import { describeSicknessReason } from '../tarantool/health-text.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { type Paint, alignColumns } from '../terminal.js';
 import type { ExitedNode } from './local-nodes.js';
@@ -144,13 +146,16 @@ export const stackInProject = (stack: string | undefined): readonly string[] =>
 export const describeLoggedError = ({ msg, err }: ErrorLine, logPath: string): string =>
   [`${msg} (see ${logPath})`, ...stackInProject(err?.stack)].join('\n  ');
 
-export function describeLeadershipChange({
-  kind,
-  leader,
-  previousLeader,
-  term,
-  leaderlessMs,
-}: LeadershipEvent): string {
-  if (kind === 'LOST') return `Lost leader ${previousLeader}`;
-  return `New leader ${leader}, term ${term}${leaderlessMs === null ? '' : `, after ${leaderlessMs} ms without a leader`}`;
+/** `history` is the one that has the event. */
+export function describeLeadershipChange(
+  event: LeadershipEvent,
+  history: readonly LeadershipEvent[],
+): string {
+  const { kind, leader, previousLeader, term, leaderlessMs, reason, via } = event;
+  const cause = reason === undefined ? '' : `; ${previousLeader} had ${describeSicknessReason(reason)}`;
+  if (kind === 'LOST') return `Lost leader ${previousLeader}${cause}`;
+  const way = via === undefined ? '' : `, reached through ${via}`;
+  const pause = leaderlessMs === null ? '' : `, after ${leaderlessMs} ms without a leader`;
+  if (isElection(event, history)) return `New leader ${leader}, term ${term}${way}${pause}${cause}`;
+  return `Same leader ${leader}, term ${term}${way || ', reached directly'}${leaderlessMs === 0 ? '' : pause}`;
 }

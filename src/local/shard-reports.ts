@@ -32,7 +32,10 @@ export function reportShards(
     reportProblems(replicaSet.view);
     const options = { isBackground: true };
     const stopProblems = replicaSet.onView(reportProblems, options);
-    const stopLeaders = replicaSet.onLeadership((event) => say(describeLeadershipChange(event)), options);
+    const stopLeaders = replicaSet.onLeadership(
+      (event) => say(describeLeadershipChange(event, replicaSet.history)),
+      options,
+    );
     return () => {
       stopProblems();
       stopLeaders();

@@ -1,4 +1,5 @@
 import type { Log } from '../observability/log.js';
+import { describeObstacle, describeResignation, describeSicknessReason } from '../tarantool/health-text.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { claimsToLead } from './leadership.js';
 import { describeUnreachable, type LeadershipEvent, type NodeView, type ReplicaSetView } from './view.js';
@@ -11,12 +12,14 @@ interface ViewChange {
 
 /**
  * Logs a line for each lost and each elected leader, with term, cause and leaderless time; for each node that becomes reachable,
- * unreachable, a member or no member; for conflicting leaders; and for each change of the problems of the declared spaces.
+ * unreachable, sick, healthy, a member or no member; for conflicting leaders; and for each change of the problems of the declared spaces.
  */
 export class ReplicaSetLogger {
   readonly #log: Log;
   /** Why the last leader was lost. */
   #cause: string | null = null;
+  /** True if the last event was a loss that had its reason. */
+  #hasLoggedResignation = false;
 
   constructor(log: Log) {
     this.#log = log;
@@ -34,6 +37,7 @@ export class ReplicaSetLogger {
     if (event !== null) {
       this.#cause = explainLoss(before, after) ?? this.#cause;
       logLeadership(this.#log, event, this.#cause);
+      this.#logResignation(event);
     }
     if (after.state === 'split' && before.state !== 'split') {
       const claimants = after.nodes.filter(
@@ -45,6 +49,17 @@ export class ReplicaSetLogger {
         `Two nodes claim to lead term ${after.term}: neither is used until the term rises`,
       );
     }
+  }
+
+  /** Logs a resignation once: with the loss of the leader, or with the next election if the reason was not known before. */
+  #logResignation({ kind, previousLeader, reason }: LeadershipEvent): void {
+    const hasResigned = previousLeader !== null && reason !== undefined;
+    if (hasResigned && !this.#hasLoggedResignation)
+      this.#log.warn(
+        { node: previousLeader, reason },
+        describeResignation({ leader: previousLeader, reason }),
+      );
+    this.#hasLoggedResignation = hasResigned && kind === 'LOST';
   }
 }
 
@@ -72,6 +87,7 @@ function logNodes(log: Log, before: readonly NodeView[], after: readonly NodeVie
     const last = before.find((candidate) => candidate.name === name && candidate.uri === uri);
     if (last === undefined) log.info({ node: name }, `Node added: ${name} at ${uri}`);
     else logReach(log, last, node);
+    logSickness(log, last, node);
   }
 }
 
@@ -80,6 +96,24 @@ function logReach(log: Log, before: NodeView, { name, reach, problem, refusesPas
   if (reach === 'reachable') log.info({ node: name }, `${name} is reachable`);
   else if (refusesPassword === true) log.warn({ node: name, problem }, `${name}: password refused`);
   else log.warn({ node: name, problem }, `${name} is unreachable`);
+}
+
+function logSickness(log: Log, before: NodeView | undefined, { name, status }: NodeView): void {
+  const last = before?.status?.health?.sickness;
+  const sickness = status?.health?.sickness;
+  if (sickness?.reason === last?.reason && sickness?.obstacle === last?.obstacle) return;
+  if (sickness == null) {
+    log.info({ node: name }, `${name} is healthy again`);
+    return;
+  }
+  const { reason, obstacle } = sickness;
+  const text = `${name} is sick: it has ${describeSicknessReason(reason)}`;
+  if (obstacle === null) log.warn({ node: name, reason }, text);
+  else
+    log.warn(
+      { node: name, reason, obstacle },
+      `${text}, but stays the leader: ${describeObstacle(obstacle)}`,
+    );
 }
 
 function logDeclarationProblems(log: Log, declarationProblems: readonly DeclarationProblem[]): void {

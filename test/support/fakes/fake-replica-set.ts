@@ -155,13 +155,21 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     this.#announce({ kind: 'LOST', leader: null, leaderlessMs: null });
   }
 
-  elect(name: string, { leaderlessMs = 10 }: { leaderlessMs?: number | null } = {}): void {
+  elect(name: string, event: Partial<Pick<LeadershipEvent, 'leaderlessMs' | 'reason'>> = {}): void {
+    const { leaderlessMs = 10, reason } = event;
     const previousLeader = this.view.leader ?? this.view.previousLeader;
     this.observe({ state: 'led', term: this.view.term + 1, leader: name, previousLeader });
-    this.#announce({ kind: 'ELECTED', leader: name, leaderlessMs });
+    this.#announce({ kind: 'ELECTED', leader: name, leaderlessMs, ...(reason && { reason }) });
   }
 
-  #announce(event: Pick<LeadershipEvent, 'kind' | 'leader' | 'leaderlessMs'>): void {
+  /** Begins a detour to the leader through `via`, or ends it. */
+  reachLeader(via?: string): void {
+    const { leader } = this.view;
+    this.observeNode(leader ?? '', { via });
+    this.#announce({ kind: 'ELECTED', leader, leaderlessMs: 0, via });
+  }
+
+  #announce(event: Pick<LeadershipEvent, 'kind' | 'leader' | 'leaderlessMs' | 'reason' | 'via'>): void {
     const { term, previousLeader } = this.view;
     const complete: LeadershipEvent = {
       ...event,

@@ -73,6 +73,12 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     'DeclarationProblem',
     'ShardBuckets',
     'TopologySnapshot',
+    'LeaderResignation',
+    'NodeDelays',
+    'NodeHealth',
+    'NodeSickness',
+    'ResignationObstacle',
+    'SicknessReason',
   ];
   const takenIfUsed = [
     'JSON',
