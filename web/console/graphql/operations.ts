@@ -20,11 +20,23 @@ export interface LinkState {
   readonly downstream: StreamState | null;
 }
 
+export type SicknessReason = 'SLOW_DISK' | 'STARVED';
+
+export interface SicknessState {
+  readonly reason: SicknessReason;
+  readonly seconds: number;
+  /** Why a sick leader does not resign. */
+  readonly obstacle: 'ASYNCHRONOUS_WRITES' | 'COOLDOWN' | 'NO_HEALTHY_MAJORITY' | null;
+}
+
 export interface NodeState {
   readonly name: string;
   readonly uri: string;
   readonly role: 'CANDIDATE' | 'FOLLOWER' | 'LEADER' | 'UNREACHABLE';
   readonly reachable: boolean;
+  /** The node through which the gateway reaches this one. */
+  readonly via: string | null;
+  readonly health: { readonly sickness: SicknessState | null } | null;
   readonly writable: boolean;
   readonly readOnlyReason: string | null;
   readonly term: number | null;
@@ -66,6 +78,11 @@ export interface Change {
   readonly term: number;
   readonly at: string;
   readonly leaderlessMs: number | null;
+  /** False for ELECTED if the gateway has only reconnected to the leader, or reaches it another way. */
+  readonly isElection: boolean;
+  readonly via: string | null;
+  /** Why `previousLeader` has resigned. */
+  readonly reason: SicknessReason | null;
   readonly leader: { readonly name: string } | null;
   readonly previousLeader: { readonly name: string } | null;
 }
@@ -85,10 +102,12 @@ const topology = `{
   term writable quorum leader { name } declarationProblems { path message }
   nodes {
     name uri role reachable writable readOnlyReason term version packageVersion declarationHash uptimeSeconds lastSeenAt
+    via health { sickness { reason seconds obstacle } }
     replication { peer upstream ${stream} downstream ${stream} }
   }
 }`;
-const change = '{ shard sequence kind term at leaderlessMs leader { name } previousLeader { name } }';
+const change =
+  '{ shard sequence kind term at leaderlessMs isElection via reason leader { name } previousLeader { name } }';
 
 export const Snapshots: Operation<{ readonly snapshot: Snapshot }, never> = {
   name: 'Snapshots',

@@ -1,4 +1,4 @@
-import type { Change } from '../graphql/operations.js';
+import type { Change, SicknessReason } from '../graphql/operations.js';
 
 /** A time with one leader, or without one (`leader` is null). `until` is null for the current interval. */
 export interface LeaderInterval {
@@ -8,8 +8,17 @@ export interface LeaderInterval {
   readonly until: number | null;
 }
 
+/** Leaves out the beginnings and ends of detours during which the leader was not lost. */
+function withoutChangesOfWay(changes: readonly Change[]): readonly Change[] {
+  return changes.filter(
+    ({ kind, isElection }, index) =>
+      kind !== 'ELECTED' || isElection || changes[index - 1]?.kind !== 'ELECTED',
+  );
+}
+
 /** Converts changes to intervals, oldest first. Pure. */
-export function leaderIntervalsOf(changes: readonly Change[]): readonly LeaderInterval[] {
+export function leaderIntervalsOf(history: readonly Change[]): readonly LeaderInterval[] {
+  const changes = withoutChangesOfWay(history);
   return changes.map((change, index) => {
     const next = changes[index + 1];
     return {
@@ -30,14 +39,26 @@ export interface LeaderlessInterval {
   readonly ms: number;
   readonly term: number;
   readonly at: number;
+  /** Why `from` has resigned. */
+  readonly reason: SicknessReason | null;
 }
 
 /** The last completed time without a leader. Pure. */
 export function lastLeaderlessInterval(changes: readonly Change[]): LeaderlessInterval | null {
-  const ended = changes.findLast((change) => change.kind === 'ELECTED' && change.leaderlessMs !== null);
+  const ended = changes.findLast(
+    ({ kind, isElection, leaderlessMs }) =>
+      kind === 'ELECTED' && leaderlessMs !== null && (isElection || leaderlessMs > 0),
+  );
   if (ended?.leader == null || ended.leaderlessMs === null) return null;
-  const { leader, previousLeader, leaderlessMs, term } = ended;
-  return { from: previousLeader?.name ?? null, to: leader.name, ms: leaderlessMs, term, at: startOf(ended) };
+  const { leader, previousLeader, leaderlessMs, term, reason } = ended;
+  return {
+    from: previousLeader?.name ?? null,
+    to: leader.name,
+    ms: leaderlessMs,
+    term,
+    at: startOf(ended),
+    reason,
+  };
 }
 
 /** Position and width in percent of the timeline. */

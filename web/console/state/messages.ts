@@ -1,6 +1,13 @@
-import type { Change, NodeState, Snapshot, TopologyState } from '../graphql/operations.js';
+import type {
+  Change,
+  NodeState,
+  SicknessReason,
+  SicknessState,
+  Snapshot,
+  TopologyState,
+} from '../graphql/operations.js';
 import type { ApiError } from '../graphql/response.js';
-import { formatDuration } from './format.js';
+import { formatDuration, formatUptime } from './format.js';
 import type { LiveState } from './live-state.js';
 
 /** The texts of the console. All functions are pure. */
@@ -87,10 +94,66 @@ export function describeTopology({ term, nodes }: TopologyState): string {
   return `Term ${term}. ${roles.join('. ')}. Details are in the tables below.`;
 }
 
-export function describeChange({ kind, leader, previousLeader, term, leaderlessMs }: Change): string {
-  if (kind === 'LOST' || leader === null) return `Leader ${previousLeader?.name ?? ''} was lost`;
+export const sicknessLabels: Readonly<Record<SicknessReason, string>> = {
+  SLOW_DISK: 'slow disk',
+  STARVED: 'too little CPU time',
+};
+
+const obstacles: Readonly<Record<NonNullable<SicknessState['obstacle']>, string>> = {
+  NO_HEALTHY_MAJORITY: 'the other healthy nodes are no majority',
+  ASYNCHRONOUS_WRITES: 'another program has an asynchronous write in flight',
+  COOLDOWN: 'the previous leader has just resigned too',
+};
+
+/** A sick node or a detour. */
+export interface HealthNotice {
+  /** A few words for the header. */
+  readonly label: string;
+  readonly explanation: string;
+  /** True if writes are held up. */
+  readonly isSevere: boolean;
+}
+
+export function listHealthNotices(topologies: readonly TopologyState[]): readonly HealthNotice[] {
+  const notices: HealthNotice[] = [];
+  for (const { name, via, health } of topologies.flatMap(({ nodes }) => nodes)) {
+    if (health?.sickness != null) notices.push(describeSickness(name, health.sickness));
+    if (via !== null)
+      notices.push({
+        label: `Detour to ${name} through ${via}`,
+        explanation: `This gateway has no direct connection to ${name}. Its requests go through ${via}.`,
+        isSevere: false,
+      });
+  }
+  return notices;
+}
+
+function describeSickness(name: string, { reason, seconds, obstacle }: SicknessState): HealthNotice {
+  const label = `${name} is sick: ${sicknessLabels[reason]}`;
+  const since = `${name} has been sick for ${formatUptime(seconds)}: ${sicknessLabels[reason]}.`;
+  if (obstacle === null) return { label, explanation: since, isSevere: false };
+  return {
+    label,
+    explanation: `${since} It stays the leader, because ${obstacles[obstacle]}.`,
+    isSevere: true,
+  };
+}
+
+/** How the gateway reaches the leader after a change. */
+export const describeWay = (via: string | null): string =>
+  via === null ? 'reached directly' : `reached through ${via}`;
+
+export function describeChange(change: Change): string {
+  const { kind, leader, previousLeader, term, leaderlessMs, isElection, via, reason } = change;
+  const previous = previousLeader?.name ?? '';
+  if (kind === 'LOST' || leader === null)
+    return reason === null
+      ? `Leader ${previous} was lost`
+      : `Leader ${previous} resigned: ${sicknessLabels[reason]}`;
+  if (!isElection) return `Leader ${leader.name} is ${describeWay(via)}`;
+  const cause = reason === null ? '' : `. ${previous} resigned: ${sicknessLabels[reason]}`;
   const after = leaderlessMs === null ? '' : ` after ${formatDuration(leaderlessMs)} without a leader`;
-  return `${leader.name} was elected in term ${term}${after}`;
+  return `${leader.name} was elected in term ${term}${after}${cause}`;
 }
 
 /** The error and what the user can do. */

@@ -47,7 +47,7 @@ function Console() {
   const lastChange = live.snapshot?.history.at(-1);
   useEffect(() => {
     if (lastChange !== undefined) announce(describeChange(lastChange));
-  }, [lastChange?.shard, lastChange?.kind, lastChange?.term]);
+  }, [lastChange?.shard, lastChange?.kind, lastChange?.term, lastChange?.via]);
 
   return (
     <>

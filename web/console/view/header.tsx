@@ -8,9 +8,10 @@ import type { Address } from '../state/address.js';
 import { formatDuration, formatTime, formatUptime } from '../state/format.js';
 import { lastLeaderlessInterval } from '../state/leader-intervals.js';
 import type { LiveState } from '../state/live-state.js';
-import { clusterStatusOf, detailsOf } from '../state/messages.js';
+import { clusterStatusOf, detailsOf, sicknessLabels } from '../state/messages.js';
 import { Button } from './button.js';
 import { dropDrafts, signOut } from './drafts.js';
+import { HealthLabels } from './health-labels.js';
 import { useNow, useToken } from './hooks.js';
 import { ProjectHeading } from './project-heading.js';
 import { Tabs } from './tabs.js';
@@ -54,6 +55,7 @@ export function Header({ live, address }: { live: LiveState; address: Address })
         </p>
         <p class="muted">{detailsOfAll(live)}</p>
         <LastFailover live={live} />
+        {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
       </div>
       {live.link === 'lost' && <DisconnectedNotice live={live} />}
       {problems.length > 0 && <DeclarationProblems problems={problems} />}
@@ -67,13 +69,15 @@ const failoverShownMs = 10 * 60_000;
 /** An election can be over in less time than it takes to see it. */
 function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   const now = useNow(60_000);
-  const last = lastLeaderlessInterval(snapshot?.history ?? []);
+  const elections = snapshot?.history.filter(({ isElection }) => isElection) ?? [];
+  const last = lastLeaderlessInterval(elections);
   if (snapshot === null || last?.from == null) return null;
   if (Date.parse(snapshot.at) - last.at + now - receivedAt > failoverShownMs) return null;
   return (
     <p class="failover" data-testid="failover">
       Failover at {formatTime(new Date(last.at).toISOString(), snapshot.at)}: {last.from} to {last.to},{' '}
       {formatDuration(last.ms)} without a leader
+      {last.reason !== null && ` (${last.from} resigned: ${sicknessLabels[last.reason]})`}
     </p>
   );
 }

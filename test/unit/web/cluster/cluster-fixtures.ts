@@ -20,6 +20,9 @@ export const lost = (sequence: number, name: string, { second = sequence, term =
   term,
   at: at(second),
   leaderlessMs: null,
+  isElection: false,
+  via: null,
+  reason: null,
   leader: null,
   previousLeader: { name },
 });
@@ -42,6 +45,9 @@ export const elected = (
   term,
   at: at(second),
   leaderlessMs: ms,
+  isElection: true,
+  via: null,
+  reason: null,
   leader: { name },
   previousLeader: named(after),
 });
@@ -55,6 +61,8 @@ export function node(name: string, peers: readonly string[], changes: Partial<No
     uri: `${name}:3301`,
     role: 'FOLLOWER',
     reachable: true,
+    via: null,
+    health: null,
     writable: false,
     readOnlyReason: 'election',
     term: 1,

@@ -67,3 +67,13 @@ describe('the timeline', () => {
     expect(timelineSpanOf(leaderIntervalsOf(changes), instant(100_000))).toBe(60 * minute);
   });
 });
+
+test('a detour starts no interval and is no time without a leader, unless the leader was lost before', () => {
+  const detour = { ...elected(4, 'b', { second: 40, term: 2, ms: 0 }), isElection: false, via: 'c' };
+  expect(leaderIntervalsOf([...changes, detour])).toEqual(leaderIntervalsOf(changes));
+  expect(lastLeaderlessInterval([...changes, detour])).toMatchObject({ ms: 980 });
+
+  const afterLoss = [...changes, lost(4, 'b', { second: 39 }), { ...detour, leaderlessMs: 400 }];
+  expect(leaderIntervalsOf(afterLoss).at(-1)).toMatchObject({ leader: 'b', from: instant(40) });
+  expect(lastLeaderlessInterval(afterLoss)).toMatchObject({ ms: 400 });
+});

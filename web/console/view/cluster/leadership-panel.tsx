@@ -7,6 +7,7 @@ import {
   timelineOf,
 } from '../../state/leader-intervals.js';
 import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
+import { describeWay, sicknessLabels } from '../../state/messages.js';
 import { useNow } from '../hooks.js';
 
 /** Number of changes in the list. */
@@ -64,7 +65,8 @@ function LeaderlessTime({
     );
   }
   const { value, unit } = splitDuration(last.ms);
-  const nodes = last.from === null ? `before ${last.to}` : `${last.from} to ${last.to}`;
+  const isOtherLeader = last.from !== null && last.from !== last.to;
+  const nodes = isOtherLeader ? `${last.from} to ${last.to}` : `before ${last.to}`;
   return <Large value={value} unit={unit} caption={`Last time without a leader (${nodes})`} />;
 }
 
@@ -121,25 +123,33 @@ function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
 }
 
 function Entry({ change, now }: { change: Change; now: string }) {
-  const { kind, leader, previousLeader, term, at, leaderlessMs } = change;
+  const { kind, leader, previousLeader, term, at, leaderlessMs, isElection, via, reason } = change;
   const time = <time dateTime={at}>{formatTime(at, now)}</time>;
   if (kind === 'LOST') {
     return (
       <li class="lost">
         {time}
         <span>
-          <strong>{previousLeader?.name ?? 'The leader'}</strong> lost
+          <strong>{previousLeader?.name ?? 'The leader'}</strong>{' '}
+          {reason === null ? 'lost' : `resigned: ${sicknessLabels[reason]}`}
         </span>
         <span class="muted">term {term}</span>
       </li>
     );
   }
+  const hasPause = leaderlessMs !== null && (isElection || leaderlessMs > 0);
   return (
     <li class="elected">
       {time}
       <span>
-        <strong>{leader?.name ?? 'A leader'}</strong> elected{' '}
-        {leaderlessMs !== null && <span class="muted">after {formatDuration(leaderlessMs)}</span>}
+        <strong>{leader?.name ?? 'A leader'}</strong> {isElection ? 'elected' : describeWay(via)}{' '}
+        {hasPause && <span class="muted">after {formatDuration(leaderlessMs)}</span>}
+        {isElection && via !== null && <small class="cause">{describeWay(via)}</small>}
+        {reason !== null && (
+          <small class="cause">
+            {previousLeader?.name} resigned: {sicknessLabels[reason]}
+          </small>
+        )}
       </span>
       <span class="muted">term {term}</span>
     </li>

@@ -2,7 +2,7 @@ import type { LocalAction, LocalNode } from '../../api/local-nodes.js';
 import type { NodeState } from '../../graphql/operations.js';
 import { formatTime, formatUptime } from '../../state/format.js';
 import type { ShardSnapshot } from '../../state/live-state.js';
-import { roleOf } from '../../state/messages.js';
+import { describeWay, roleOf, sicknessLabels } from '../../state/messages.js';
 import { Button } from '../button.js';
 
 interface Actions {
@@ -43,7 +43,8 @@ export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, .
         <tbody>
           {topology.nodes.map((node) => {
             const local = localNodes?.find(({ name }) => name === node.name) ?? null;
-            const canLead = canManage && topology.leader !== null && node.reachable && !node.writable;
+            const isHealthyFollower = node.reachable && !node.writable && node.health?.sickness == null;
+            const canLead = canManage && topology.leader !== null && isHealthyFollower;
             return <Row key={node.name} node={node} now={at} local={local} canLead={canLead} {...rest} />;
           })}
         </tbody>
@@ -68,7 +69,8 @@ interface RowProps extends Actions, Deviating {
 }
 
 function Row({ node, now, local, canLead, deviating, busy, onMakeLeader, onAct }: RowProps) {
-  const { name, uri, version, uptimeSeconds, writable } = node;
+  const { name, uri, version, uptimeSeconds, writable, via } = node;
+  const sickness = node.health?.sickness;
   const marked = (names: readonly string[], value: string | null) =>
     names.includes(name) ? <mark>≠ {value ?? 'none'}</mark> : value;
   const kind = writable ? 'leader' : node.role.toLowerCase();
@@ -80,6 +82,8 @@ function Row({ node, now, local, canLead, deviating, busy, onMakeLeader, onAct }
       <td>
         <span class="role">{roleOf(node)}</span>{' '}
         <span class="muted">{local?.state === 'frozen' ? 'frozen' : detailOf(node, now)}</span>
+        {sickness != null && <mark class="ailment">{sicknessLabels[sickness.reason]}</mark>}
+        {via !== null && <mark class="ailment">{describeWay(via)}</mark>}
       </td>
       <td class="version">{version?.split('-')[0] ?? '–'}</td>
       <td class="package">

@@ -3,6 +3,7 @@ import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { detailsOf, replicaSetStatusOf } from '../../state/messages.js';
 import { describeBuckets, progressOf } from '../../state/shards.js';
+import { HealthLabels } from '../health-labels.js';
 
 interface Props {
   readonly live: LiveState;
@@ -50,6 +51,7 @@ function ShardCard({ topology, live, chosen, onChoose }: Props & { topology: Top
         {buckets?.isHome && ' (home)'}
       </strong>
       <span class="shard-status">{headline}</span>
+      {live.link === 'live' && <HealthLabels topologies={[topology]} />}
       <span class="muted">{detailsOf([topology])}</span>
       <span class="muted">{buckets === null ? 'Buckets unknown' : describeBuckets(buckets)}</span>
       {buckets?.preparing != null && <span class="preparing">Preparing: {buckets.preparing}</span>}

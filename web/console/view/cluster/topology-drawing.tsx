@@ -99,10 +99,11 @@ const minWidthForTerm = 130;
 function Node({ node, centre, canvas }: { node: NodeState; centre: Point; canvas: Canvas }) {
   const { nodeWidth: width, nodeHeight: height } = canvas;
   const kind = node.writable ? 'leader' : node.role.toLowerCase();
+  const isSick = node.health?.sickness != null;
   const isWide = width >= minWidthForTerm;
   return (
     <g
-      class={`node ${kind}`}
+      class={isSick ? `node ${kind} sick` : `node ${kind}`}
       data-node={node.name}
       data-role={node.role}
       transform={`translate(${centre.x - width / 2} ${centre.y - height / 2})`}
@@ -121,6 +122,7 @@ function Node({ node, centre, canvas }: { node: NodeState; centre: Point; canvas
 
 function describe(node: NodeState, isWide: boolean): string {
   const role = node.role === 'LEADER' && !node.writable ? 'Elected' : roleOf(node);
+  if (node.health?.sickness != null) return isWide ? `${role} · sick` : 'Sick';
   return node.reachable && node.term !== null && isWide ? `${role} · term ${node.term}` : role;
 }
 

@@ -4,7 +4,7 @@ import { query } from '../../api/query.js';
 import { type NodeState, TransferLeadership } from '../../graphql/operations.js';
 import { ApiError } from '../../graphql/response.js';
 import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
-import { describeError } from '../../state/messages.js';
+import { describeError, listHealthNotices } from '../../state/messages.js';
 import { deviatingNodes } from '../../state/releases.js';
 import { useLocalNodes } from '../hooks.js';
 import { Deviations, NodeTable } from './node-table.js';
@@ -78,6 +78,11 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
               {problem}
             </p>
           )}
+          {listHealthNotices([snapshot.topology]).map(({ label, explanation, isSevere }) => (
+            <p key={label} class={isSevere ? 'notice health severe' : 'notice health'}>
+              {explanation}
+            </p>
+          ))}
           <NodeTable
             snapshot={snapshot}
             deviating={deviating}
