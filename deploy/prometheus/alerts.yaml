@@ -24,6 +24,14 @@ groups:
           {
             summary: 'Gateway {{ $labels.instance }} cannot reach the leader{{ with $labels.shard }} of {{ . }}{{ end }}, others can',
           }
+      - alert: SickLeaderStays
+        expr: max by (shard, node, reason, obstacle) (employee_gateway_sick_leader_stays) == 1
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          {
+            summary: 'Leader {{ $labels.node }} is sick ({{ $labels.reason }}), but cannot resign: {{ $labels.obstacle }}',
+          }
       - alert: RequestsTimingOut
         expr: rate(employee_gateway_requests_total{result=~"expired|refused"}[5m]) > 0
         for: 1m
@@ -61,6 +69,27 @@ groups:
         for: 1m
         labels: { severity: ticket }
         annotations: { summary: 'Gateway {{ $labels.instance }} cannot reach {{ $labels.node }}, others can' }
+      - alert: GatewayTakesDetour
+        expr: max by (shard, instance, node, via) (employee_gateway_node_detour) == 1
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          {
+            summary: 'Gateway {{ $labels.instance }} reaches {{ $labels.node }} only through {{ $labels.via }}',
+          }
+      # Also for a sickness that comes and goes, but not for a single short one.
+      - alert: NodeSick
+        expr: |
+          max by (shard, node, reason) (max_over_time(employee_gateway_node_sick[1m])) == 1
+          unless on (node) ALERTS{alertname="SickLeaderStays", alertstate="firing"}
+        for: 2m
+        labels: { severity: ticket }
+        annotations: { summary: 'Node {{ $labels.node }} is sick: {{ $labels.reason }}' }
+      - alert: LeaderResigned
+        expr: max by (shard, node, reason) (increase(employee_gateway_resignations_total[15m])) > 0
+        labels: { severity: ticket }
+        annotations:
+          { summary: 'Leader {{ $labels.node }} has resigned because it was sick: {{ $labels.reason }}' }
       - alert: NodeMemoryLow
         expr: |
           max by (shard, node) (employee_gateway_node_memory_used_ratio) > 0.8

@@ -16,6 +16,7 @@ import {
   reachableNodes,
 } from './checks/cluster-facts.js';
 import { type CheckFinding, renderFindings, runChecks, summarize, toJson } from './checks/findings.js';
+import { healthChecks } from './checks/health-checks.js';
 import { nodeConfigChecks } from './checks/node-config-checks.js';
 import { optionChecks } from './checks/option-checks.js';
 import { plainChecks } from './checks/plain-checks.js';
@@ -67,7 +68,9 @@ function adviseIsolation(operations: readonly OwnOperation[]): readonly string[]
 /** The findings of each replica set, then those of the whole cluster. */
 function checkCluster(facts: ClusterFacts): readonly CheckFinding[] {
   const { isPlain, bucketCount } = facts.cluster;
-  const ofEach = isPlain ? plainChecks : { ...clusterChecks, ...nodeConfigChecks, ...storageChecks };
+  const ofEach = isPlain
+    ? plainChecks
+    : { ...clusterChecks, ...healthChecks, ...nodeConfigChecks, ...storageChecks };
   const ofAll = isPlain ? shardingChecks : { ...shardingChecks, ...releaseChecks, ...timingChecks };
   const ofShards = [...factsByShard(facts)].flatMap(([shard, own]) =>
     runChecks(ofEach, own).map((finding) => (bucketCount === null ? finding : { shard, ...finding })),

@@ -1,3 +1,4 @@
+import { findLastResignation, findSickNodes } from '../leadership/health.js';
 import {
   explainUnlistedMembers,
   memberIdOf,
@@ -10,6 +11,7 @@ import {
   type NodeView,
   type ReplicaSetView,
 } from '../replicaset/view.js';
+import { describeObstacle, describeResignation, describeSicknessReason } from '../tarantool/health-text.js';
 import {
   describeDeclarationProblem,
   type ReplicationLink,
@@ -17,7 +19,7 @@ import {
 } from '../tarantool/node-status.js';
 import { type Paint, alignColumns } from '../terminal.js';
 
-/** The leader, the nodes, replication between each pair, and problems of the declared spaces. */
+/** The leader, the nodes with their health, replication between each pair, and problems of the declared spaces. */
 export function renderTopology(name: string, view: ReplicaSetView, paint: Paint): string {
   const reason = explainNotWritable(view);
   const leader = reason === null ? paint('green', `leader ${view.leader}, writable`) : paint('red', reason);
@@ -29,6 +31,7 @@ export function renderTopology(name: string, view: ReplicaSetView, paint: Paint)
     '',
     ...renderNodes(view, paint),
     ...explainUnlistedMembers(view).map(({ text, fix }) => paint('red', `!  ${text}: ${fix}`)),
+    ...renderHealth(view, paint),
     '',
     ...renderReplication(view, paint),
     ...renderDeclarationProblems(view, paint),
@@ -50,7 +53,11 @@ export function renderSummaryLine(
   const { declarationProblems: { length: problems } = [] } = view;
   const differences = differencesOf(allNodes);
   const unlisted = unlistedMembersOf(view).map(({ id, name }) => name ?? `member ${id}`);
+  const sick = findSickNodes(view.nodes).map(({ name }) => name);
+  const detours = describeDetours(view);
   const allHealthy =
+    sick.length === 0 &&
+    detours.length === 0 &&
     reachable === view.nodes.length &&
     broken === 0 &&
     orphans.length === 0 &&
@@ -63,6 +70,8 @@ export function renderSummaryLine(
       (broken === 0
         ? `replication ${links.length === 0 && reachable > 1 ? 'unknown' : 'healthy'}`
         : `replication broken in ${broken} of ${links.length} rows`) +
+      (sick.length === 0 ? '' : `, sick: ${sick.join(', ')}`) +
+      (detours.length === 0 ? '' : `, detour to ${detours.join(', ')}`) +
       (orphans.length === 0 ? '' : `, cannot lead yet: ${orphans.join(', ')}`) +
       (unlisted.length === 0 ? '' : `, not in config.yaml: ${unlisted.join(', ')}`) +
       (problems === 0 ? '' : `, problems of declared spaces: ${problems}`) +
@@ -108,6 +117,29 @@ function renderNodes(view: ReplicaSetView, paint: Paint): string[] {
       return node?.reach === 'reachable' ? line : paint('red', line);
     }),
   ];
+}
+
+/** A line for each sick node, for each detour, and for the last resignation. */
+function renderHealth(view: ReplicaSetView, paint: Paint): string[] {
+  const lines = findSickNodes(view.nodes).map(({ name, sickness: { reason, seconds, obstacle } }) => {
+    const text = `!  ${name} is sick: it has had ${describeSicknessReason(reason)} for ${formatDuration(seconds)}`;
+    if (obstacle === null) return paint('yellow', text);
+    return paint('red', `${text}, but stays the leader: ${describeObstacle(obstacle)}`);
+  });
+  for (const detour of describeDetours(view))
+    lines.push(paint('yellow', `!  no direct connection from this host: detour to ${detour}`));
+  const resignation = findLastResignation(view.nodes);
+  if (resignation !== null) {
+    const age = formatDuration(resignation.ageSeconds);
+    lines.push(`   ${describeResignation(resignation)}, ${age} ago in term ${resignation.term}`);
+  }
+  return lines;
+}
+
+function describeDetours({ nodes }: ReplicaSetView): readonly string[] {
+  return nodes.flatMap(({ name, reach, via }) =>
+    reach === 'reachable' && via !== undefined ? `${name} through ${via}` : [],
+  );
 }
 
 function describeRole(node: NodeView, view: ReplicaSetView): string {

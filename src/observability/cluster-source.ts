@@ -34,18 +34,40 @@ export interface ReplicaSetSource {
   };
   /** Each of these returns a function that removes the listener. */
   onLeadership(
-    listener: (event: { readonly kind: 'ELECTED' | 'LOST' }) => void,
+    listener: (event: ObservedLeadershipEvent) => void,
     options: { readonly isBackground: boolean },
   ): () => void;
+  onView(listener: () => void, options: { readonly isBackground: boolean }): () => void;
   onCall(listener: (call: FinishedCall) => void): () => void;
   onWait(listener: (wait: FinishedWait) => void): () => void;
 }
 
 type Counts<Name extends string> = Readonly<Record<Name, number>>;
 
+export const sicknessReasons = ['slow-disk', 'starved'] as const;
+type SicknessReason = (typeof sicknessReasons)[number];
+
+export interface ObservedLeadershipEvent {
+  readonly kind: 'ELECTED' | 'LOST';
+  /** Why the previous leader has resigned. */
+  readonly reason?: SicknessReason | undefined;
+}
+
+export interface ObservedHealth {
+  readonly sickness: { readonly reason: SicknessReason; readonly obstacle: string | null } | null;
+  readonly resignation: {
+    readonly leader: string;
+    readonly term: number;
+    readonly reason: SicknessReason;
+    readonly ageSeconds: number;
+  } | null;
+  readonly delays: Counts<'pauseSeconds' | 'diskSeconds' | 'longPauses'>;
+}
+
 export interface ObservedNode {
   readonly name: string;
   readonly reach: 'unknown' | 'reachable' | 'unreachable';
+  readonly via?: string | undefined;
   readonly status: {
     readonly memory: {
       readonly used: number;
@@ -58,6 +80,7 @@ export interface ObservedNode {
     readonly packageVersion?: string | undefined;
     readonly declaration?: { readonly hash: string; readonly ofGateways: readonly string[] } | undefined;
     readonly fiberFailures?: readonly { readonly count: number }[] | undefined;
+    readonly health?: ObservedHealth | undefined;
     readonly replication: readonly {
       readonly peer: string;
       readonly upstream: { readonly status: string; readonly lagSeconds: number | null } | null;

@@ -2,12 +2,20 @@ import type { Registry } from 'prom-client';
 import type { Clock } from '../clock.js';
 import { withDeprecatedKeys } from '../deprecated-names.js';
 import type { ClusterSource, ObservedNode, ReplicaSetSource, ShardLabel } from './cluster-source.js';
+import { healthMetrics } from './health-metrics.js';
 import { addCounter, addGauge, type Description, type Sample } from './prometheus.js';
+import { countResignations, type ResignationCounter } from './resignation-counter.js';
 
-type Source = Pick<ReplicaSetSource, 'view' | 'counts' | 'onLeadership'>;
+type Source = Pick<ReplicaSetSource, 'view' | 'counts' | 'onLeadership' | 'onView'>;
+
+/** What is counted for one shard between scrapes. */
+interface Counters {
+  readonly elections: Elections;
+  readonly resignations: ResignationCounter;
+}
 
 interface Metric extends Description {
-  readonly read: (source: Source, elections: Elections) => readonly Sample[];
+  readonly read: (source: Source, counters: Counters) => readonly Sample[];
 }
 
 /** Adds the metrics that each shard has. Returns a function that removes their listeners. */
@@ -16,21 +24,23 @@ export function observeReplicaSets(
   cluster: ClusterSource<Source>,
   clock: Clock,
 ): () => void {
-  const shards = new Map<Source, { readonly label: ShardLabel; readonly elections: Elections }>();
+  const shards = new Map<Source, { readonly label: ShardLabel; readonly counters: Counters }>();
   for (const { read, labelNames = [], ...description } of metrics) {
     const add = description.name.endsWith('_total') ? addCounter : addGauge;
     add(registry, { ...description, labelNames: ['shard', ...labelNames] }, () =>
-      [...shards].flatMap(([source, { label, elections }]) =>
-        read(source, elections).map(([value, labels]): Sample => [value, { ...label, ...labels }]),
+      [...shards].flatMap(([source, { label, counters }]) =>
+        read(source, counters).map(([value, labels]): Sample => [value, { ...label, ...labels }]),
       ),
     );
   }
   return cluster.attach((source, label) => {
     const elections = countElections(source, clock);
-    shards.set(source, { label, elections });
+    const resignations = countResignations(source, clock);
+    shards.set(source, { label, counters: { elections, resignations } });
     return () => {
       shards.delete(source);
       elections.stop();
+      resignations.stop();
     };
   });
 }
@@ -41,17 +51,23 @@ function countElections(source: Source, clock: Clock) {
   const changes = { LOST: 0, ELECTED: 0 };
   let failovers = 0;
   let ledTerm = source.view.leader === null ? null : source.view.term;
+  let lastLeader = source.view.leader;
   let totalMs = 0;
   let leaderlessSince = source.view.leader === null ? clock.now() : null;
   const leaderlessMs = () => totalMs + (leaderlessSince === null ? 0 : clock.now() - leaderlessSince);
   const stop = source.onLeadership(
-    ({ kind }) => {
+    ({ kind, reason }) => {
+      const { leader, term } = source.view;
+      const isOnlyAnotherWay = kind === 'ELECTED' && leader === lastLeader && term === ledTerm;
+      if (isOnlyAnotherWay) return;
+      lastLeader = leader;
       changes[kind] += 1;
       totalMs = leaderlessMs();
       leaderlessSince = kind === 'LOST' ? clock.now() : null;
       if (kind === 'LOST') return;
-      if (ledTerm !== null && hasFailedOver(source, ledTerm)) failovers += 1;
-      ledTerm = source.view.term;
+      const hasResigned = reason !== undefined && term !== ledTerm;
+      if (ledTerm !== null && (hasResigned || hasFailedOver(source, ledTerm))) failovers += 1;
+      ledTerm = term;
     },
     { isBackground: true },
   );
@@ -85,18 +101,18 @@ const metrics: readonly Metric[] = [
     name: 'leadership_changes_total',
     help: 'Leaders that this gateway saw lost and elected',
     labelNames: ['kind'],
-    read: (_, { changes }) =>
-      Object.entries(changes).map(([kind, count]) => [count, { kind: kind.toLowerCase() }]),
+    read: (_, { elections }) =>
+      Object.entries(elections.changes).map(([kind, count]) => [count, { kind: kind.toLowerCase() }]),
   },
   {
     name: 'failovers_total',
-    help: 'Elections that this gateway saw after a leader failed: not after a transfer or a shutdown',
-    read: (_, { failovers }) => [[failovers()]],
+    help: 'Elections that this gateway saw after a leader failed or resigned: not after a transfer or a shutdown',
+    read: (_, { elections }) => [[elections.failovers()]],
   },
   {
     name: 'leaderless_seconds_total',
     help: 'Time without a writable leader, up to now',
-    read: (_, { leaderlessMs }) => [[leaderlessMs() / 1000]],
+    read: (_, { elections }) => [[elections.leaderlessMs() / 1000]],
   },
   {
     name: 'term',
@@ -133,7 +149,7 @@ const metrics: readonly Metric[] = [
   },
   {
     name: 'node_reachable',
-    help: '1 if this gateway can reach the node, else 0',
+    help: '1 if this gateway can reach the node, also by a detour, else 0',
     labelNames: ['node'],
     read: ({ view }) => view.nodes.map(({ name, reach }) => [Number(reach === 'reachable'), { node: name }]),
   },
@@ -192,6 +208,7 @@ const metrics: readonly Metric[] = [
     help: 'Uncaught errors in the background fibers of the node since its start',
     ...byNode(({ fiberFailures }) => fiberFailures?.reduce((sum, { count }) => sum + count, 0)),
   },
+  ...healthMetrics,
   {
     name: 'requests_total',
     help: 'Requests to the replica set, by result',

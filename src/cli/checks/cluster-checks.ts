@@ -18,6 +18,7 @@ import {
   reachableNodes,
 } from './cluster-facts.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { findHiddenLeader } from './health-checks.js';
 
 /** Reads of replicas are as old as the lag, and leadership cannot be transferred to such a node. */
 const maxLagSeconds = 5;
@@ -41,6 +42,12 @@ export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
   leader: {
     rule: 'There is one leader, and it is writable.',
     run: (facts) => {
+      const hidden = findHiddenLeader(facts);
+      if (hidden !== null)
+        return error(
+          `this host cannot reach ${hidden.name}, the leader of ${hidden.followers.join(', ')}`,
+          'see GatewayTakesDetour in docs/runbook.md',
+        );
       const { state, term, leader, views } = leadershipOf(facts);
       const reason = explainNotWritable({ state, nodes: views, quorum: quorumOf(views) });
       return reason === null

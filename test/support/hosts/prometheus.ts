@@ -15,10 +15,12 @@ export type Alert = {
   readonly shard?: string;
 };
 
-/** The gateway's own metrics, without durations: those depend on the load of the machine. */
+/** The gateway's own metrics, without durations and present sicknesses: those depend on the load of the machine. */
 export async function scrape(address: string): Promise<Scrape> {
   const text = await (await fetch(`http://${address}/metrics`, { headers: { connection: 'close' } })).text();
-  const lines = [...text.matchAll(/^employee_gateway_(?!\w+_duration_)(.+) (\S+)$/gm)];
+  const lines = [
+    ...text.matchAll(/^employee_gateway_(?!\w+_duration_|node_sick|sick_leader_stays)(.+) (\S+)$/gm),
+  ];
   return Object.fromEntries(lines.map(([, series = '', value]) => [series, Number(value)]));
 }
 

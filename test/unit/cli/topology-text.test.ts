@@ -3,6 +3,7 @@ import { explainNotWritable, type NodeView, type ReplicaSetView } from '../../..
 import type { NodeStatus, ReplicationStream } from '../../../src/tarantool/node-status.js';
 import { plain } from '../../../src/terminal.js';
 import { formatDuration, renderSummaryLine, renderTopology } from '../../../src/cli/topology-text.js';
+import { afterResignation, sick } from '../../support/fakes/node-health.js';
 
 const names = ['instance001', 'instance002', 'instance003'];
 const uri = (name: string) => `127.0.0.1:33${name.slice(-2)}`;
@@ -92,6 +93,29 @@ const summaryWith = (other: NodeView) =>
   });
 
 describe('the topology as text', () => {
+  test('names sick nodes, a detour and the last resignation', () => {
+    const leader = statusOf('instance002', {
+      role: 'leader',
+      writable: true,
+      ...sick({ obstacle: 'cooldown' }),
+    });
+    const nodes = [
+      reachable(statusOf('instance001', sick({ reason: 'starved', seconds: 3 }))),
+      { ...reachable(leader), via: 'instance003' },
+      reachable(statusOf('instance003', afterResignation('instance001', { term: 6, ageSeconds: 20 }))),
+    ];
+    expect(renderTopology('replicaset001', view({ nodes }), plain)).toContain(`
+!  instance001 is sick: it has had too little CPU time for 3 s
+!  instance002 is sick: it has had a slow disk for 12 s, but stays the leader: the previous leader has just resigned too
+!  no direct connection from this host: detour to instance002 through instance003
+   instance001 resigned because of a slow disk, 20 s ago in term 6
+`);
+    expect(renderSummaryLine(view({ nodes }), (style, text) => `${style}: ${text}`)).toBe(
+      'yellow: Writable: leader instance002, 3 of 3 nodes reachable, replication healthy, ' +
+        'sick: instance001, instance002, detour to instance002 through instance003',
+    );
+  });
+
   test('shows a healthy replica set', () => {
     expect(`\n${renderTopology('replicaset001', view({}), plain)}\n`).toBe(`
 replicaset001  term 7, quorum 2 of 3, leader instance002, writable

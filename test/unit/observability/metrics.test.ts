@@ -14,6 +14,7 @@ import { clusterSourceOf } from '../../../src/shards/cluster-source.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import { ChangingShards } from '../../support/fakes/changing-shards.js';
 import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
+import { afterResignation, healthy, sick } from '../../support/fakes/node-health.js';
 import { readDeployed, readYaml } from '../../support/hosts/deploy.js';
 
 let now = 0;
@@ -223,6 +224,58 @@ describe('metrics of the cluster', () => {
   test('remove their listeners on stop()', () => {
     metrics.stop();
     expect(replicaSet.listenerCount + calls.size).toBe(0);
+  });
+});
+
+describe('metrics of health', () => {
+  const resignations = 'resignations_total{node="instance001",reason="slow-disk"}';
+
+  test('name a sick node with the reason and the obstacle, while it is reachable', async () => {
+    const delays = { pauseSeconds: 0.7, diskSeconds: 3, longPauses: 4 };
+    replicaSet.observeNode('instance001', {}, sick({ obstacle: 'cooldown' }, delays));
+    replicaSet.observeNode('instance002', {}, healthy());
+    expect(await read()).toMatchObject({
+      'node_sick{node="instance001",reason="slow-disk"}': 1,
+      'node_sick{node="instance001",reason="starved"}': 0,
+      'node_sick{node="instance002",reason="slow-disk"}': 0,
+      'sick_leader_stays{node="instance001",reason="slow-disk",obstacle="cooldown"}': 1,
+      'node_longest_pause_seconds{node="instance001"}': 0.7,
+      'node_longest_disk_wait_seconds{node="instance001"}': 3,
+      'node_long_pauses{node="instance001"}': 4,
+    });
+    replicaSet.observeNode('instance001', { reach: 'unreachable' });
+    expect(await metrics.text()).not.toMatch(/(node_sick|sick_leader_stays){node="instance00[13]"/);
+  });
+
+  test('count each resignation between two scrapes once, though several nodes report it', async () => {
+    expect(await read()).toMatchObject({ [resignations]: 0 });
+    for (const term of [1, 3])
+      for (const node of ['instance001', 'instance002'])
+        replicaSet.observeNode(node, {}, afterResignation('instance001', { term }));
+    replicaSet.observeNode('instance003', {}, afterResignation('instance001', { term: 1 }));
+    expect(await read()).toMatchObject({ [resignations]: 2 });
+  });
+
+  test('count no resignation from before the start of the gateway', async () => {
+    const old = afterResignation('instance001', { ageSeconds: 60 });
+    replicaSet.observeNode('instance002', {}, old);
+    now = 120_000;
+    replicaSet.observeNode('instance003', {}, old);
+    expect(await read()).toMatchObject({ [resignations]: 0 });
+  });
+
+  test('count a resignation as a failover, also if it was announced like a transfer', async () => {
+    replicaSet.observeNode('instance002', {}, { handoverTerm: 1 });
+    replicaSet.elect('instance002', { reason: 'starved' });
+    expect(await read()).toMatchObject({ failovers_total: 1 });
+  });
+
+  test('name a detour while it lasts, and count it as no election', async () => {
+    replicaSet.reachLeader('instance002');
+    expect(await read()).toMatchObject({ 'node_detour{node="instance001",via="instance002"}': 1 });
+    replicaSet.reachLeader();
+    expect(await metrics.text()).not.toContain('node_detour{');
+    expect(await read()).toMatchObject({ failovers_total: 0, 'leadership_changes_total{kind="elected"}': 0 });
   });
 });
 

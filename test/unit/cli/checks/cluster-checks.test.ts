@@ -11,6 +11,7 @@ import type {
 } from '../../../../src/cli/checks/cluster-facts.js';
 import { clusterChecks } from '../../../../src/cli/checks/cluster-checks.js';
 import { runChecks } from '../../../../src/cli/checks/findings.js';
+import { healthChecks } from '../../../../src/cli/checks/health-checks.js';
 import { optionChecks } from '../../../../src/cli/checks/option-checks.js';
 import { releaseChecks } from '../../../../src/cli/checks/release-checks.js';
 import { shardingChecks } from '../../../../src/cli/checks/sharding-checks.js';
@@ -23,6 +24,7 @@ import { parseSettings } from '../../../../src/config/settings.js';
 import { NodeError, type NodeErrorCode } from '../../../../src/tarantool/errors.js';
 import type { NodeDiagnosis } from '../../../../src/tarantool/node-diagnosis.js';
 import type { NodeStatus, ReplicationLink } from '../../../../src/tarantool/node-status.js';
+import { afterResignation, healthy, sick } from '../../../support/fakes/node-health.js';
 
 const settings = parseSettings({}, { cwd: '/', packageRoot });
 const cluster = await readClusterConfig(settings.clusterConfig);
@@ -52,6 +54,7 @@ const statusOf = (name: string, changes: Partial<NodeStatus>): NodeStatus => ({
   memory: { used: 1, limit: 100 },
   disk: { directory: 'var', free: 2, needed: 1 },
   fiberFailures: [],
+  ...healthy(),
   pid: 1,
   role: name === first ? 'leader' : 'follower',
   term: 7,
@@ -143,6 +146,7 @@ const publicRights = [
 
 const all = {
   ...clusterChecks,
+  ...healthChecks,
   ...nodeConfigChecks,
   ...storageChecks,
   ...shardingChecks,
@@ -555,6 +559,132 @@ describe('the checks of the cluster', () => {
     ],
   ])('report %s', (_, changes, message) => {
     expect(problemsOf(facts({}, changes))).toEqual([expect.stringMatching(message)]);
+  });
+});
+
+const findLevels = (tested: ClusterFacts) => problemsOf(tested).map((text) => text.split(': ', 2).join(' '));
+const onAll = (node: Differences) => facts({ [first]: node, [second]: node, [third]: node });
+
+describe('the checks of health', () => {
+  test('claim no health for nodes that do not report it', () => {
+    expect(runChecks(healthChecks, onAll({ status: { health: undefined } }))).toMatchObject([
+      { item: 'detour' },
+    ]);
+  });
+
+  test.each([
+    ['no-healthy-majority', /no majority: repair the disk .*; start or repair the other nodes/],
+    ['asynchronous-writes', /in flight: .*; make the spaces that other programs write synchronous/],
+    ['cooldown', /resigned too: .*; reduce the load on the leader/],
+  ] as const)('fail for a sick leader that stays because of %s', (obstacle, advice) => {
+    const problems = problemsOf(facts({ [first]: { status: sick({ obstacle }) } }));
+    expect(problems).toEqual([expect.stringMatching(advice)]);
+    expect(problems[0]).toContain(
+      'health: error: instance001 has had a slow disk for 12 s, but stays the leader',
+    );
+  });
+
+  test('only warn of a short sickness, as after a pause of all nodes', () => {
+    const status = sick({ reason: 'starved', seconds: 1.5 }, { pauseSeconds: 3_000, longPauses: 1 });
+    expect(findLevels(onAll({ status }))).toEqual(['health warning', 'health warning', 'health warning']);
+  });
+
+  test('warn of a sick follower, and fail if the healthy nodes are no majority', () => {
+    const starved = { status: sick({ reason: 'starved' }) };
+    expect(problemsOf(facts({ [second]: starved }))).toEqual([
+      expect.stringMatching(
+        /^health: warning: instance002 has had too little CPU time for 12 s: give it more/,
+      ),
+    ]);
+    expect(findLevels(facts({ [second]: starved, [third]: starved }))).toEqual([
+      'health error',
+      'health error',
+    ]);
+  });
+
+  test('warn once of the last resignation, for an hour', () => {
+    const status = afterResignation(second, { term: 6, ageSeconds: 180 });
+    const older = afterResignation(third, { term: 2, ageSeconds: 900 });
+    expect(
+      problemsOf(facts({ [first]: { status: older }, [second]: { status }, [third]: { status } })),
+    ).toEqual([
+      expect.stringMatching(
+        /^health: warning: instance002 resigned because of a slow disk, 3 min ago in term 6/,
+      ),
+    ]);
+    expect(problemsOf(onAll({ status: afterResignation(second, { ageSeconds: 3_700 }) }))).toEqual([]);
+  });
+
+  test.each([
+    { pauseSeconds: 0.51, timeout: 0.25, advice: 'replication.timeout: 0.5 in' },
+    { pauseSeconds: 0.9, timeout: 0.25, advice: 'replication.timeout: 0.75 in' },
+    { pauseSeconds: 0.3, timeout: 0.1, advice: 'replication.timeout: 0.25 in' },
+    { pauseSeconds: 3, timeout: 1, advice: 'replication.timeout: 2 in' },
+    { pauseSeconds: 3_000, timeout: 0.25, advice: 'replication.timeout: 0.5 in' },
+    { pauseSeconds: 5, timeout: 2, advice: 'would make failovers too slow' },
+  ])('advise for repeated pauses of $pauseSeconds s with a timeout of $timeout s', (example) => {
+    const status = healthy({ pauseSeconds: example.pauseSeconds, longPauses: 9 });
+    const tested = onAll({ status, diagnosis: { replicationTimeoutSeconds: example.timeout } });
+    expect(problemsOf(tested)).toEqual([expect.stringContaining(example.advice)]);
+  });
+
+  test('give the advice of docs/monitoring.md, also if one node had a much longer pause', async () => {
+    const page = await readFile(join(packageRoot, 'docs/monitoring.md'), 'utf8');
+    const [, text, fix = ''] = /^warning +delays +(.*)\n +Fix: (.*)$/m.exec(page) ?? [];
+    const pausing = { status: healthy({ pauseSeconds: 0.7, longPauses: 14 }) };
+    expect(problemsOf(onAll(pausing))).toEqual([`delays: warning: ${text}: ${fix}`]);
+    const suspended = { status: healthy({ pauseSeconds: 600, longPauses: 15 }) };
+    const tested = facts({ [first]: pausing, [second]: pausing, [third]: suspended });
+    expect(problemsOf(tested)).toEqual([expect.stringContaining(fix)]);
+  });
+
+  test('advise nothing after a single long delay, or once the timeout is long enough', () => {
+    expect(
+      problemsOf(onAll({ status: healthy({ pauseSeconds: 3_000, diskSeconds: 3_000, longPauses: 1 }) })),
+    ).toEqual([]);
+    const status = healthy({ pauseSeconds: 0.7, longPauses: 14 });
+    expect(problemsOf(onAll({ status, diagnosis: { replicationTimeoutSeconds: 0.5 } }))).toEqual([]);
+  });
+
+  test('name a single node that pauses, and advise no timeout', () => {
+    expect(problemsOf(facts({ [third]: { status: healthy({ pauseSeconds: 0.7, longPauses: 5 }) } }))).toEqual(
+      [
+        'delays: warning: instance003 has paused 5 times in the last hour, for up to 700 ms: ' +
+          'look for expensive requests, and for CPU limits, swapping and other load on its host; see NodeSick in docs/runbook.md',
+      ],
+    );
+  });
+
+  test('advise a timeout while most disks are slow, but not for one disk', () => {
+    const slow = { status: sick({ seconds: 2 }, { diskSeconds: 1.1 }) };
+    expect(problemsOf(onAll(slow)).at(-1)).toMatch(
+      /^delays: .* faster disks, or set replication.timeout: 0.75 in/,
+    );
+    expect(findLevels(facts({ [third]: slow }))).toEqual(['health warning']);
+  });
+
+  test('tell a leader that only this host cannot reach from a missing one', () => {
+    expect(problemsOf(facts({ [first]: failure('TIMEOUT') }))).toEqual(
+      expect.arrayContaining([
+        expect.stringMatching(
+          /^leader: error: this host cannot reach instance001, the leader of instance002, instance003/,
+        ),
+        expect.stringMatching(
+          /^detour: warning: .* detour to instance001, through instance002 or instance003: repair/,
+        ),
+      ]),
+    );
+  });
+
+  test.each([
+    ['has exited', failure('TIMEOUT'), { status: 'disconnected' }],
+    ['is frozen', failure('TIMEOUT'), { idleSeconds: 0.8 }],
+    ['refuses the password', failure('ACCESS_DENIED'), {}],
+  ])('name no detour to a leader that %s', (_, leader, link) => {
+    const follower = (peer: string) => ({ status: { replication: [linkTo(first, link), linkTo(peer)] } });
+    const tested = facts({ [first]: leader, [second]: follower(third), [third]: follower(second) });
+    expect(findLevels(tested)).toEqual(['nodes error', 'leader error', 'quorum warning']);
+    expect(problemsOf(tested)[1]).toContain('no writable leader');
   });
 });
 
