@@ -3,7 +3,7 @@ import { z } from 'zod';
 /**
  * | reason | meaning |
  * | --- | --- |
- * | `slow-disk` | a write to the log has waited for two heartbeats (`replication.timeout`) |
+ * | `slow-disk` | a write to the log has waited for two heartbeats (`replication.timeout`), or slow writes took most of the last eight |
  * | `starved` | the process got too little CPU time, or was stopped, for most of the last eight heartbeats |
  */
 const sicknessReasons = ['slow-disk', 'starved'] as const;
@@ -16,7 +16,7 @@ export type SicknessReason = (typeof sicknessReasons)[number];
  * | --- | --- |
  * | `no-healthy-majority` | the other nodes that are healthy and replicate with each other are no majority |
  * | `asynchronous-writes` | another program has an asynchronous write in flight, which would cause a split brain |
- * | `cooldown` | its predecessor has just resigned too, so the cause is probably not one node |
+ * | `cooldown` | it is starved just after its starved predecessor, so the cause is probably the load of a leader |
  */
 const resignationObstacles = ['no-healthy-majority', 'asynchronous-writes', 'cooldown'] as const;
 export type ResignationObstacle = (typeof resignationObstacles)[number];

@@ -18,7 +18,7 @@ import {
   reachableNodes,
 } from './cluster-facts.js';
 import { type Check, type Finding, error, ok, warning } from './findings.js';
-import { findHiddenLeader } from './health-checks.js';
+import { explainDisturbedJoin, findHiddenLeader } from './health-checks.js';
 
 /** Reads of replicas are as old as the lag, and leadership cannot be transferred to such a node. */
 const maxLagSeconds = 5;
@@ -28,11 +28,12 @@ const minVersions = ['3.3.5', '3.5.2', '3.6.3'];
 
 export const nodesCheck: Check<ClusterFacts> = {
   rule: 'Every node is reachable and accepts the login of the gateway.',
-  run: ({ nodes, login }) =>
-    nodes.map((node) =>
+  run: (facts) =>
+    facts.nodes.map((node) =>
       node.result.kind === 'reply'
         ? ok(`${node.name} at ${node.uri} responds in ${node.result.roundTripMs.toFixed(1)} ms`)
-        : explainConnectionFailure(node, node.result, login.user),
+        : (explainDisturbedJoin(node.name, facts) ??
+          explainConnectionFailure(node, node.result, facts.login.user)),
     ),
 };
 

@@ -98,6 +98,18 @@ function checkResignation(facts: ClusterFacts): readonly Finding[] {
   ];
 }
 
+/** Explains why a node does not respond, if another node reports that its join was disturbed. */
+export function explainDisturbedJoin(name: string, facts: ClusterFacts): Finding | null {
+  const joins = reachableNodes(facts).flatMap(({ status }) => status.disturbedJoins ?? []);
+  const join = joins.find(({ node }) => node === name);
+  if (join === undefined) return null;
+  const attempts = join.attempts === 1 ? 'once' : `${join.attempts} times`;
+  return error(
+    `${name} has not joined: another program had a write in flight when its copy of the data ended (${attempts})`,
+    `pause the programs that write to the leader directly; ${name} starts over by itself, and exits after ten attempts`,
+  );
+}
+
 /** A leader that this host cannot reach, although other nodes replicate from it. */
 export interface HiddenLeader {
   readonly name: string;

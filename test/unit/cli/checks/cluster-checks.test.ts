@@ -584,6 +584,13 @@ describe('the checks of health', () => {
     );
   });
 
+  test('name the cause if a node hangs in its join', () => {
+    const leader = { status: { disturbedJoins: [{ node: third, attempts: 2 }] } };
+    expect(problemsOf(facts({ [first]: leader, [third]: failure('NOT_READY') }))[0]).toMatch(
+      /^nodes: error: instance003 has not joined: another program .* \(2 times\): pause the programs/,
+    );
+  });
+
   test('only warn of a short sickness, as after a pause of all nodes', () => {
     const status = sick({ reason: 'starved', seconds: 1.5 }, { pauseSeconds: 3_000, longPauses: 1 });
     expect(findLevels(onAll({ status }))).toEqual(['health warning', 'health warning', 'health warning']);

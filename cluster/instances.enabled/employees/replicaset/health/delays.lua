@@ -13,6 +13,8 @@ local SLOTS = 12
 
 ---@type table<integer, Delays> by the number of the slot since the start of the monotonic clock
 local slots = {}
+-- The replication.timeout by which the slots have counted long pauses.
+local timeout
 
 local function current_slot_number()
     return math.floor(clock.monotonic() / SLOT_SECONDS)
@@ -40,10 +42,14 @@ end
 ---@param pause number seconds in which no fiber ran
 ---@param disk_wait number seconds for which the log has been waiting
 function delays.note(pause, disk_wait)
+    if timeout ~= box.cfg.replication_timeout then
+        timeout = box.cfg.replication_timeout
+        slots = {}
+    end
     local slot = current_slot()
     slot.pause = math.max(slot.pause, pause)
     slot.disk = math.max(slot.disk, disk_wait)
-    if pause > 2 * box.cfg.replication_timeout then
+    if pause > 2 * timeout then
         slot.long_pauses = slot.long_pauses + 1
     end
 end
