@@ -27,6 +27,7 @@ local spaces = require('records.catalog.spaces')
 local status = require('records.status')
 local succession = require('replicaset.health.succession')
 local sweeper = require('records.storage.sweeper')
+local synchronous_schema = require('replicaset.health.synchronous_schema')
 local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
 local validation = require('records.values.validation')
@@ -170,6 +171,7 @@ function role.apply_as(name, config)
     if running.name ~= nil and running.name ~= name then
         error('roles.employees is the former name of roles.records: remove it from `roles`', 0)
     end
+    synchronous_schema.start()
     configure(config or {})
     if running.stops ~= nil then
         running.ensure_again()

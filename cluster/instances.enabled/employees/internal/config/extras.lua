@@ -29,6 +29,7 @@ local function join_or_found(options)
         box.cfg({read_only = options.replication_anon == true})
         return
     end
+    require('replicaset.health.synchronous_schema').begin_founding(#nodes)
     local timeout = options.replication_connect_timeout
     options.replication_connect_timeout = bootstrap.NO_TIMEOUT
     local stop_watching = bootstrap.watch(nodes, require('replicaset.process').restart)
@@ -50,6 +51,8 @@ end
 function extras.initialize()
     -- Notes the working directory before process.work_dir changes it.
     require('replicaset.process')
+    -- Tarantool stores the users, and vshard its schema, before the roles are loaded.
+    require('replicaset.health.synchronous_schema').start()
     local cfg = box.cfg
     box.cfg = function(options)
         box.cfg = cfg

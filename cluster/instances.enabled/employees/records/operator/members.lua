@@ -21,7 +21,7 @@ end
 
 -- By UUID, because the next node that joins gets the id.
 steps.expel = on_leader(function(uuid)
-    box.begin()
+    box.begin({is_sync = true})
     box.space._cluster.index.uuid:delete(uuid)
     leadership.commit()
     return true

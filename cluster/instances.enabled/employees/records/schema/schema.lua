@@ -25,6 +25,7 @@ local shard = require('records.sharding.shard')
 local space_schema = require('records.schema.space_schema')
 local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
+local synchronous_schema = require('replicaset.health.synchronous_schema')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 local word_schema = require('records.schema.word_schema')
@@ -120,7 +121,7 @@ local function migrate()
     for _, migration in ipairs(migrations.all) do
         if schema.stored_version() < migration.version then
             log.info('Migration %s begins', migration.name)
-            write_pause.run_if_needed(migration.run)
+            synchronous_schema.run(function() write_pause.run_if_needed(migration.run) end)
             store_version(migration.version)
             log.info('Migration %s is done', migration.name)
         end
@@ -144,6 +145,7 @@ local function wait_for_first_joins()
     while ownership.requests() == nil and not all_members_follow() and fiber.clock() < deadline do
         fiber.sleep(0.01)
     end
+    synchronous_schema.end_founding()
 end
 
 local function bind(declared)

@@ -1,0 +1,148 @@
+-- Makes the leader's changes of the schema synchronous, whichever code makes them: the roles, vshard, or Tarantool's config.
+-- If only a deposed leader has an asynchronous row in its log, the other nodes reject that log as a split brain. They skip a
+-- synchronous row instead, and the node rejoins.
+--
+-- The compat option box_consider_system_spaces_synchronous does not fit. Each reload resets it before it stores the users. A
+-- follower with it waits for the confirmation of an older leader's asynchronous rows. And it covers the registration of nodes.
+local ffi = require('ffi')
+local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
+local readiness = require('replicaset.readiness')
+
+local synchronous_schema = {}
+
+-- Tarantool 2.6 has no synchronous queue here: tarantool2/commitment.lua treats all rows alike.
+local IS_NATIVE = not _TARANTOOL:startswith('2.')
+local TRIGGER_NAME = 'replicaset.synchronous_schema'
+local FOUNDER_ID = 1
+
+-- The ids of src/box/schema_def.h. `_sequence_data` is left out, because other programs take ids for their asynchronous spaces.
+local SPACE = 280
+local INDEX = 288
+local CLUSTER = 320
+local TRUNCATE = 330
+local SCHEMA_SPACES = {
+    [272] = '_schema',
+    [276] = '_collation',
+    [SPACE] = '_space',
+    [284] = '_sequence',
+    [INDEX] = '_index',
+    [296] = '_func',
+    [304] = '_user',
+    [312] = '_priv',
+    [328] = '_trigger',
+    [TRUNCATE] = '_truncate',
+    [340] = '_space_sequence',
+    [356] = '_fk_constraint',
+    [364] = '_ck_constraint',
+    [372] = '_func_index',
+}
+-- The position of the options in a row of `_space`.
+local SPACE_OPTIONS = 6
+
+-- At the first start of a replica set: the number of its members, until all are registered.
+---@type integer?
+local expected_members
+
+local function is_active()
+    if not IS_NATIVE or box.info.status ~= 'running' or not readiness.has_elections() then
+        return false
+    end
+    local is_founding = expected_members ~= nil and box.info.id == FOUNDER_ID
+    return not is_founding and box.info.synchro.queue.owner ~= 0
+end
+
+local function has_replicated_rows(space)
+    return not space.is_local and not space.temporary
+end
+
+-- Tarantool refuses a synchronous transaction that has only local rows.
+---@param space_id integer
+---@param row table a tuple that a statement has written or deleted there
+local function is_replicated(space_id, row)
+    if space_id == SPACE then
+        return row[SPACE_OPTIONS].type ~= 'temporary'
+    elseif space_id == INDEX or space_id == TRUNCATE then
+        -- A space that is gone has also written to `_space`.
+        local subject = box.space[row[1]]
+        if subject == nil then
+            return false
+        elseif space_id == TRUNCATE then
+            return has_replicated_rows(subject)
+        end
+        return subject.type ~= 'temporary'
+    end
+    local space = box.space[space_id]
+    return space ~= nil and has_replicated_rows(space)
+end
+
+-- The commit of the open transaction waits for a quorum. The flag is logged with it, so followers of any version obey it.
+function synchronous_schema.make_transaction_synchronous()
+    ffi.C.box_txn_make_sync()
+end
+
+local function note_statement(space_id, row)
+    if row ~= nil and box.session.type() ~= 'applier' and is_active() and is_replicated(space_id, row) then
+        synchronous_schema.make_transaction_synchronous()
+    end
+end
+
+-- True if this statement of the leader makes its transaction synchronous, although the space has no `is_sync`.
+---@param space_id integer
+---@param row table? the tuple that the statement has written or deleted
+function synchronous_schema.covers(space_id, row)
+    return SCHEMA_SPACES[space_id] ~= nil and row ~= nil and is_active() and is_replicated(space_id, row)
+end
+
+local function set_trigger(space_id, handler)
+    require('trigger').set(('box.space[%d].on_replace'):format(space_id), TRIGGER_NAME, handler)
+end
+
+-- Idempotent. Can be called before the first box.cfg().
+function synchronous_schema.start()
+    if not IS_NATIVE then
+        return
+    end
+    for space_id in pairs(SCHEMA_SPACES) do
+        set_trigger(space_id, function(old, new) note_statement(space_id, new or old) end)
+    end
+end
+
+-- Ends the exception of begin_founding().
+function synchronous_schema.end_founding()
+    expected_members = nil
+end
+
+-- Leaves the changes of the first leader asynchronous until `member_count` nodes are registered. A node hangs if its copy ends
+-- between a synchronous row and its confirmation (tarantool/tarantool#11039). The copy ends with the commit of its registration.
+---@param member_count integer
+function synchronous_schema.begin_founding(member_count)
+    expected_members = member_count
+    set_trigger(CLUSTER, function()
+        if expected_members ~= nil and box.space._cluster:len() >= expected_members then
+            box.on_commit(synchronous_schema.end_founding)
+        end
+    end)
+end
+
+-- Calls `fn`, and makes all transactions of this fiber synchronous meanwhile: also those on sequences and asynchronous spaces.
+---@param fn function
+function synchronous_schema.run(fn)
+    if not IS_NATIVE then
+        fn()
+        return
+    end
+    local trigger = require('trigger')
+    local own_fiber = fiber.id()
+    local name = ('%s.%d'):format(TRIGGER_NAME, own_fiber)
+    trigger.set('box.before_commit', name, function(statements)
+        if fiber.id() == own_fiber then
+            for _, old, new, space_id in statements() do
+                note_statement(space_id, new or old)
+            end
+        end
+    end)
+    fibers.finally(function() trigger.del('box.before_commit', name) end, fn)
+end
+
+return synchronous_schema
