@@ -13,6 +13,7 @@ import {
 import { fileCommands } from './files/commands.js';
 import { historyCommands } from './history/commands.js';
 import { nodeCommands } from './nodes/commands.js';
+import { timeoutOption } from './nodes/timeout.js';
 
 /** The commands of `employee-gateway`, in the order of `--help`. */
 export const commands = {
@@ -84,7 +85,7 @@ export const commands = {
   },
   release: {
     summary: 'Have the nodes and the gateways serve the files on their hosts, without a restart',
-    options: operatorOptions,
+    options: { ...timeoutOption('release'), ...operatorOptions },
     run: async ({ signal }, args) => (await import('./release.js')).release(signal, args),
   },
   topology: {

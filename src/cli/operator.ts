@@ -43,7 +43,9 @@ export const asOperator = (
     const { cluster } = connected.configuration;
     const login = await readOrReport(() => readOperatorLogin(cluster, args));
     if (login === null) return 2;
-    return run({ ...connected, nodes: new NodeSteps(connected.shards, evaluateAs(login, cluster), signal) });
+    const report = (text: string) => connected.terminal.say(text);
+    const nodes = new NodeSteps(connected.shards, { evaluate: evaluateAs(login, cluster), signal, report });
+    return run({ ...connected, nodes });
   });
 
 /** Connects to the nodes for the time of `run`. Resolves to its exit code, or to 2 for invalid settings. */
@@ -112,6 +114,7 @@ const evaluateAs =
     );
     try {
       if (failure !== null) throw failure;
+      signal.throwIfAborted();
       const reply = await node.call(
         'dostring',
         [`return {status = 'ok', text = ${expression}}`],

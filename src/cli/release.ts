@@ -16,6 +16,7 @@ import type { Finding } from './checks/findings.js';
 import { checkOptions } from './checks/option-checks.js';
 import { withoutRulesAndOptions } from './command-configuration.js';
 import type { Arguments } from './command.js';
+import { timeoutMsOf } from './nodes/timeout.js';
 import { asOperator, type Operator } from './operator.js';
 import { readOrReport } from './run-command.js';
 
@@ -41,7 +42,9 @@ export const release = (signal: AbortSignal, args: Arguments): Promise<number> =
     if (made.obstacles.length > 0)
       throw new OperatorError('Nothing was released', ['first remove what is in the way']);
     const { hash } = configuration.cluster.declaration;
-    const run = new Release({ nodes, hash, plan: made });
+    const timeoutMs = timeoutMsOf(args, 'release');
+    const timeouts = { absenceMs: timeoutMs, agreementMs: timeoutMs, replicationMs: timeoutMs };
+    const run = new Release({ nodes, hash, plan: made, timeouts });
     await terminal.during('Preparing the nodes', run.begin());
     await terminal.during('Switching the gateways', run.switchGateways());
     const { waiting, problems, gateways } = await terminal.during('Completing', run.finish());
@@ -112,7 +115,8 @@ const withPlan = (
   next: (planned: Planned) => Promise<number>,
 ): Promise<number> =>
   asOperator(signal, args, async (operator) => {
-    const { configuration, nodes, terminal } = operator;
+    const { configuration, terminal } = operator;
+    const nodes = operator.nodes.withTimeout(timeoutMsOf(args, 'release'));
     const project = await readOrReport(() => readProject(configuration));
     if (project === null) return 2;
     const [{ warnings, hasOperations }, { cluster }] = [project, configuration];
@@ -128,5 +132,5 @@ const withPlan = (
     const made = withOwnFindings(ofNodes, { nodes, cluster, warnings });
     const breaks = findBreaks(made.currentSpaces, cluster.spaces);
     terminal.say(renderPlan(made, { breaks, paint: terminal.paint }));
-    return next({ ...operator, plan: made });
+    return next({ ...operator, nodes, plan: made });
   });

@@ -20,6 +20,9 @@ interface NodeReloaderOptions {
   readonly signal: AbortSignal;
 }
 
+/** A save does not wait for a node that is down: `catchUp` reloads it. Nodes agree within a second of their reload. */
+const timeouts = { absenceMs: 0, agreementMs: 10_000, replicationMs: 20_000 };
+
 const fieldNames = z.array(z.string());
 
 /** Switches the gateway, after `reloadNodes` has resolved. */
@@ -35,7 +38,7 @@ export class NodeReloader {
   #text: string | null = null;
 
   constructor({ shards, dataDir, signal }: NodeReloaderOptions) {
-    this.#nodes = new NodeSteps(shards, evaluateIn(dataDir), signal);
+    this.#nodes = new NodeSteps(shards, { evaluate: evaluateIn(dataDir), signal });
     this.#dataDir = dataDir;
   }
 
@@ -55,7 +58,13 @@ export class NodeReloader {
       isWritten = true;
       await writeAppliedConfig(this.#dataDir, text);
     };
-    const release = new Release({ nodes: this.#nodes, hash: cluster.declaration.hash, plan, beforeReload });
+    const release = new Release({
+      nodes: this.#nodes,
+      hash: cluster.declaration.hash,
+      plan,
+      beforeReload,
+      timeouts,
+    });
     try {
       await reloadGateway(() => release.begin());
       await release.switchGateways();
@@ -86,7 +95,7 @@ export class NodeReloader {
     for (const name of this.#outdated) {
       if (!this.#nodes.isReachable(name)) continue;
       this.#outdated.delete(name);
-      await this.#nodes.onNode(name, 'release.reload');
+      await this.#nodes.whileReachable(name, 'release.reload');
     }
   }
 

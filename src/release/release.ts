@@ -4,6 +4,7 @@ import { OperatorError } from '../errors.js';
 import { nodesOf } from '../shards/observed-shards.js';
 import { parseAs } from '../tarantool/node-status.js';
 import type { NodeSteps } from '../operator/node-steps.js';
+import type { Wait, Waits } from '../operator/waits.js';
 import { stages, type Plan } from './plan.js';
 
 const progressFields = z.object({
@@ -20,11 +21,15 @@ const progressFields = z.object({
   obstacles: z.array(z.string()),
   position: z.unknown(),
 });
-type Progress = z.output<typeof progressFields>;
+type Progress = z.output<typeof progressFields> & { readonly leader: string };
 type Shard = NodeSteps['shards']['all'][number];
 
-/** Nodes agree within a second of their reload, and gateways have read their files within a few. */
-const agreementTimeoutMs = 10_000;
+/** A reload takes milliseconds, unless it stores a user on a leader that has lost its quorum. */
+const reloadTimeoutMs = 10_000;
+/** Two polls: until then, the status of a node can be older than its reload. */
+const statusDelayMs = 2_000;
+/** After this time, a node that lacks a position is asked again: the leader can have changed. */
+const positionTimeoutMs = 3_000;
 /** For all steps of one stage. They take seconds for a million rows. */
 const stageTimeoutMs = 3_600_000;
 
@@ -32,10 +37,23 @@ const stageTimeoutMs = 3_600_000;
 const isDue = ({ stage }: { readonly stage: number }) => stage <= stages.nodesAgree;
 const hasFailed = ({ remaining }: Progress) => remaining.some((step) => isDue(step) && step.has_failed);
 
+const describeReload = (node: string) => `${node} to read its file`;
+
+/** The limits of single waits. */
+interface ReleaseTimeouts {
+  /** For a node that is unreachable. */
+  readonly absenceMs: number;
+  /** For nodes to read the file, for gateways to serve it, and for a leader to see that all have it. */
+  readonly agreementMs: number;
+  /** For a follower to have the changes of its leader. */
+  readonly replicationMs: number;
+}
+
 interface ReleaseOptions {
   readonly nodes: NodeSteps;
   readonly hash: string;
   readonly plan: Plan;
+  readonly timeouts: ReleaseTimeouts;
   /** Called before the first node reads its file. */
   readonly beforeReload?: () => Promise<void>;
 }
@@ -46,15 +64,20 @@ interface ReleaseOptions {
  */
 export class Release {
   readonly #options: ReleaseOptions;
-  readonly #reloaded = new Set<string>();
+  /** By the name of a node: when it has read the file. */
+  readonly #reloadedAt = new Map<string, number>();
+  readonly #waits: Waits;
 
   constructor(options: ReleaseOptions) {
     this.#options = options;
+    this.#waits = options.nodes.createWaits();
   }
 
   /** The nodes that have not read the file. */
   get outdated(): readonly string[] {
-    return nodesOf(this.#options.nodes.shards).flatMap(({ name }) => (this.#reloaded.has(name) ? [] : name));
+    return nodesOf(this.#options.nodes.shards).flatMap(({ name }) =>
+      this.#reloadedAt.has(name) ? [] : name,
+    );
   }
 
   /** Resolves when gateways can have the new declaration. */
@@ -80,7 +103,7 @@ export class Release {
     readonly gateways: readonly string[];
   }> {
     const all = await this.#waitForStage(stages.allAgree, ({ is_changing: isChanging }) => !isChanging);
-    await this.#waitForGateways();
+    await this.#waitForStragglers();
     const distinct = (of: (progress: Progress) => readonly string[]) => [...new Set(all.flatMap(of))];
     return {
       waiting: distinct(({ remaining }) => remaining.map(({ text }) => text)),
@@ -92,59 +115,150 @@ export class Release {
   async #prepareNodes(): Promise<void> {
     const { nodes, beforeReload } = this.#options;
     await beforeReload?.();
+    const waitsForFollowers = nodes.createWaits();
+    // The next leader can lack the last rows of a deposed one, and then no node ever reaches that position.
+    for (let isReplicated = false; !isReplicated;) {
+      const all = await this.#waitForStage(stages.nodesAgree, ({ remaining }) => !remaining.some(isDue));
+      const obstacles = all.flatMap((progress) =>
+        hasFailed(progress) ? progress.problems : progress.obstacles,
+      );
+      if (obstacles.length > 0)
+        throw new OperatorError(
+          'The nodes have the file, but cannot apply it; correct this, or release the former file',
+          [...new Set(obstacles)],
+        );
+      isReplicated = await this.#waitForFollowers(all, waitsForFollowers);
+    }
+  }
+
+  /** A gateway can read from any follower. Resolves to false if a leader has changed before they had its position. */
+  async #waitForFollowers(all: readonly Progress[], waits: Waits): Promise<boolean> {
+    const { nodes, timeouts } = this.#options;
+    const shards = nodes.shards.all;
+    const terms = shards.map(({ replicaSet }) => replicaSet.view.term);
+    const hasSameLeader = ({ replicaSet: { view } }: Shard, at: number) =>
+      view.term === terms[at] && view.leader === all[at]?.leader;
+    for (;;) {
+      const lagging = await Promise.all(
+        shards.map((shard, at) => this.#findLagging(shard, all[at]?.position)),
+      );
+      const names = lagging.flat();
+      if (names.length === 0) return true;
+      const awaited = names.map((name) => ({
+        text: `${name} to catch up`,
+        timeoutMs: timeouts.replicationMs,
+      }));
+      if (waits.update(awaited, performance.now()).length > 0)
+        throw new OperatorError(`The changes of the leader have not reached ${names.join(', ')}`, [
+          'employee-gateway topology shows the replication; then release again',
+        ]);
+      await nodes.pause();
+      if (!shards.every(hasSameLeader)) return false;
+    }
+  }
+
+  /** Resolves to the reachable nodes that lack the position. */
+  async #findLagging({ replicaSet }: Shard, position: unknown): Promise<readonly string[]> {
+    const { nodes } = this.#options;
+    const call = {
+      step: 'release.wait_for_position',
+      argument: position,
+      withinMs: positionTimeoutMs,
+    } as const;
+    const lagging: string[] = [];
+    for (const { name } of replicaSet.view.nodes) {
+      const result = await nodes.briefly(name, call);
+      if (result === undefined && nodes.isReachable(name)) lagging.push(name);
+    }
+    return lagging;
+  }
+
+  /** Reloads the reachable nodes that have not read the file, or have restarted with another one. */
+  async #reloadNodes(): Promise<void> {
+    const { nodes, hash } = this.#options;
+    for (const { name, reach, status } of nodesOf(nodes.shards)) {
+      const isStatusNewer = performance.now() > (this.#reloadedAt.get(name) ?? 0) + statusDelayMs;
+      if (reach === 'reachable' && isStatusNewer && status?.declaration?.hash !== hash)
+        this.#reloadedAt.delete(name);
+    }
     const leaders = nodes.shards.all.map(({ replicaSet }) => replicaSet.view.leader);
     // The leaders last: nothing changes unless the other hosts have the file.
     const isLeader = (name: string) => Number(leaders.includes(name));
     for (const name of this.outdated.toSorted((a, b) => isLeader(a) - isLeader(b))) await this.#reload(name);
-    const all = await this.#waitForStage(stages.nodesAgree, ({ remaining }) => !remaining.some(isDue));
-    const obstacles = all.flatMap((progress) =>
-      hasFailed(progress) ? progress.problems : progress.obstacles,
-    );
-    if (obstacles.length > 0)
-      throw new OperatorError(
-        'The nodes have the file, but cannot apply it; correct this, or release the former file',
-        [...new Set(obstacles)],
-      );
-    // A gateway can read from any follower.
-    for (const [at, { replicaSet }] of nodes.shards.all.entries())
-      for (const { name } of replicaSet.view.nodes)
-        await nodes.onNode(name, 'release.wait_for_position', all[at]?.position);
   }
 
   async #reload(name: string): Promise<void> {
     const { nodes, hash } = this.#options;
-    const loaded = await nodes.onNode(name, 'release.reload');
-    if (loaded === hash) this.#reloaded.add(name);
+    const loaded = await nodes.briefly(name, { step: 'release.reload', withinMs: reloadTimeoutMs });
+    if (loaded === hash) this.#reloadedAt.set(name, performance.now());
     else if (typeof loaded === 'string')
       throw new OperatorError(`${name} has read the declaration ${loaded}, not ${hash}`, [
         'put this config.yaml on its host, and release it again',
       ]);
   }
 
-  /** Resolves when each leader is done, or has failed, or cannot reach the stage. */
-  #waitForStage(stage: number, isDone: (progress: Progress) => boolean): Promise<readonly Progress[]> {
+  async #readProgress(shard: Shard): Promise<Progress> {
+    const { node, result } = await this.#options.nodes.onLeader(shard, 'release.progress');
+    return { ...parseAs(progressFields, result, 'the progress of a release'), leader: node };
+  }
+
+  /** Resolves when each leader is done, or has failed, or cannot reach the stage in time. */
+  async #waitForStage(stage: number, isDone: (progress: Progress) => boolean): Promise<readonly Progress[]> {
     const { nodes, hash } = this.#options;
-    const startedAt = performance.now();
-    const waitFor = async (shard: Shard): Promise<Progress> => {
-      let [leader, hopeEndsAt] = ['', 0];
-      while (performance.now() < startedAt + stageTimeoutMs) {
-        const { node, result } = await nodes.onLeader(shard, 'release.progress');
-        const progress = parseAs(progressFields, result, 'the progress of a release');
-        if (progress.hash !== hash) await this.#reload(node);
-        if (node !== leader || !progress.is_ensured || progress.stage >= stage)
-          [leader, hopeEndsAt] = [node, performance.now() + agreementTimeoutMs];
-        const isAbsent =
-          this.outdated.length > 0 || !nodesOf(nodes.shards).every(({ name }) => nodes.isReachable(name));
-        const isStuck =
-          isAbsent || performance.now() > hopeEndsAt || progress.remaining.some((step) => step.has_failed);
-        if (progress.hash === hash && progress.is_ensured && (isDone(progress) || isStuck)) return progress;
-        await nodes.pause();
-      }
-      throw new OperatorError(`${shard.name} is still changing its spaces`, [
-        'employee-gateway check shows its problems',
-      ]);
-    };
-    return Promise.all(nodes.shards.all.map(waitFor));
+    const giveUpAt = performance.now() + stageTimeoutMs;
+    const isEnsured = (progress: Progress) => progress.hash === hash && progress.is_ensured;
+    const hasEnded = (progress: Progress) =>
+      isEnsured(progress) && (isDone(progress) || progress.remaining.some((step) => step.has_failed));
+    for (;;) {
+      await this.#reloadNodes();
+      const all = await Promise.all(nodes.shards.all.map((shard) => this.#readProgress(shard)));
+      const unfinished = all.filter((progress) => !hasEnded(progress));
+      if (unfinished.length === 0) return all;
+      const held = unfinished.filter((progress) => isEnsured(progress) && progress.stage < stage);
+      const expired = this.#waits.update(this.#describeWaits(stage, held), performance.now());
+      if (expired.length > 0 && held.length === unfinished.length) return all;
+      const outdated = unfinished.find((progress) => progress.hash !== hash);
+      if (outdated !== undefined && expired.some(({ text }) => text === describeReload(outdated.leader)))
+        throw new OperatorError(`${outdated.leader} leads, but does not read its file`, [
+          'see its log, and release again',
+        ]);
+      if (performance.now() > giveUpAt)
+        throw new OperatorError(`${unfinished[0]?.leader} is still changing its spaces`, [
+          'employee-gateway check shows its problems',
+        ]);
+      await nodes.pause();
+    }
+  }
+
+  /** What keeps the leaders `held` from a stage. */
+  #describeWaits(stage: number, held: readonly Progress[]): readonly Wait[] {
+    const names = nodesOf(this.#options.nodes.shards).map(({ name }) => name);
+    const causes = [
+      ...this.#waitsForNodes(names),
+      ...(stage === stages.allAgree ? this.#waitsForGateways() : []),
+    ];
+    if (causes.length > 0) return causes;
+    const timeoutMs = this.#options.timeouts.agreementMs;
+    return held.map(({ leader }) => ({ text: `${leader} to see that all nodes have the file`, timeoutMs }));
+  }
+
+  #waitsForNodes(names: readonly string[]): readonly Wait[] {
+    const { nodes, timeouts } = this.#options;
+    return names.flatMap((name) => {
+      if (!nodes.isReachable(name))
+        return { text: `${name}, which is unreachable`, timeoutMs: timeouts.absenceMs };
+      return this.#reloadedAt.has(name)
+        ? []
+        : { text: describeReload(name), timeoutMs: timeouts.agreementMs };
+    });
+  }
+
+  #waitsForGateways(): readonly Wait[] {
+    const timeoutMs = this.#options.timeouts.agreementMs;
+    return this.#otherGateways().map((other) => ({
+      text: `the gateways that have the declaration ${other}`,
+      timeoutMs,
+    }));
   }
 
   /** The hashes of those that gateways have. */
@@ -157,7 +271,20 @@ export class Release {
   }
 
   async #waitForGateways(): Promise<void> {
-    const endsAt = performance.now() + agreementTimeoutMs;
-    while (this.#otherGateways().length > 0 && performance.now() < endsAt) await this.#options.nodes.pause();
+    while (this.#isWaiting(this.#waitsForGateways())) await this.#options.nodes.pause();
+  }
+
+  /** No step needs these nodes and gateways any more, but they have yet to read the file. */
+  async #waitForStragglers(): Promise<void> {
+    for (;;) {
+      await this.#reloadNodes();
+      if (!this.#isWaiting([...this.#waitsForNodes(this.outdated), ...this.#waitsForGateways()])) return;
+      await this.#options.nodes.pause();
+    }
+  }
+
+  /** True until all waits have ended or timed out. */
+  #isWaiting(waits: readonly Wait[]): boolean {
+    return this.#waits.update(waits, performance.now()).length < waits.length;
   }
 }

@@ -15,9 +15,13 @@ export const adopt = (ports: readonly number[], { user, password }: { user: stri
     },
   );
 
+/** Starts a command. */
+export const launch = (args: readonly string[], environment: NodeJS.ProcessEnv): Launched =>
+  new Launched([process.execPath, program, ...args], environment);
+
 /** Runs a command to its end. */
 export async function run(args: readonly string[], environment: NodeJS.ProcessEnv) {
-  const command = new Launched([process.execPath, program, ...args], environment);
+  const command = launch(args, environment);
   return { code: await command.exit(), output: command.output };
 }
 

@@ -1,8 +1,8 @@
 import { OperatorError } from '../../errors.js';
 import { valueOf, type Arguments } from '../command.js';
 
-/** In seconds. A node that starts reads all of its data; the others wait only for elections and connections. */
-const defaultTimeouts = { transfer: 15, wait: 300, expel: 30 } as const;
+/** In seconds. A node that starts reads all of its data; `release` waits for a usual restart, the others only for elections and connections. */
+const defaultTimeouts = { transfer: 15, wait: 300, expel: 30, release: 60 } as const;
 
 export const timeoutOption = (command: keyof typeof defaultTimeouts) =>
   ({

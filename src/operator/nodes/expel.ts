@@ -21,8 +21,9 @@ interface Expulsion {
 }
 
 /** Removes a stopped node that config.yaml no longer has. Resolves to false if the shard does not know it. Rejects like `NodeSteps`. */
-export async function expelFrom(nodes: NodeSteps, shard: Shard, expulsion: Expulsion): Promise<boolean> {
+export async function expelFrom(steps: NodeSteps, shard: Shard, expulsion: Expulsion): Promise<boolean> {
   const { node, timeoutMs } = expulsion;
+  const nodes = steps.withTimeout(timeoutMs);
   const found = (await listMembers(nodes, shard)).filter(({ id, name }) => [String(id), name].includes(node));
   // A node that has never joined is only in the files that the others have loaded.
   const isPeer = shard.replicaSet.view.nodes.some(
@@ -35,10 +36,10 @@ export async function expelFrom(nodes: NodeSteps, shard: Shard, expulsion: Expul
   await nodes.onLeader(shard, 'members.list');
 
   // The nodes of other shards connect to it, too.
-  for (const { name } of nodesOf(nodes.shards)) await nodes.onNode(name, 'release.reload');
+  for (const { name } of nodesOf(nodes.shards)) await nodes.whileReachable(name, 'release.reload');
   await waitForReplication({ all: [shard] }, { timeoutMs, signal: nodes.signal });
   const [uuid, giveUpAt] = [found[0]?.uuid, performance.now() + timeoutMs];
-  // _cluster is not synchronous, so the next leader can still have the row.
+  // A leader of version 0.5 deletes the row asynchronously, so the next leader can still have it.
   while ((await listMembers(nodes, shard)).some((member) => member.uuid === uuid)) {
     if (performance.now() > giveUpAt)
       throw new OperatorError(`Some nodes still count ${node}`, ['repeat the command']);

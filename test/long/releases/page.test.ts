@@ -139,7 +139,7 @@ test('nothing is erased while a node is down or a gateway has the former file; t
   const leader = await cluster().waitForLeader();
   await cluster().kill(leader);
   await putOnHosts(next);
-  expect(await command('release')).toEqual(
+  expect(await command('release', '--timeout', '10')).toEqual(
     fails(/is unreachable[^]*Gateways still have[^]*Not done yet: .*erase/),
   );
   await cluster().restart(leader);
@@ -174,7 +174,7 @@ test('a type and a default change, and change back, beside a gateway that keeps 
       status: { default: 'CLOSED' },
     }),
   );
-  expect(await command('release')).toEqual(fails(/in part/));
+  expect(await command('release', '--timeout', '10')).toEqual(fails(/in part/));
   expect(await client.post('{ customer(id: 1) { credit limit } }')).toEqual({
     data: { customer: { credit: 100, limit: 100 } },
   });

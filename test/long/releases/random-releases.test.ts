@@ -176,10 +176,7 @@ async function releaseAtRandom(
       await stopWriting();
       await older.stop();
       await fault;
-      const first = await release;
-      // It does not wait for a node that is down.
-      const { code, output } =
-        first.code === 1 && /in part/.test(first.output) && fault ? await command('release') : first;
+      const { code, output } = await release;
       await stopNewer();
       expect(code, `${story}\n${output}`).toBe(0);
       [previous, current, released] = [current, onHosts, released + 1];

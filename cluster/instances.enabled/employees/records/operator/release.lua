@@ -14,6 +14,7 @@ local stored = require('records.releases.stored')
 local word_backlog = require('records.storage.word_backlog')
 local wait_until = require('records.operator.steps').wait_until
 
+local RELOADING = require('records.operator.steps').RELOADING
 -- Seconds.
 local TIMEOUT = 20
 
@@ -21,7 +22,12 @@ local steps = {plan = on_leader(require('records.operator.plan'))}
 
 -- Returns the hash of the declaration that the file has.
 function steps.reload()
-    require('config'):reload()
+    local config = require('config')
+    -- Tarantool 2.6 has no status.
+    if config.info ~= nil and config:info().status:endswith('_in_progress') then
+        error(RELOADING, 0)
+    end
+    config:reload()
     agreement.publish()
     return own_file.hash
 end

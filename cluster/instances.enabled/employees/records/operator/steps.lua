@@ -4,7 +4,10 @@ local json = require('json')
 local leadership = require('replicaset.leadership')
 local transient_errors = require('replicaset.transient_errors')
 
-local steps = {}
+local steps = {
+    -- A refusal after which the command repeats the step on the same node.
+    RELOADING = 'It is still applying a configuration',
+}
 
 local encoder = json.new()
 encoder.cfg({encode_number_precision = 17})
@@ -21,9 +24,9 @@ function steps.writing(step)
     return steps.on_leader(function(argument)
         local done, result = pcall(step, argument)
         box.rollback()
-        local is_transient = not leadership.may_write() or type(result) == 'cdata' and transient_errors[result.code]
+        local is_interrupted = not leadership.may_write() or type(result) == 'cdata' and transient_errors[result.code]
         -- A table is the reply that a gateway would get.
-        return done and result or error(is_transient and leadership.NOT_LEADER or type(result) == 'table' and result.message or result, 0)
+        return done and result or error(is_interrupted and leadership.NOT_LEADER or type(result) == 'table' and result.message or result, 0)
     end)
 end
 
@@ -38,12 +41,28 @@ function steps.wait_until(condition, timeout, problem)
     end
 end
 
--- `name` is `module.function`, of this folder. Takes an argument, and returns {result} or {refusal}. Both are JSON in
--- hexadecimal, which a console leaves unchanged.
+-- `before` has the term and the writability at the start of the step. A failover can surface as any error of Tarantool or vshard.
+local function is_transient(err, before)
+    if err == leadership.NOT_LEADER or err == steps.RELOADING then
+        return true
+    elseif type(err) == 'cdata' and transient_errors[err.code] ~= nil then
+        return true
+    end
+    return leadership.term() ~= before.term or leadership.may_write() ~= before.may_write
+end
+
+-- `name` is `module.function`, of this folder. Takes an argument, and returns {result} or {refusal, is_transient}. Both are JSON
+-- in hexadecimal, which a console leaves unchanged.
 function steps.run(name, argument)
     local module, step = name:match('^(.+)%.(.+)$')
+    local before = {term = leadership.term(), may_write = leadership.may_write()}
     local done, result = pcall(require('records.operator.' .. module)[step], json.decode(argument:fromhex()))
-    return 'reply_' .. encoder.encode(done and {result = result or box.NULL} or {refusal = tostring(result)}):hex()
+    local reply = {result = result or box.NULL}
+    if not done then
+        box.rollback()
+        reply = {refusal = tostring(result), is_transient = is_transient(result, before)}
+    end
+    return 'reply_' .. encoder.encode(reply):hex()
 end
 
 return steps

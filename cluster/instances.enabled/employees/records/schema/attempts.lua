@@ -24,11 +24,13 @@ local function attempt(name, step)
     if last ~= nil and started_at < last.due_at then
         return last.message
     end
+    local term = leadership.term()
     local done, result = pcall(step)
     fiber.testcancel()
     if not done then
         box.rollback()
-        if not leadership.may_write() then
+        -- A failover is no failure of the step, also if this node has been elected again.
+        if not leadership.may_write() or leadership.term() ~= term then
             error(result, 0)
         end
         result = message_of(result)
