@@ -11,15 +11,26 @@ import type { ReplicaSetTracker } from './tracker.js';
 export type PollConnection = Pick<TarantoolNode, 'name' | 'start' | 'stop' | 'call'>;
 
 export interface MonitoredNode {
-  readonly name: string;
   /** Creates a connection without starting it. */
   readonly connect: (onPhase: (phase: NodePhase) => void) => PollConnection;
+  /** Called at the start of each poll. */
+  readonly onPoll?: () => void;
+  readonly onObservation: (observation: Observation) => void;
+}
+
+/** The polls over one connection. */
+export interface Polling {
+  /** Starts to connect and returns. */
+  start(): void;
+  /** Polls immediately, or right after the poll in flight. */
+  wake(): void;
+  /** Closes the connection, for good. */
+  stop(): void;
 }
 
 interface MonitorOptions {
-  readonly nodes: readonly MonitoredNode[];
   readonly clock: Clock;
-  readonly tracker: ReplicaSetTracker;
+  readonly tracker: Pick<ReplicaSetTracker, 'revision' | 'view'>;
   /** Between two polls of a node while there is a leader. Read before each poll. */
   readonly intervalMs: () => number;
   /** A connected node that is silent for this long is unreachable. */
@@ -35,57 +46,42 @@ export type PollArguments = (node: { readonly needsOutline: boolean }) => readon
  * it polls at the highest rate. The polls of all nodes start at the same times, so that the process wakes up once for all.
  */
 export class Monitor {
-  readonly #loops = new Map<string, PollLoop>();
-  readonly #shared: Omit<PollLoopOptions, 'connect'>;
+  readonly #loops = new Set<PollLoop>();
+  readonly #shared: Omit<PollLoopOptions, keyof MonitoredNode>;
 
-  constructor({ nodes, clock, tracker, intervalMs, timeoutMs, pollArguments = () => [] }: MonitorOptions) {
+  constructor({ clock, tracker, intervalMs, timeoutMs, pollArguments = () => [] }: MonitorOptions) {
     this.#shared = {
       clock,
       timeoutMs,
       pollArguments,
       revision: () => tracker.revision,
-      observe: tracker.observe.bind(tracker),
       intervalMs: () => (tracker.view.leader === null ? minIntervalMs : intervalMs()),
       epoch: clock.now(),
     };
-    for (const node of nodes) this.#add(node);
   }
 
-  /** Starts to connect to every node and returns. */
-  start(): void {
-    for (const loop of this.#loops.values()) loop.start();
-  }
-
-  /** Adds a node, or replaces its connection. Starts to connect and returns. */
-  watch(node: MonitoredNode): void {
-    this.forget(node.name);
-    this.#add(node).start();
-  }
-
-  forget(name: string): void {
-    this.#loops.get(name)?.stop();
-    this.#loops.delete(name);
+  /** Adds a connection without starting it. A node has one for each route. */
+  add(node: MonitoredNode): Polling {
+    const loop = new PollLoop({ ...this.#shared, ...node });
+    this.#loops.add(loop);
+    return {
+      start: () => loop.start(),
+      wake: () => loop.wake(),
+      stop: () => {
+        this.#loops.delete(loop);
+        loop.stop();
+      },
+    };
   }
 
   /** Polls one node immediately, because a call to it failed. */
   wake(name: string): void {
-    this.#loops.get(name)?.wake();
+    for (const loop of this.#loops) if (loop.name === name) loop.wake();
   }
 
   /** Polls every node immediately, because leadership has changed. */
   wakeAll(): void {
-    for (const loop of this.#loops.values()) loop.wake();
-  }
-
-  /** Stops all polls and closes their connections. */
-  stop(): void {
-    for (const loop of this.#loops.values()) loop.stop();
-  }
-
-  #add({ name, connect }: MonitoredNode): PollLoop {
-    const loop = new PollLoop({ ...this.#shared, connect });
-    this.#loops.set(name, loop);
-    return loop;
+    for (const loop of this.#loops) loop.wake();
   }
 }
 
@@ -94,12 +90,10 @@ const minIntervalMs = 10;
 /** As a share of the interval: timers can fire early by a fraction, and would then poll twice. */
 const timerTolerance = 0.25;
 
-interface PollLoopOptions extends Pick<MonitorOptions, 'clock' | 'intervalMs' | 'timeoutMs'> {
-  readonly connect: MonitoredNode['connect'];
+interface PollLoopOptions extends MonitoredNode, Pick<MonitorOptions, 'clock' | 'intervalMs' | 'timeoutMs'> {
   readonly pollArguments: PollArguments;
   /** The revision of the view, to detect stale observations. */
   readonly revision: () => number;
-  readonly observe: (observation: Observation) => void;
   /** Monotonic: polls start whole intervals after it. */
   readonly epoch: number;
 }
@@ -128,6 +122,10 @@ class PollLoop {
   constructor(options: PollLoopOptions) {
     this.#options = options;
     this.#connection = options.connect((phase) => this.#onPhase(phase));
+  }
+
+  get name(): string {
+    return this.#connection.name;
   }
 
   start(): void {
@@ -159,8 +157,8 @@ class PollLoop {
   #onDisconnect(reason: NodeError): void {
     if (this.#state.state === 'idle') clearTimeout(this.#state.timer);
     this.#state = { state: 'disconnected' };
-    const { observe, revision } = this.#options;
-    observe({
+    const { onObservation, revision } = this.#options;
+    onObservation({
       kind: 'unreachable',
       node: this.#connection.name,
       asOf: revision(),
@@ -171,14 +169,17 @@ class PollLoop {
 
   /** Never rejects, unless the reducer throws. */
   async #run(): Promise<void> {
-    const { clock, observe, revision } = this.#options;
+    const { clock, onPoll, onObservation, revision } = this.#options;
     const polling = { state: 'polling', again: false } as const satisfies State;
     this.#state = polling;
     this.#polledAt = clock.now();
+    onPoll?.();
     const observation = await this.#poll(revision());
     if (this.#state !== polling) return;
 
-    observe(observation);
+    onObservation(observation);
+    // The listener can have stopped this loop.
+    if (this.#state !== polling) return;
     this.#schedule(polling.again ? 0 : this.#msUntilNextPoll());
   }
 

@@ -1,9 +1,12 @@
 import { formatAddress } from '../address.js';
 import type { Address } from '../address.js';
 import type { Clock } from '../clock.js';
-import { TarantoolNode, type NodePhase, type TarantoolNodeOptions } from '../tarantool/node.js';
+import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
+import { Tunnel } from '../tarantool/tunnel.js';
 import { ActivityTracker } from './activity-tracker.js';
-import { Monitor, type MonitoredNode, type PollArguments, type PollConnection } from './monitor.js';
+import { Monitor, type PollArguments } from './monitor.js';
+import { MemberRoutes } from './routes/member-routes.js';
+import { Route, type NodeConnection } from './routes/route.js';
 import type { ReplicaSetTracker } from './tracker.js';
 import type { Member, ReplicaSetView } from './view.js';
 
@@ -24,8 +27,6 @@ export interface NodeConnectionsOptions extends Pick<
   readonly openNode?: (options: TarantoolNodeOptions) => NodeConnection;
 }
 
-export type NodeConnection = PollConnection & Pick<TarantoolNode, 'wake' | 'renew'>;
-
 /**
  * A connected node that is silent for this long is unreachable. It is four times the `replication.timeout` of our
  * configuration, after which its peers elect another leader.
@@ -33,32 +34,32 @@ export type NodeConnection = PollConnection & Pick<TarantoolNode, 'wake' | 'rene
 const pollTimeoutMs = 1_000;
 /** Without requests and listeners: polling three nodes then takes less than 1 % of a core. */
 const idleIntervalMs = 1_000;
-/** Short, so that a restarted node is connected before it can be elected. */
-const pollBackoff = { minMs: 10, maxMs: 100 };
 
-/** Two connections to each member, one for requests and one for polls. When one opens or breaks, the other reacts immediately. */
+/** The connections to all members. */
 export class NodeConnections {
-  /** By name of the node. */
+  /** By name of the node: the connection of the route in use. */
   readonly forRequests = new Map<string, NodeConnection>();
   readonly monitor: Monitor;
   readonly activity: ActivityTracker;
   readonly #tracker: ReplicaSetTracker;
   readonly #options: NodeConnectionsOptions;
+  readonly #routes = new Map<string, MemberRoutes>();
+  /** Keeps removed members, because a detour through one lasts until it fails. */
+  readonly #addresses = new Map<string, NodeAddress>();
 
   constructor(tracker: ReplicaSetTracker, options: NodeConnectionsOptions) {
     const { nodes, clock, pollIntervalMs } = options;
     this.#tracker = tracker;
     this.#options = options;
-    for (const address of nodes) this.#addForRequests(address);
     this.activity = new ActivityTracker({ clock, onBegin: () => this.monitor.wakeAll() });
     this.monitor = new Monitor({
-      nodes: nodes.map((address) => this.#forPolls(address)),
       clock,
       tracker,
       intervalMs: () => (this.activity.isActive ? pollIntervalMs : Math.max(pollIntervalMs, idleIntervalMs)),
       timeoutMs: pollTimeoutMs,
       pollArguments: options.pollArguments,
     });
+    for (const address of nodes) this.#add(address);
     let last = tracker.view;
     tracker.onView((view) => {
       for (const name of newlyUnreachable(last, view))
@@ -69,53 +70,65 @@ export class NodeConnections {
   }
 
   start(): void {
-    for (const connection of this.forRequests.values()) connection.start();
-    this.monitor.start();
+    for (const routes of this.#routes.values()) routes.start();
   }
 
   stop(): void {
-    this.monitor.stop();
-    for (const connection of this.forRequests.values()) connection.stop();
+    for (const routes of this.#routes.values()) routes.stop();
   }
 
   changeMembers(next: readonly NodeAddress[]): void {
     const uris = new Map(this.#tracker.view.nodes.map(({ name, uri }) => [name, uri]));
     for (const address of next.filter((each) => uris.get(each.name) !== memberAt(each).uri)) {
-      this.forRequests.get(address.name)?.stop();
-      this.#addForRequests(address).start();
-      this.monitor.watch(this.#forPolls(address));
+      this.#routes.get(address.name)?.stop();
+      this.#add(address).start();
     }
     // Changes the view before the connections close, so that retries choose other nodes.
     this.#tracker.changeMembers(next.map(memberAt));
-    for (const [name, connection] of this.forRequests) {
+    for (const [name, routes] of this.#routes) {
       if (next.some((address) => address.name === name)) continue;
-      this.monitor.forget(name);
-      connection.stop();
+      routes.stop();
+      this.#routes.delete(name);
       this.forRequests.delete(name);
     }
   }
 
-  #addForRequests(address: NodeAddress): NodeConnection {
-    const onPhase = ({ phase }: NodePhase): void => {
-      if (phase === 'waiting') this.monitor.wake(address.name);
-    };
-    const connection = this.#open({ ...address, onPhase });
-    this.forRequests.set(address.name, connection);
-    return connection;
+  #add(address: NodeAddress): MemberRoutes {
+    const { name } = address;
+    const routes = new MemberRoutes({
+      name,
+      tracker: this.#tracker,
+      createRoute: (options) => {
+        const { via } = options;
+        const openStream = via === undefined ? undefined : () => this.#openTunnel(name, via);
+        return new Route({
+          ...options,
+          clock: this.#options.clock,
+          monitor: this.monitor,
+          connect: (connection) => this.#open({ ...address, ...connection, openStream }),
+        });
+      },
+      onSwitch: (requests) => this.forRequests.set(name, requests),
+      onObserved: () => {
+        for (const each of this.#routes.values()) each.review();
+      },
+    });
+    this.#addresses.set(name, address);
+    this.#routes.set(name, routes);
+    this.forRequests.set(name, routes.requests);
+    return routes;
   }
 
-  #forPolls(address: NodeAddress): MonitoredNode {
-    const connect: MonitoredNode['connect'] = (notifyMonitor) => {
-      const onPhase = (phase: NodePhase): void => {
-        if (phase.phase === 'ready') this.forRequests.get(address.name)?.wake();
-        notifyMonitor(phase);
-      };
-      return this.#open({ ...address, backoff: pollBackoff, onPhase });
-    };
-    return { name: address.name, connect };
+  #openTunnel(to: string, via: string): Tunnel {
+    const relay = this.#addresses.get(via);
+    if (relay === undefined) throw new Error(`${via} was never a member`);
+    const { clock } = this.#options;
+    return Tunnel.open({ to, clock, connect: (onPhase) => this.#open({ ...relay, onPhase }) });
   }
 
-  #open(node: NodeAddress & Pick<TarantoolNodeOptions, 'backoff' | 'onPhase'>): NodeConnection {
+  #open(
+    node: NodeAddress & Pick<TarantoolNodeOptions, 'backoff' | 'onPhase' | 'openStream'>,
+  ): NodeConnection {
     const { user, password, readPasswords, clock, openNode } = this.#options;
     const options = { user, password, readPasswords, clock, random: Math.random, ...node };
     return openNode?.(options) ?? new TarantoolNode(options);

@@ -36,12 +36,12 @@ import type { LeadershipEvent, Member, NodeView, ReplicaSetView } from './view.j
  *
  * | kind | meaning |
  * | --- | --- |
- * | `answered` | the node sent its status |
+ * | `answered` | the node sent its status, directly or through the node `via` |
  * | `unreachable` | its connection is refused or broken, or it was silent for a whole poll timeout |
  * | `refused` | it rejected a write as read-only, so it did not lead at that moment |
  */
 export type Observation = { readonly node: string; readonly asOf: number } & (
-  | { readonly kind: 'answered'; readonly status: NodeStatus }
+  | { readonly kind: 'answered'; readonly status: NodeStatus; readonly via?: string | undefined }
   | { readonly kind: 'unreachable'; readonly problem: string; readonly refusesPassword?: true }
   | { readonly kind: 'refused'; readonly reason: string }
 );
@@ -65,7 +65,7 @@ export interface ReplicaSetState {
   readonly lastLedTerm: number;
   readonly claimBackoff: ClaimBackoff | null;
   readonly boots: KnownBoots;
-  /** Monotonic time of the last event; null before the first one. */
+  /** Monotonic time of the last change of the leader; null before the first one. */
   readonly changedAt: number | null;
   /** The number of events so far. */
   readonly sequence: number;
@@ -154,14 +154,14 @@ function reduceNode(node: NodeView, observation: Observation, moment: Moment): N
   const { date } = moment;
   switch (observation.kind) {
     case 'answered': {
-      const { status } = observation;
+      const { status, via } = observation;
       const clocksAhead = status.clocks && compareClocks(status.clocks, moment);
       const { name, uri } = node;
-      return { name, uri, reach: 'reachable', status, problem: null, lastSeenAt: date, clocksAhead };
+      return { name, uri, reach: 'reachable', status, problem: null, lastSeenAt: date, clocksAhead, via };
     }
     case 'unreachable': {
       const { problem, refusesPassword } = observation;
-      return { ...node, reach: 'unreachable', problem, refusesPassword };
+      return { ...node, reach: 'unreachable', problem, refusesPassword, via: undefined };
     }
     case 'refused': {
       const { reach, status } = node;
@@ -215,7 +215,9 @@ function decide(state: ReplicaSetState, nodes: readonly NodeView[], { now, date 
   const lastLedTerm = last.leader === null ? state.lastLedTerm : last.term;
   const { claimBackoff } = memory;
   const next = { ...state, view, changedAt, leaderOfTerm, lastLedTerm, boots, claimBackoff };
-  if (!hasChanged) return { state: next, event: null };
+  const via = findRelayToLeader(view);
+  if (!hasChanged)
+    return via === findRelayToLeader(last) ? { state: next, event: null } : announceRoute(next);
 
   const sequence = state.sequence + 1;
   const reason = findResignationReason(nodes, { leader: previousLeader, term: lastLedTerm });
@@ -225,8 +227,35 @@ function decide(state: ReplicaSetState, nodes: readonly NodeView[], { now, date 
     event:
       leader === null
         ? { ...common, kind: 'LOST', leader: null, leaderlessMs: null }
-        : { ...common, kind: 'ELECTED', leader, leaderlessMs: leaderlessMs(state, now) },
+        : {
+            ...common,
+            kind: 'ELECTED',
+            leader,
+            leaderlessMs: leaderlessMs(state, now),
+            ...(via !== undefined && { via }),
+          },
   };
+}
+
+const findRelayToLeader = ({ nodes, leader }: ReplicaSetView): string | undefined =>
+  nodes.find(({ name }) => name === leader)?.via;
+
+/** The event for another route to the same leader has no kind of its own, because released clients know only two. */
+function announceRoute(state: ReplicaSetState): Reduction {
+  const { term, leader, observedAt: at } = state.view;
+  const via = findRelayToLeader(state.view);
+  const sequence = state.sequence + 1;
+  const event: LeadershipEvent = {
+    sequence,
+    kind: 'ELECTED',
+    term,
+    leader,
+    previousLeader: leader,
+    at,
+    leaderlessMs: 0,
+    ...(via !== undefined && { via }),
+  };
+  return { state: { ...state, sequence }, event };
 }
 
 /** Why a leader has given up its term, if any node reports that. */

@@ -54,6 +54,7 @@ export interface ReplicaSetView {
 export interface LeadershipEvent {
   /** Counts from 1 without gaps. */
   readonly sequence: number;
+  /** `ELECTED` also tells that only `via` has changed: the term is then the same, and `previousLeader` is the leader itself. */
   readonly kind: 'ELECTED' | 'LOST';
   readonly term: number;
   readonly leader: string | null;

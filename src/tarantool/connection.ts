@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream';
 import type { Clock } from '../clock.js';
 import { messageOf } from '../errors.js';
 import { DeadlineSet, timeoutAfterIo } from './deadline-set.js';
@@ -13,6 +14,8 @@ export interface ConnectionOptions {
   readonly name: string;
   readonly host: string;
   readonly port: number;
+  /** Opens the stream to the node, in place of a TCP connection to its address. */
+  readonly openStream?: (() => Duplex) | undefined;
   readonly user: string;
   readonly password: string;
   readonly clock: Clock;

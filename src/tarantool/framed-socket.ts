@@ -1,5 +1,7 @@
 import { EventEmitter } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import { connect } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { Address } from '../address.js';
 import { messageOf } from '../errors.js';
 import { joinWave } from '../waves.js';
 import { checkDecodedSize } from './decoded-size.js';
@@ -22,6 +24,9 @@ export interface DisconnectReason {
   readonly message: string;
   readonly cause?: unknown;
 }
+
+/** `openStream` replaces the TCP connection to the address. */
+type Destination = Address & { readonly openStream?: (() => Duplex) | undefined };
 
 /** Who gets the reply to a request: the caller of a function, the sender of a plain request, or the driver. */
 type Receiver =
@@ -56,7 +61,7 @@ const lastSync = 2 ** 32 - 1;
  *   notified.
  */
 export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
-  readonly #socket: Socket;
+  readonly #socket: Duplex;
   readonly #onDisconnect: (reason: DisconnectReason) => void;
   readonly #splitter = new FrameSplitter();
   /** By sync. Includes requests whose callers have timed out. */
@@ -68,20 +73,17 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
   #receivedBytes = 0;
 
   /** Connects. Never calls `onDisconnect` synchronously. */
-  static open(
-    address: { host: string; port: number },
-    onDisconnect: (reason: DisconnectReason) => void,
-  ): FramedSocket {
-    return new FramedSocket(address, onDisconnect);
+  static open(destination: Destination, onDisconnect: (reason: DisconnectReason) => void): FramedSocket {
+    return new FramedSocket(destination, onDisconnect);
   }
 
   private constructor(
-    address: { host: string; port: number },
+    { host, port, openStream }: Destination,
     onDisconnect: (reason: DisconnectReason) => void,
   ) {
     super();
     this.#onDisconnect = onDisconnect;
-    this.#socket = connect({ host: address.host, port: address.port, noDelay: true, keepAlive: true });
+    this.#socket = openStream?.() ?? connect({ host, port, noDelay: true, keepAlive: true });
     this.#socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     this.#socket.on('error', (cause) => this.#onError(cause));
     // The node sends no more replies, even if it still reads.

@@ -39,6 +39,8 @@ export interface NodeStatus {
   /** Of the Lua application; absent from older nodes, like the next. */
   readonly packageVersion?: string | undefined;
   readonly declaration?: DeclarationStatus | undefined;
+  /** True if it opens tunnels to other members; absent from older nodes. */
+  readonly canRelay?: boolean | undefined;
   /** In the order of their paths; absent when there are none, and from older nodes. Leaders know most. */
   readonly declarationProblems?: readonly DeclarationProblem[] | undefined;
   /** Absent without `sharding`. */
@@ -242,6 +244,7 @@ const nodeStatus = z
     membership: z.object({ members: z.array(member).max(100), quorum: orNull(count) }).optional(),
     handover_term: term.optional(),
     package_version: text.optional(),
+    can_relay: z.boolean().optional(),
     declaration: declarationStatus.optional(),
     declaration_problems: declarationProblems.nullish(),
     buckets: bucketStatus.nullish(),
@@ -262,6 +265,7 @@ const nodeStatus = z
       monotonic_time,
       wall_time,
       package_version,
+      can_relay,
       declaration_problems,
       buckets,
       fiber_failures,
@@ -270,6 +274,7 @@ const nodeStatus = z
     }): NodeStatus => ({
       ...same,
       packageVersion: package_version,
+      canRelay: can_relay,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,

@@ -96,7 +96,8 @@ test('a node that only one gateway cannot reach is reported as a fault of that g
 });
 
 test('a gateway that reconnects to the same leader counts no failover', async () => {
-  await cluster().links.partition('gateway', leader);
+  // From all nodes, or the gateway would take a detour.
+  await Promise.all(cluster().names.map((name) => cluster().links.partition('gateway', name)));
   await waitFor(
     'the leader is lost',
     async () => (await scrape(metricsAddress))[`node_is_leader{node="${leader}"}`] === 0,

@@ -55,9 +55,21 @@ test.each(['a follower', 'the leader'])(
   },
 );
 
+/** Makes a node reply like one of version 0.5.0, until it restarts. */
+const refuseTunnels = `
+  local status = replicaset.status
+  replicaset.status = function(caller)
+      local reply = status(caller)
+      reply.can_relay = nil
+      return reply
+  end`;
+
 test.each(['the leader', 'all nodes'])('a gateway is not used while it is cut off from %s', async (from) => {
   const { names, links } = cluster();
-  const nodes = from === 'the leader' ? [await cluster().waitForLeader()] : names;
+  const leader = await cluster().waitForLeader();
+  // Otherwise the gateway would take a detour.
+  for (const name of names) await cluster().evaluate(name, refuseTunnels);
+  const nodes = from === 'the leader' ? [leader] : names;
   await Promise.all(nodes.map((name) => links.partition('gateway', name)));
   await haproxy.waitForOutput(/gateway1 is DOWN.*code: 503/);
   expect(await Promise.all([write(), write()])).toMatchObject([{ kind: 'data' }, { kind: 'data' }]);

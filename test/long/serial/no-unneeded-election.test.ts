@@ -74,17 +74,18 @@ test('a follower alone in having its connections to the leader refused does not 
   await waitFor(`${follower} follows again`, () => follows(follower), { timeoutMs: 30_000 });
 });
 
-test('S37: a gateway that is partitioned from the leader sees no leader and causes no election', async () => {
+test('S37: a gateway that is partitioned from the leader takes a detour and causes no election', async () => {
   const { nodes } = cluster().gatewayDefinition;
   const replicaSet = openTestReplicaSet(cluster(), { nodes, maxWaitingRequests: 1 });
+  const isOnDetour = () => replicaSet.view.nodes.some(({ via }) => via !== undefined);
   replicaSet.start();
   try {
     await waitFor('the gateway sees the leader', () => replicaSet.view.leader === leader);
     await cluster().links.partition('gateway', leader);
-    await waitFor('the gateway sees no leader', () => replicaSet.view.leader === null);
+    await waitFor('the gateway takes a detour', () => isOnDetour());
     await load.waitForProgress(200);
     cluster().links.heal('gateway', leader);
-    await waitFor('the gateway sees the leader again', () => replicaSet.view.leader === leader);
+    await waitFor('the detour has ended', () => replicaSet.view.leader === leader && !isOnDetour());
     expect(replicaSet.view.term).toBe(termBefore);
   } finally {
     await replicaSet.stop();

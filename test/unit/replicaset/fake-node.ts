@@ -1,4 +1,4 @@
-import type { NodeConnection } from '../../../src/replicaset/node-connections.js';
+import type { NodeConnection } from '../../../src/replicaset/routes/route.js';
 import { NodeError, type NodeErrorCode, type Outcome } from '../../../src/tarantool/errors.js';
 import type { NodeStatus, ReplicationStream } from '../../../src/tarantool/node-status.js';
 import type { NodePhase } from '../../../src/tarantool/node.js';
@@ -19,7 +19,7 @@ export function statusReply(status: NodeStatus): Reply {
     replication,
     ...others
   } = status;
-  const { declarationProblems, awaitsGrants, ...same } = others;
+  const { declarationProblems, awaitsGrants, canRelay, ...same } = others;
   return {
     ...same,
     status: 'ok',
@@ -28,6 +28,7 @@ export function statusReply(status: NodeStatus): Reply {
     uptime: uptimeSeconds,
     schema_version: schemaVersion,
     awaits_grants: awaitsGrants,
+    can_relay: canRelay,
     monotonic_time: clocks && clocks.monotonicMs / 1000,
     wall_time: clocks && clocks.wallMs / 1000,
     read_only_reason: readOnlyReason,

@@ -24,20 +24,23 @@ function monitorThree({ intervalMs = 100 } = {}) {
     log: new MemoryLog(),
   });
   const connections = new Map<string, FakeConnection>();
-  const monitor = new Monitor({
-    nodes: names.map((name) => ({
-      name,
+  const polls = new Monitor({ clock: systemClock, tracker, intervalMs: () => intervalMs, timeoutMs: 1_000 });
+  const pollings = names.map((name) =>
+    polls.add({
       connect: (onPhase) => {
         const connection = new FakeConnection({ name, onPhase });
         connections.set(name, connection);
         return connection;
       },
-    })),
-    clock: systemClock,
-    tracker,
-    intervalMs: () => intervalMs,
-    timeoutMs: 1_000,
-  });
+      onObservation: (observation) => tracker.observe(observation),
+    }),
+  );
+  const monitor = {
+    start: () => pollings.forEach((polling) => polling.start()),
+    stop: () => pollings.forEach((polling) => polling.stop()),
+    wake: (name: string) => polls.wake(name),
+    wakeAll: () => polls.wakeAll(),
+  };
   const node = (name: string): FakeConnection => {
     const connection = connections.get(name);
     if (connection === undefined) throw new Error(`No node ${name}`);

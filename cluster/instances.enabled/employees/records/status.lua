@@ -6,6 +6,7 @@ local gateways = require('records.releases.gateways')
 local own_file = require('records.releases.own_file')
 local shard = require('records.sharding.shard')
 local stored = require('records.releases.stored')
+local tunnel = require('records.tunnel')
 local uuid = require('uuid')
 local fibers = require('replicaset.fibers')
 local grants = require('replicaset.grants')
@@ -87,7 +88,11 @@ local function declaration(caller)
 end
 
 -- A gateway says which declaration it has: releases/gateways.lua.
-local function status(caller)
+-- Tunnels have no function of their own, because an existing config.yaml would not grant it.
+local function status(caller, tunnel_request)
+    if type(tunnel_request) == 'table' then
+        return tunnel(tunnel_request)
+    end
     local leader = leadership.info()
     return {
         status = 'ok',
@@ -107,6 +112,7 @@ local function status(caller)
         schema_version = schema.stored_version(),
         awaits_grants = grants.are_pending(leader.term),
         package_version = version,
+        can_relay = true,
         declaration = declaration(caller),
         declaration_problems = declaration_problems(),
         buckets = shard.status(),

@@ -1,0 +1,104 @@
+import { Duplex } from 'node:stream';
+import { z } from 'zod';
+import type { Clock } from '../clock.js';
+import { messageOf } from '../errors.js';
+import { parseAs } from './node-status.js';
+import type { NodePhase, TarantoolNode } from './node.js';
+
+interface TunnelOptions {
+  /** The name of the node at the far end. */
+  readonly to: string;
+  readonly clock: Clock;
+  /** Creates a connection to the relay without starting it. The tunnel owns this connection. */
+  readonly connect: (onPhase: (phase: NodePhase) => void) => RelayConnection;
+}
+
+type RelayConnection = Pick<TarantoolNode, 'name' | 'start' | 'stop' | 'call'>;
+
+/** The most that the relay takes in one call. */
+const maxChunkBytes = 256 * 1024;
+/** The relay waits for the far end for at most 5 s in each call. */
+const callTimeoutMs = 7_000;
+
+const readReply = z.object({ bytes: z.string() });
+const writeReply = z.object({ written: z.number().int().min(0) });
+
+/**
+ * A byte stream to a node through another one, the relay: records/tunnel.lua. Each direction has one call in flight, which keeps
+ * the bytes in order and passes back pressure on. Any failure destroys the stream, as with a socket.
+ */
+export class Tunnel extends Duplex {
+  readonly #options: TunnelOptions;
+  readonly #relay: RelayConnection;
+  readonly #opened: Promise<unknown>;
+
+  /** Connects. Never emits an event synchronously. */
+  static open(options: TunnelOptions): Tunnel {
+    const tunnel = new Tunnel(options);
+    tunnel.#relay.start();
+    return tunnel;
+  }
+
+  private constructor(options: TunnelOptions) {
+    super();
+    this.#options = options;
+    let onLogin: (() => void) | undefined;
+    const login = new Promise<void>((resolve) => {
+      onLogin = resolve;
+    });
+    this.#relay = options.connect((phase) => {
+      if (phase.phase === 'ready') onLogin?.();
+      if (phase.phase === 'waiting') this.#fail(phase.reason);
+    });
+    this.#opened = login.then(() => this.#call({ action: 'open', to: options.to }));
+    this.#opened.catch((error: unknown) => this.#fail(error));
+  }
+
+  override _read(): void {
+    this.#receive().then(
+      (bytes) => this.push(bytes),
+      (error: unknown) => this.#fail(error),
+    );
+  }
+
+  override _writev(chunks: readonly { readonly chunk: Buffer }[], onWritten: () => void): void {
+    const bytes = Buffer.concat(chunks.map(({ chunk }) => chunk));
+    this.#send(bytes).then(onWritten, (error: unknown) => this.#fail(error));
+  }
+
+  override _destroy(error: Error | null, onDestroyed: (error: Error | null) => void): void {
+    this.#relay.stop();
+    onDestroyed(error);
+  }
+
+  /** Resolves to at least one byte. */
+  async #receive(): Promise<Buffer> {
+    await this.#opened;
+    for (;;) {
+      const reply = await this.#call({ action: 'read' });
+      const { bytes } = parseAs(readReply, reply, 'a reply of a tunnel');
+      if (bytes !== '') return Buffer.from(bytes, 'base64');
+    }
+  }
+
+  async #send(bytes: Buffer): Promise<void> {
+    await this.#opened;
+    let offset = 0;
+    while (offset < bytes.length) {
+      const chunk = bytes.toString('base64', offset, offset + maxChunkBytes);
+      const reply = await this.#call({ action: 'write', bytes: chunk });
+      offset += parseAs(writeReply, reply, 'a reply of a tunnel').written;
+    }
+  }
+
+  async #call(request: object): Promise<unknown> {
+    const deadlineAt = this.#options.clock.now() + callTimeoutMs;
+    const reply = await this.#relay.call('replicaset.status', [null, request], deadlineAt);
+    if (reply.status === 'rejected') throw new Error(String(reply['message']));
+    return reply;
+  }
+
+  #fail(cause: unknown): void {
+    this.destroy(new Error(`Through ${this.#relay.name}: ${messageOf(cause)}`, { cause }));
+  }
+}
