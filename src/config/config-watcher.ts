@@ -170,7 +170,9 @@ async function fileVersion(path: string): Promise<string | null> {
 
 const addressesOf = ({ replicaSets }: ClusterDefinition): string =>
   replicaSets
-    .flatMap((shard) => shard.nodes.map(({ name, host, port }) => [shard.name, name, host, port]))
+    .flatMap((shard) =>
+      shard.nodes.map(({ name, host, port, isAnonymous }) => [shard.name, name, host, port, isAnonymous]),
+    )
     .join();
 
 function describeShardingChange(last: ClusterDefinition, next: ClusterDefinition): string {

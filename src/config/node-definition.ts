@@ -7,6 +7,8 @@ export interface NodeDefinition extends Address {
   readonly name: string;
   /** Where its process listens. */
   readonly listen: readonly Address[];
+  /** True for an anonymous replica, which neither votes nor confirms writes. */
+  readonly isAnonymous?: boolean | undefined;
 }
 
 /** Null after it has reported a problem. */
@@ -36,13 +38,15 @@ export function defineNode(instance: Instance, report: (problem: string) => void
   );
   if (listen.includes(null)) return null;
   const bound = listen.filter((address) => address !== null);
+  const isAnonymous = valueAt(instance.options, 'replication', 'anon') === true;
+  const common = { name, listen: bound, ...(isAnonymous && { isAnonymous }) };
 
   if (advertised != null) {
     const address = read('iproto.advertise.client', advertised);
-    return address === null ? null : { name, ...address, listen: bound };
+    return address === null ? null : { ...common, ...address };
   }
   const address = bound.find((candidate) => !isWildcard(candidate));
-  if (address !== undefined) return { name, ...address, listen: bound };
+  if (address !== undefined) return { ...common, ...address };
   const everywhere = bound[0];
   report(
     everywhere === undefined

@@ -1,5 +1,5 @@
 import type { NodeStatus } from '../tarantool/node-status.js';
-import type { LeadershipState, NodeView } from './view.js';
+import { isVoter, type LeadershipState, type Member, type NodeView } from './view.js';
 
 /** What one decision needs to know of the ones before. */
 interface ElectionMemory {
@@ -17,8 +17,9 @@ export interface Leadership {
   readonly leaderOfTerm: string | null;
 }
 
-/** The number of nodes that elects a leader and confirms a write: more than half. */
-export const quorumOf = (nodes: readonly unknown[]): number => Math.floor(nodes.length / 2) + 1;
+/** The number of nodes that elects a leader and confirms a write: more than half of the voters. */
+export const quorumOf = (nodes: readonly Member[]): number =>
+  Math.floor(nodes.filter(isVoter).length / 2) + 1;
 
 /**
  * Decides which node leads, from the last status of all reachable nodes. The term is compared first, as in Raft.
@@ -37,7 +38,9 @@ export function decideLeadership(
   now: number,
 ): Leadership {
   const quorum = quorumOf(nodes);
-  const statuses = nodes.flatMap((node) => (node.reach === 'reachable' && node.status ? [node.status] : []));
+  const statuses = nodes
+    .filter(isVoter)
+    .flatMap((node) => (node.reach === 'reachable' && node.status ? [node.status] : []));
 
   const term = Math.max(memory.term, termOfMajority(statuses, quorum), ...electedTerms(statuses));
   const leaderOfTerm = term === memory.term ? memory.leaderOfTerm : null;

@@ -12,6 +12,7 @@ import type { Member, ReplicaSetView } from './view.js';
 
 export interface NodeAddress extends Address {
   readonly name: string;
+  readonly isAnonymous?: boolean | undefined;
 }
 
 export interface NodeConnectionsOptions extends Pick<
@@ -148,4 +149,8 @@ function newlyUnreachable(before: ReplicaSetView, after: ReplicaSetView): string
   );
 }
 
-export const memberAt = (node: NodeAddress): Member => ({ name: node.name, uri: formatAddress(node) });
+export const memberAt = (node: NodeAddress): Member => ({
+  name: node.name,
+  uri: formatAddress(node),
+  isAnonymous: node.isAnonymous,
+});

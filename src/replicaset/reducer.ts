@@ -99,9 +99,10 @@ export function initialState(nodes: readonly Member[], date: Date): ReplicaSetSt
   };
 }
 
-const unknownNode = ({ name, uri }: Member): NodeView => ({
+const unknownNode = ({ name, uri, isAnonymous }: Member): NodeView => ({
   name,
   uri,
+  isAnonymous,
   reach: 'unknown',
   status: null,
   problem: null,
@@ -121,7 +122,7 @@ export function changeMembers(state: ReplicaSetState, members: readonly Member[]
     const node = known.get(member.name);
     const stays = node !== undefined && node.uri === member.uri;
     observedAt.set(member.name, stays ? (state.observedAt.get(member.name) ?? 0) : revision);
-    return stays ? node : unknownNode(member);
+    return stays ? { ...node, isAnonymous: member.isAnonymous } : unknownNode(member);
   });
   return decide({ ...state, revision, observedAt }, nodes, moment);
 }
@@ -156,8 +157,18 @@ function reduceNode(node: NodeView, observation: Observation, moment: Moment): N
     case 'answered': {
       const { status, via } = observation;
       const clocksAhead = status.clocks && compareClocks(status.clocks, moment);
-      const { name, uri } = node;
-      return { name, uri, reach: 'reachable', status, problem: null, lastSeenAt: date, clocksAhead, via };
+      const { name, uri, isAnonymous } = node;
+      return {
+        name,
+        uri,
+        isAnonymous,
+        reach: 'reachable',
+        status,
+        problem: null,
+        lastSeenAt: date,
+        clocksAhead,
+        via,
+      };
     }
     case 'unreachable': {
       const { problem, refusesPassword } = observation;

@@ -1,6 +1,6 @@
 import type { NodeStatus } from '../tarantool/node-status.js';
 import { claimsToLead, quorumOf } from './leadership.js';
-import type { NodeView } from './view.js';
+import { isVoter, type NodeView } from './view.js';
 
 /** By node: the `bootId` that it had when the gateway learned the current term or its leader. */
 export type KnownBoots = ReadonlyMap<string, string>;
@@ -27,7 +27,7 @@ export function addBoots(boots: KnownBoots, nodes: readonly NodeView[]): KnownBo
  * same on Tarantool 2.6, with UUIDs in config.yaml, and between two restores of one backup.
  */
 export function isReplaced(nodes: readonly NodeView[], memory: Memory): boolean {
-  const restarted = nodes.flatMap(({ name, reach, status }) => {
+  const restarted = nodes.filter(isVoter).flatMap(({ name, reach, status }) => {
     const knownBoot = memory.boots.get(name);
     if (reach !== 'reachable' || status === null || knownBoot === undefined) return [];
     return status.bootId === knownBoot ? [] : [status];

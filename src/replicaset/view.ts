@@ -6,7 +6,11 @@ export interface Member {
   readonly name: string;
   /** `host:port` */
   readonly uri: string;
+  /** True for an anonymous replica, which neither votes nor confirms writes. */
+  readonly isAnonymous?: boolean | undefined;
 }
+
+export const isVoter = ({ isAnonymous }: Member): boolean => isAnonymous !== true;
 
 export interface NodeView extends Member {
   /** `unknown` until the first observation. */
@@ -92,7 +96,8 @@ export function explainNotWritable({
 }: Pick<ReplicaSetView, 'state' | 'nodes' | 'quorum'>): string | null {
   const refusing = nodes.filter((node) => node.refusesPassword).map(({ name }) => name);
   const refusals = refusing.length === 0 ? '' : ` (password refused by ${refusing.join(', ')})`;
-  const answering = `${nodes.filter((node) => node.reach === 'reachable').length} of ${nodes.length} nodes answer${refusals}`;
+  const voters = nodes.filter(isVoter);
+  const answering = `${voters.filter((node) => node.reach === 'reachable').length} of ${voters.length} nodes answer${refusals}`;
   const reasons = {
     led: null,
     electing: `no writable leader: ${answering}, none of them is elected and writable`,

@@ -19,6 +19,7 @@ export interface ClusterFacts extends Pick<Configuration, 'settings' | 'cluster'
 export interface NodeFacts {
   readonly name: string;
   readonly uri: string;
+  readonly isAnonymous?: boolean | undefined;
   readonly result: NodeReply | ConnectionFailure;
 }
 
@@ -50,7 +51,7 @@ export async function gatherClusterFacts(configuration: Configuration, clock: Cl
   const { settings, cluster, login } = configuration;
   const queries = cluster.replicaSets.flatMap(({ nodes }) => {
     const access = { login, clock, openNode: nodeOpenerOf(cluster) };
-    return nodes.map((node) => queryNode(node, access));
+    return nodes.map(async (node) => ({ ...(await queryNode(node, access)), isAnonymous: node.isAnonymous }));
   });
   return { settings, cluster, login, nodes: await Promise.all(queries) };
 }
@@ -74,9 +75,10 @@ export const diagnosedNodes = (facts: ClusterFacts): readonly DiagnosedNode[] =>
 
 /** The leader that a gateway would use. */
 export function leadershipOf({ nodes }: ClusterFacts): Leadership & { readonly views: readonly NodeView[] } {
-  const views = nodes.map(({ name, uri, result }): NodeView => ({
+  const views = nodes.map(({ name, uri, isAnonymous, result }): NodeView => ({
     name,
     uri,
+    isAnonymous,
     reach: result.kind === 'reply' ? 'reachable' : 'unreachable',
     status: result.kind === 'reply' ? result.status : null,
     problem: null,

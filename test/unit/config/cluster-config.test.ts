@@ -39,6 +39,12 @@ groups: { g: { replicasets: { r: { instances: { a: { iproto: { listen: [{ uri: '
 `;
 
 describe('reading a cluster configuration', () => {
+  test('marks anonymous replicas', async () => {
+    const anonymous = "b: { replication: { anon: true }, iproto: { listen: [{ uri: 'h:2' }] } }, a: {";
+    const cluster = await readText(spaces + nodes.replace(' a: {', ` ${anonymous}`));
+    expect(cluster.nodes.map(({ isAnonymous }) => isAnonymous)).toEqual([true, undefined]);
+  });
+
   test('returns the nodes of the default config.yaml', async () => {
     const path = join(packageRoot, 'cluster/instances.enabled/employees/config.yaml');
     const cluster = await readClusterConfig(path);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { initialState, reduceReplicaSet } from '../../../src/replicaset/reducer.js';
+import { parseNews } from './notation.js';
 import { Play } from './play.js';
 import { scenarios } from './scenarios.js';
 
@@ -17,6 +18,22 @@ describe('the reducer', () => {
   it('has at least thirty scenarios with different names', () => {
     expect(new Set(scenarios.map(({ name }) => name)).size).toBe(scenarios.length);
     expect(scenarios.length).toBeGreaterThanOrEqual(30);
+  });
+
+  it('counts anonymous replicas neither for the quorum nor toward it', () => {
+    const members = ['1', '2', '3', '4', '5'].map((name) => ({ name, uri: name, isAnonymous: name > '3' }));
+    const moment = { now: 0, date: new Date(0) };
+    const viewAfter = (news: readonly string[]) =>
+      news.reduce(
+        (state, text) => reduceReplicaSet(state, parseNews(text, state.revision), moment).state,
+        initialState(members, moment.date),
+      ).view;
+    expect(viewAfter(['1:F5>0', '2:F5>0'])).toMatchObject({ quorum: 2, state: 'electing', term: 5 });
+    expect(viewAfter(['1:F5>0', '4:F5>0', '5:F5>0'])).toMatchObject({
+      quorum: 2,
+      state: 'no-quorum',
+      term: 0,
+    });
   });
 
   it('explains why a claim to lead is ignored', () => {
