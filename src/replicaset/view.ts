@@ -6,7 +6,11 @@ export interface Member {
   readonly name: string;
   /** `host:port` */
   readonly uri: string;
+  /** True for an anonymous replica, which neither votes nor confirms writes. */
+  readonly isAnonymous?: boolean | undefined;
 }
+
+export const isVoter = ({ isAnonymous }: Member): boolean => isAnonymous !== true;
 
 export interface NodeView extends Member {
   /** `unknown` until the first observation. */
@@ -54,6 +58,7 @@ export interface ReplicaSetView {
 export interface LeadershipEvent {
   /** Counts from 1 without gaps. */
   readonly sequence: number;
+  /** `ELECTED` also tells that only `via` has changed: the term is then the same, and `previousLeader` is the leader itself. */
   readonly kind: 'ELECTED' | 'LOST';
   readonly term: number;
   readonly leader: string | null;
@@ -91,7 +96,8 @@ export function explainNotWritable({
 }: Pick<ReplicaSetView, 'state' | 'nodes' | 'quorum'>): string | null {
   const refusing = nodes.filter((node) => node.refusesPassword).map(({ name }) => name);
   const refusals = refusing.length === 0 ? '' : ` (password refused by ${refusing.join(', ')})`;
-  const answering = `${nodes.filter((node) => node.reach === 'reachable').length} of ${nodes.length} nodes answer${refusals}`;
+  const voters = nodes.filter(isVoter);
+  const answering = `${voters.filter((node) => node.reach === 'reachable').length} of ${voters.length} nodes answer${refusals}`;
   const reasons = {
     led: null,
     electing: `no writable leader: ${answering}, none of them is elected and writable`,
