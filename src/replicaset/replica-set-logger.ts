@@ -34,7 +34,9 @@ export class ReplicaSetLogger {
         { term: after.term, previousTerm: before.term },
         `The nodes are another replica set, as after a restore: starting over in term ${after.term}`,
       );
-    if (event !== null) {
+    logRoute(this.#log, before, after);
+    const hasSameLeader = after.leader === before.leader && after.term === before.term;
+    if (event !== null && !hasSameLeader) {
       this.#cause = explainLoss(before, after) ?? this.#cause;
       logLeadership(this.#log, event, this.#cause);
       this.#logResignation(event);
@@ -75,6 +77,16 @@ function explainLoss({ leader }: ReplicaSetView, after: ReplicaSetView): string 
   if (status.role !== 'leader') return `it is a ${status.role} in term ${status.term}`;
   if (!status.writable) return `read-only: ${status.readOnlyReason ?? 'unknown reason'}`;
   return problem ?? 'another node was elected';
+}
+
+/** Logs that a detour begins, takes another relay, or ends. */
+function logRoute(log: Log, before: ReplicaSetView, after: ReplicaSetView): void {
+  for (const { name: node, reach, via } of after.nodes) {
+    const lastVia = before.nodes.find(({ name }) => name === node)?.via;
+    if (via === lastVia || reach !== 'reachable') continue;
+    if (via === undefined) log.info({ node }, `${node} is reached directly again`);
+    else log.warn({ node, via }, `${node} is not reachable directly: using a detour through ${via}`);
+  }
 }
 
 function logNodes(log: Log, before: readonly NodeView[], after: readonly NodeView[]): void {

@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createGateway } from '../../src/gateway.js';
+import { isElection } from '../../src/leadership/elections.js';
 import { firstShard } from '../../src/shards/shards.js';
 import { openLogFile } from '../../src/observability/log.js';
 import { DisposeStack } from '../../src/dispose-stack.js';
@@ -196,7 +197,7 @@ async function recover({ cluster, configuration }: Target, load: Load) {
     /** Nodes that exited without a signal from the run. */
     deaths: cluster.deaths,
     logErrors: await findLogErrors(cluster.directory, cluster.names),
-    elections: shard.replicaSet.history.filter(({ kind }) => kind === 'ELECTED').length,
+    elections: shard.replicaSet.history.filter((event, _, history) => isElection(event, history)).length,
   };
 }
 

@@ -16,7 +16,7 @@ import type { NodeStatus } from '../../src/tarantool/node-status.js';
 import type { Reply } from '../../src/tarantool/reply.js';
 import { DirectConnections, findLeader } from './direct-connections.js';
 import { findFreePorts } from './free-ports.js';
-import { Links } from './links.js';
+import { Links } from './network/links.js';
 import { type Adjust, gateway, writePrivateConfig } from './private-config.js';
 import { waitFor } from './wait-for.js';
 

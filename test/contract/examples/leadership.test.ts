@@ -3,7 +3,7 @@ import type { Client } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { type LeadershipChange, watchLeadership } from '../../../examples/clients/leadership.js';
 import { createSocketClient } from '../../../examples/clients/socket.js';
-import { LinkProxy } from '../../../tools/testkit/link-proxy.js';
+import { LinkProxy } from '../../../tools/testkit/network/link-proxy.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
 

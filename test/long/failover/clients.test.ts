@@ -10,7 +10,7 @@ import { type LeadershipChange, watchLeadership } from '../../../examples/client
 import { hireAndFind } from '../../../examples/clients/read-your-writes.js';
 import { createSocketClient } from '../../../examples/clients/socket.js';
 import { packageRoot } from '../../../src/package-root.js';
-import { LinkProxy } from '../../../tools/testkit/link-proxy.js';
+import { LinkProxy } from '../../../tools/testkit/network/link-proxy.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';

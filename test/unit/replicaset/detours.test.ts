@@ -276,3 +276,14 @@ test('stopping closes detours in use and in trial', async () => {
   await pass(1_000);
   expect(network.connections.filter(({ connection }) => isStarted(connection))).toEqual([]);
 });
+
+test('the log has the start and the end of a detour, and no new leader for them', async () => {
+  const network = await startOnDetour();
+  network.held.clear();
+  await pass(2_500);
+  expect(network.log.lines.filter((line) => !line.endsWith('is reachable'))).toEqual([
+    'info New leader a in term 1',
+    'warn a is not reachable directly: using a detour through b',
+    'info a is reached directly again',
+  ]);
+});

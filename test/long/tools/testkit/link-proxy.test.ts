@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { type Server, type Socket, createConnection, createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { LinkProxy, type LinkProxyOptions } from '../../../../tools/testkit/link-proxy.js';
-import { resetSocket } from '../../../../tools/testkit/reset-socket.js';
+import { LinkProxy, type LinkProxyOptions } from '../../../../tools/testkit/network/link-proxy.js';
+import { resetSocket } from '../../../../tools/testkit/network/reset-socket.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { LeakDetector } from '../../../support/node/leaks.js';
 

@@ -1,6 +1,8 @@
 -- Tracks the asynchronous transactions of a leader. Such a transaction commits without a majority. If the next leader lacks it,
 -- Tarantool stops replication with a split brain as soon as the former leader sends it. The roles write synchronously, but other
 -- programs may not.
+local synchronous_schema = require('replicaset.health.synchronous_schema')
+
 local asynchronous_writes = {}
 
 local TRIGGER_NAME = 'replicaset.asynchronous_writes'
@@ -16,11 +18,13 @@ local resigned_term
 ---@return boolean
 local function is_asynchronous(statements)
     local is_replicated = false
-    for _, _, _, space_id in statements() do
+    for _, old, new, space_id in statements() do
         local space = box.space[space_id]
         if space == nil then
             is_replicated = true
         elseif space.is_sync or (space.state ~= nil and space.state.is_sync) then
+            return false
+        elseif synchronous_schema.covers(space_id, new or old) then
             return false
         elseif not space.is_local and not space.temporary then
             is_replicated = true

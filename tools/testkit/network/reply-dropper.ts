@@ -1,5 +1,5 @@
-import { readHeader } from '../../src/tarantool/frame-header.js';
-import { FrameSplitter } from '../../src/tarantool/frames.js';
+import { readHeader } from '../../../src/tarantool/frame-header.js';
+import { FrameSplitter } from '../../../src/tarantool/frames.js';
 
 /** Selects the reply that is dropped. */
 export interface ReplyDrop {
