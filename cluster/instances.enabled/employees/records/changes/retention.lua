@@ -5,6 +5,7 @@ local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local recorder = require('records.changes.recorder')
+local slices = require('records.storage.slices')
 local sweeper = require('records.storage.sweeper')
 
 -- A job of storage/sweeper.lua.
@@ -17,7 +18,7 @@ local DEFAULT_MAX_ROWS = 200000
 -- Of memtx.memory.
 local DEFAULT_SHARE = 1 / 16
 
--- Entries per transaction. More than MIN_BATCH are removed at once only to keep up with a bulk load.
+-- Entries per sweep. More than MIN_BATCH are removed at once only to keep up with a bulk load.
 local MIN_BATCH, MAX_BATCH = sweeper.BATCH, 10000
 
 local settings = {}
@@ -52,7 +53,8 @@ local function expired()
     -- Above the limits.
     local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
     local expired_at = 1e6 * (fiber.time() - settings.ttl)
-    while #queues > 0 and #found < MAX_BATCH do
+    local slice = slices.start()
+    while #queues > 0 and #found < MAX_BATCH and (#found < MIN_BATCH or not slice:is_over()) do
         local oldest = queues[1]
         for _, queue in ipairs(queues) do
             oldest = queue.at < oldest.at and queue or oldest

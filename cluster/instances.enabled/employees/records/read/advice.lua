@@ -1,6 +1,7 @@
 -- What a refusal says: {space, fields, can_index, is_order, words}. `words` is 'common' or 'unindexed', for a search by words.
 -- A search without advice is never refused, so following it works.
 local filter = require('records.read.filter')
+local row_versions = require('records.storage.row_versions')
 local word_indexes = require('records.catalog.word_indexes')
 
 local advice = {}
@@ -54,7 +55,7 @@ end
 local function gaps_of_clause(clause, is_small)
     local gaps = {}
     if clause.kind == 'related' then
-        is_small = clause.handle:len() <= SMALL_SPACE
+        is_small = row_versions.estimate_length(clause.handle) <= SMALL_SPACE
     end
     for _, branch in ipairs(clause.filters) do
         local of_branch = gaps_of(branch, is_small)

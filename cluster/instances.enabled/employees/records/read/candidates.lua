@@ -5,6 +5,7 @@ local iterators = require('records.read.iterators')
 local msgpack = require('msgpack')
 local plans = require('records.read.plans')
 local relations = require('records.read.relations')
+local row_versions = require('records.storage.row_versions')
 local word_walks = require('records.storage.word_walks')
 
 local candidates = {}
@@ -16,7 +17,7 @@ local MAX_VINYL_ROWS = 2000
 local FEW_ROWS = 16
 
 -- The result is less than twice the number of rows, and above `max` only if that number is.
-local function size_of_range(plan, prefix, range, max)
+local function size_of_range(plan, prefix, range, max, meter)
     local counted = plan.ranges.are_values and iterators.count_value(plan.index, prefix, range, FEW_ROWS)
     if counted and counted < FEW_ROWS then
         return math.max(1, counted)
@@ -27,6 +28,7 @@ local function size_of_range(plan, prefix, range, max)
             return math.huge
         end
         size = math.min(2 * size, max)
+        meter:check()
     end
     return size
 end
@@ -42,7 +44,7 @@ local function of_plan(space, plan, max, meter)
     end
     for _, prefix in ipairs(plan.prefixes) do
         for _, range in ipairs(plan.ranges) do
-            size = size + size_of_range(plan, prefix, range, max - size)
+            size = size + size_of_range(plan, prefix, range, max - size, meter)
             meter:check()
             if size > max then
                 return nil
@@ -69,7 +71,7 @@ end
 
 local function all_rows(space, max)
     local primary = space.indexes[1]
-    return primary.handle:len() <= max and {{index = primary, prefixes = {{}}, ranges = {{}}}} or nil
+    return row_versions.estimate_length(primary.handle) <= max and {{index = primary, prefixes = {{}}, ranges = {{}}}} or nil
 end
 
 -- The values of `far` in the matching rows of the other space, as ranges. Nil if that needs more than `max` rows.

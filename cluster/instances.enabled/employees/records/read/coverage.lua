@@ -3,6 +3,8 @@
 -- and the gateway asks their new shard. So reads never hold up a move, and moves never make a read start again.
 local buckets = require('records.catalog.buckets')
 local needs = require('records.catalog.needs')
+local row_versions = require('records.storage.row_versions')
+local slices = require('records.storage.slices')
 local validation = require('records.values.validation')
 
 local coverage = {}
@@ -105,6 +107,22 @@ function Coverage:finish_rows(found)
     return kept
 end
 
+-- The number of rows in a set of buckets. Nil if that is above `limit`, or takes too long: storage/row_versions.lua.
+local function count_rows(index, has, limit)
+    local slice = slices.start()
+    local sum = 0
+    for bucket in pairs(has) do
+        if slice:is_over() or row_versions.are_many(index) then
+            return nil
+        end
+        sum = sum + index:count(bucket)
+        if sum > limit then
+            return nil
+        end
+    end
+    return sum
+end
+
 -- The rows of a read that covers only a part of this shard, if they are at most `limit`; else nil.
 function Coverage:few_rows(limit)
     local index, found = self.space.bucket_index, {}
@@ -112,12 +130,8 @@ function Coverage:few_rows(limit)
         return nil
     end
     -- Each step of a count asks, and memtx can tell without reading rows.
-    local size = 0
-    for bucket in pairs(self.space.is_vinyl and {} or self.covered.has) do
-        size = size + index:count(bucket)
-        if size > limit then
-            return nil
-        end
+    if not self.space.is_vinyl and count_rows(index, self.covered.has, limit) == nil then
+        return nil
     end
     for bucket in pairs(self.covered.has) do
         for _, row in index:pairs(bucket) do
@@ -132,22 +146,17 @@ end
 
 -- The number of covered rows in a memtx space. Nil if that needs a scan.
 function Coverage:count_all()
-    local existing, sum = box.space[self.space.name], 0
+    local existing = box.space[self.space.name]
     local index = self.space.bucket_index
     if self.is_whole then
         return existing:len()
     elseif index == nil or self.readable.has_all then
         return nil
     elseif self.covered ~= self.readable then
-        for bucket in pairs(self.covered.has) do
-            sum = sum + index:count(bucket)
-        end
-        return sum
+        return count_rows(index, self.covered.has, math.huge)
     end
-    for _, bucket in ipairs(self.readable.strays) do
-        sum = sum + index:count(bucket)
-    end
-    return existing:len() - sum
+    local stray_rows = count_rows(index, validation.set(self.readable.strays), math.huge)
+    return stray_rows and existing:len() - stray_rows
 end
 
 return coverage

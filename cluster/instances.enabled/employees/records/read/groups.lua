@@ -7,6 +7,7 @@ local fiber = require('fiber')
 local periods = require('records.values.periods')
 local plans = require('records.read.plans')
 local ranks = require('records.read.ranks')
+local slices = require('records.storage.slices')
 local sums = require('records.values.sums')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
@@ -21,8 +22,8 @@ local MAX_KEYS = 3
 local COMPARISON = 4
 -- Of the rows of one call: each can be a group with a long text.
 local MAX_BYTES = 4 * 2 ^ 20
--- About a millisecond.
-local ROWS_PER_YIELD = 1000
+-- Rows between two looks at the clock.
+local CHUNK = 250
 -- Table keys for what cannot be one.
 local NULL, MISFIT = {}, {}
 
@@ -188,24 +189,27 @@ function groups.add(result, row)
     return result.bytes >= MAX_BYTES
 end
 
--- A search can bring tens of thousands of rows. They are read, and never change, so it can yield.
-local function pause(scan, done)
-    if scan.is_search and done % ROWS_PER_YIELD == 0 then
-        fiber.yield()
+-- A search or a linearizable read can bring thousands of rows. They are read, and never change, so it can yield, unless they are
+-- borrowed. Returns the slice to continue with.
+local function pause(scan, slice)
+    if scan.is_borrowing or not slice:is_over() or box.is_in_txn() then
+        return slice
     end
+    fiber.yield()
+    return slices.start()
 end
 
 function groups.finish(result, scan, scanned_to, examined)
     local rows = scan.coverage and scan.coverage:finish_rows(result.rows) or result.rows
     local found, list = {tree = {}, sum = {}, min = {}, max = {}}, {}
-    for first = 1, #rows, ROWS_PER_YIELD do
-        local last = math.min(#rows, first + ROWS_PER_YIELD - 1)
-        add_rows(scan, found, table.move(rows, first, last, 1, {}))
-        pause(scan, last)
+    local slice = scan.slice
+    for first = 1, #rows, CHUNK do
+        slice = pause(scan, slice)
+        add_rows(scan, found, table.move(rows, first, math.min(#rows, first + CHUNK - 1), 1, {}))
     end
     for i, group in ipairs(found) do
+        slice = pause(scan, slice)
         list[i] = to_wire(scan, found, group)
-        pause(scan, i)
     end
     return {groups = list, scanned_to = scanned_to, examined = examined}
 end

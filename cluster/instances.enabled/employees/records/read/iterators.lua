@@ -8,6 +8,8 @@
 -- ascending `ranges` are of the next column. A range is {low, high}. Its bounds are {value, is_exclusive}, or nil.
 local binary = require('records.values.binary')
 local indexes = require('records.catalog.indexes')
+local row_versions = require('records.storage.row_versions')
+local slices = require('records.storage.slices')
 local time_hints = require('records.catalog.time_hints')
 
 local iterators = {}
@@ -239,8 +241,7 @@ end
 function iterators.exceed(index, prefix, range, count)
     for _, piece in ipairs(in_spans(index, prefix, {range})) do
         local column, key, iterator = index.columns[#prefix + 1], start_of(index, prefix, piece.low, ASCENDING)
-        -- Without `fullscan`, Tarantool 3 logs a warning about a large offset.
-        local row = index.handle:select(binary.pack(key), {iterator = iterator, offset = count, limit = 1, fullscan = true})[1]
+        local row = row_versions.find_at_offset(index.handle, binary.pack(key), {iterator = iterator, offset = count})
         if row ~= nil and has_prefix(index, prefix, row) and not is_beyond(column, piece.high, row[column.number], 1) then
             return true
         end
@@ -258,13 +259,16 @@ function iterators.count_value(index, prefix, range, limit)
 end
 
 -- True if sorting the rows in ranges of the first column is cheaper than a scan: they are few, and at most a tenth of the space.
+-- Also false if finding that out takes too long.
 function iterators.are_few(index, ranges)
-    local left = math.floor(math.min(MAX_SORTED_ROWS, index.handle:len() / 10))
+    local left = math.floor(math.min(MAX_SORTED_ROWS, row_versions.estimate_length(index.handle) / 10))
+    local slice = slices.start()
     for _, range in ipairs(ranges) do
-        if iterators.exceed(index, {}, range, math.max(0, left)) then
+        if iterators.exceed(index, {}, range, math.max(0, left)) or slice:is_over() then
             return false
+        elseif ranges.are_values then
+            left = left - row_versions.count_few(index.handle, binary.pack({range.low.value}))
         end
-        left = ranges.are_values and left - index.handle:count(binary.pack({range.low.value})) or left
     end
     return true
 end

@@ -1,15 +1,15 @@
 -- A meter limits the work of one search (read/search.lua) in one call. `steps` counts the rows read and the index lookups,
 -- `charged` the part of the budget that is spent. At a limit it raises {too_expensive}, {exceeded}, or a reply.
 local binding = require('records.catalog.binding')
-local clock = require('clock')
 local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
+local slices = require('records.storage.slices')
 
 local meters = {}
 
 -- Seconds between two yields.
 local SLICE = 1e-3
-local STEPS_PER_CLOCK_CHECK = 16
+local STEPS_PER_CHECK = 16
 -- Ends a search that finds no key to continue from: one row can have any number of related rows, or of equal ones.
 local MAX_STEPS = 1e6
 -- A search that needs more slices is long. Few of these run at once, which limits their memory and the delay for other requests.
@@ -26,8 +26,7 @@ Meter.__index = Meter
 function meters.new(search, limits)
     return setmetatable({
         search = search, limits = limits, steps = 0, garbage = 0, charged = 0, slices = 0, caches = {},
-        deadline = limits and clock.thread() + limits.seconds,
-        yield_at = clock.monotonic() + SLICE,
+        slice = slices.start(limits and limits.seconds or SLICE),
     }, Meter)
 end
 
@@ -69,18 +68,18 @@ local function yield(meter)
     if box.info.ro ~= was_read_only or binding.schema_version() ~= version then
         try_again('The leader or the schema has changed during the read')
     end
-    meter.garbage, meter.yield_at = 0, clock.monotonic() + SLICE
+    meter.garbage, meter.slice = 0, slices.start(SLICE)
 end
 
 -- Lets other requests run if they have waited long enough.
 function Meter:check()
     if self.limits ~= nil then
-        if self.steps > self.limits.rows or clock.thread() >= self.deadline then
+        if self.steps > self.limits.rows or self.slice:is_over() then
             error({exceeded = 'rows'}, 0)
         end
     elseif self.steps > MAX_STEPS then
         error({too_expensive = {space = self.search.space.declared_name, fields = {}, can_index = false}}, 0)
-    elseif clock.monotonic() >= self.yield_at then
+    elseif self.slice:is_over() then
         yield(self)
     end
 end
@@ -88,7 +87,7 @@ end
 -- `rows` is the number of those that the step leaves as garbage, if not one.
 function Meter:step(rows)
     self.steps, self.garbage = self.steps + 1, self.garbage + (rows or 1)
-    if self.steps % STEPS_PER_CLOCK_CHECK == 0 then
+    if self.steps % STEPS_PER_CHECK == 0 or self.slice:is_over() then
         self:check()
     end
 end

@@ -19,8 +19,10 @@ local merging = require('records.read.merging')
 local plans = require('records.read.plans')
 local ranks = require('records.read.ranks')
 local recorder = require('records.changes.recorder')
+local row_versions = require('records.storage.row_versions')
 local rules = require('records.read.rules')
 local searches = require('records.read.search')
+local slices = require('records.storage.slices')
 local sorting = require('records.read.sorting')
 local spaces = require('records.catalog.spaces')
 local time_hints = require('records.catalog.time_hints')
@@ -130,17 +132,20 @@ end
 -- Stops when `max_rows` or the deadline is reached. Always examines some rows, so that each call makes progress.
 local function feed_from_plan(scan, result, max_rows, deadline)
     local add, taken, began_at = scan.collector.add, 0, scan.after and clock.thread()
+    local slice = slices.ending_at(deadline)
+    -- A condition can take milliseconds on one long text.
+    local rows_per_check = #scan.filter.fields > 0 and 1 or ROWS_PER_CLOCK_CHECK
     for row in plans.candidates(scan) do
         -- The way back to `after` does not count: it yields, and can take longer than a whole call (indexes.open_after).
         if taken == 0 and began_at then
-            deadline = deadline + clock.thread() - began_at
+            slice = slices.ending_at(deadline + clock.thread() - began_at)
         end
         if scan.before ~= nil and iterators.has_ended(scan, row) then
             return nil
         end
         taken = taken + 1
         local is_enough = filter.matches(scan.filter, row) and add(result, row, scan)
-        if is_enough or scan.examined >= max_rows or (taken % ROWS_PER_CLOCK_CHECK == 0 and clock.thread() >= deadline) then
+        if is_enough or scan.examined >= max_rows or (taken % rows_per_check == 0 and slice:is_over()) then
             return row
         end
     end
@@ -191,6 +196,11 @@ local function collect(scan, limits, deadline, is_linearizable)
     return advised(scan, scan.collector.finish(result, scan, last and wire.key(scan.order, last), scan.examined), scan.examined)
 end
 
+-- The time that a call has for ranks (read/ranks.lua) and for groups.
+local function start_slice(limits)
+    return slices.start(math.max(limits.seconds, slices.SECONDS))
+end
+
 -- get(), read_pages() and count() return the reply, the number of examined rows, and the limit that cut the reply short, if any.
 
 -- Never returns a partial result, because an omitted row means "not found". After REPLY_TOO_LARGE, the gateway asks for fewer ids.
@@ -215,6 +225,7 @@ end
 -- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.
 local function read_pages(scans, limits, is_linearizable)
     local deadline = clock.thread() + limits.seconds
+    local slice = start_slice(limits)
     local pages, positions, examined, bytes, exceeded = {}, {}, 0, 0, nil
     for i, scan in ipairs(scans) do
         if i > 1 and (bytes >= limits.bytes or clock.thread() >= deadline) then
@@ -225,6 +236,7 @@ local function read_pages(scans, limits, is_linearizable)
             positions[scan.logs[j]] = positions[scan.logs[j]] or recorder.position(scan.space.catalog.stored_names[scan.logs[j]] or '')
         end
         scan.max_bytes = limits.bytes - bytes
+        scan.slice = slice
         local has_skipped = scan.offset and ranks.skip(scan, scan.offset)
         local page, of_page = coverage.read(collect, scan, limits, deadline, is_linearizable)
         if page.status ~= nil or page.exceeded ~= nil then
@@ -247,6 +259,9 @@ local function length_of(scan)
         return nil
     elseif #scan.filter.fields > 0 then
         return ranks.count(scan)
+    elseif row_versions.are_many(box.space[scan.space.name].index[0]) then
+        scan.is_slowed = true
+        return nil
     end
     return scan.coverage == nil and box.space[scan.space.name]:len() or scan.coverage:count_all()
 end
@@ -262,10 +277,13 @@ local function borrow_rows(scan)
 end
 
 local function count(scan, limits, is_linearizable)
+    scan.slice, scan.is_slowed = start_slice(limits), false
     local length = scan.groups == nil and length_of(scan)
     local reply, examined = length and {count = length, examined = 0} or scan.groups and groups.by_ranks(scan), 0
     if reply == nil or (is_linearizable and reply.scanned_to ~= nil) then
-        if not is_linearizable and borrow_rows(scan) then
+        if is_linearizable and scan.is_slowed and scan.slice:is_over() then
+            return {}, 0, 'rows'
+        elseif not is_linearizable and borrow_rows(scan) then
             limits = {rows = math.ceil(BORROWED_ROWS / (scan.groups and scan.groups.work or 1)), seconds = limits.seconds}
         end
         reply, examined = collect(scan, limits, clock.thread() + limits.seconds, is_linearizable)
@@ -288,6 +306,8 @@ end
 
 -- {exceeded limit -> code}. A linearizable read cannot be continued: a second call would see another snapshot.
 local REFUSALS = {rows = 'TOO_MANY_EXAMINED', bytes = 'REPLY_TOO_LARGE'}
+-- A count that only row versions have kept from fitting succeeds when they are freed.
+local SLOWED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'A large transaction slows down the counts of this space'}
 
 -- A log that is incomplete has -1.
 local function ends_of(logs, hash)
@@ -317,7 +337,9 @@ local function stored_function(parse, read)
                 local reply, examined
                 reply, examined, exceeded = coverage.read(read, parsed, limits, is_linearizable)
                 garbage.collect_after(parsed.is_borrowing and 0 or examined)
-                if exceeded ~= nil and is_linearizable then
+                if exceeded ~= nil and is_linearizable and parsed.is_slowed then
+                    return SLOWED
+                elseif exceeded ~= nil and is_linearizable then
                     local index = (reply.pages and reply.pages[1] or reply).missing_index
                     return {status = 'rejected', code = REFUSALS[exceeded], max = limits[exceeded], examined = examined, missing_index = index}
                 end
@@ -352,7 +374,9 @@ local function again(kind, request, catalog, max_rows, is_vinyl)
     end
     local reply, examined, exceeded = coverage.read(read, parsed, {rows = max_rows, seconds = LONG.seconds, bytes = LONG.bytes}, true)
     garbage.collect_after(examined)
-    if exceeded ~= nil or (reply.count or reply.rows) == nil then
+    if exceeded ~= nil and parsed.is_slowed then
+        error(SLOWED, 0)
+    elseif exceeded ~= nil or (reply.count or reply.rows) == nil then
         return nil, examined, 'scan'
     end
     return reply.count or table.concat(digests.of(reply.rows)), examined, nil

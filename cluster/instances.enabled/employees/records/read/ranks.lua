@@ -1,17 +1,21 @@
 -- Counts and offsets without a scan. From Tarantool 3.3 on, a tree index of memtx knows the rank of a key: the number of rows before
 -- it. That serves a filter whose matches are exactly the rows of a plan (read/plans.lua). A span is {from, to}: the ranks of
 -- its first row, and of the one behind its last.
+--
+-- A rank is slow after a large transaction (storage/row_versions.lua), so all loops end with the `slice` of the scan. A scan for which
+-- ranks have been too slow gets `is_slowed`.
 local binary = require('records.values.binary')
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
 local plans = require('records.read.plans')
+local row_versions = require('records.storage.row_versions')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
 
 local ranks = {}
 
--- Of one call. Each takes about 10 microseconds.
+-- Of one call. Each normally takes about 10 microseconds.
 local MAX_SPANS = 500
 -- If two rows match these operators, so do all between them.
 local IS_INTERVAL = validation.set({'eq', 'in', 'gt', 'gte', 'lt', 'lte', 'starts_with', 'is_null'})
@@ -86,6 +90,10 @@ local function spans_of(scan, plan)
     end
     for _, prefix in ipairs(plan.prefixes) do
         for _, range in ipairs(plan.ranges) do
+            if scan.slice:is_over() or row_versions.are_many(index.handle) then
+                scan.is_slowed = true
+                return nil
+            end
             local from, to = rank_at(index, prefix, range.low, 'GE', 'GT'), rank_at(index, prefix, range.high, 'GT', 'GE')
             -- A range can be wider than its conditions, or begin with NaN.
             if from < to and not (matches_at(scan, index, from) and matches_at(scan, index, to - 1)) then
@@ -163,7 +171,8 @@ function ranks.each_group(scan, plan, visit)
             local behind = math.min(span.to, rank_of(index, key_in(fields, row), 'GT'))
             visit(row, behind - rank)
             rank, left = behind, left - 1
-            if left <= 0 and rank < span.to then
+            scan.is_slowed = scan.slice:is_over()
+            if (left <= 0 or scan.is_slowed) and rank < spans[#spans].to then
                 return true, row_at(index, rank - 1)
             end
         end

@@ -2,6 +2,7 @@
 -- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
 local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
+local digest_set = require('records.values.digest_set')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
@@ -132,13 +133,12 @@ end
 
 -- The same before there is such an index. It names each row whose values an earlier one has; texts with a collation in lower case.
 function contradictions.in_unique_by_scan(space, fields)
-    local is_seen = {}
+    -- With room for the rows that arrive during the scan.
+    local add = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)
     local rows = contradictions.find_rows(space, function(row)
         local key = values.key_of(fields, row)
         key = key and fields[1].collation and utf8.lower(key) or key or ''
-        local is_repeated = key ~= '' and is_seen[key]
-        is_seen[key] = true
-        return is_repeated
+        return key ~= '' and add(tostring(key))
     end)
     return rows and ('%s is unique, but earlier rows have the values of %s'):format(indexes.names_of(fields, ' with '), rows)
 end

@@ -4,14 +4,17 @@ local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
+local slices = require('records.storage.slices')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
 local triggers = require('records.catalog.triggers')
 
 local backfill = {}
 
--- Rows per transaction.
+-- The most rows of a transaction.
 local BATCH = 100
+-- The slice does not cover the commit, whose time grows with the bytes.
+local MAX_BYTES = 2 ^ 20
 
 -- The job is {number, value_of(row), is_due(stored, new), next_batch(), is_hidden}. By default a row is due if it has no value.
 -- `next_batch` returns such rows; without it, all rows are read. Subscribers see no change of a hidden job.
@@ -26,14 +29,21 @@ local function fill(space, job)
         end
         local rows = job.next_batch and job.next_batch()
             or existing:select(last and key:extract_key(last), {iterator = 'GT', limit = BATCH})
+        local slice = slices.start()
+        local bytes = 0
+        last = rows[BATCH]
         for _, row in ipairs(rows) do
             local value = job.value_of(row)
             if job.is_due and job.is_due(row[job.number], value) or not job.is_due and row[job.number] == nil then
                 existing:replace(spaces.change(row, {[job.number] = value}))
             end
+            bytes = bytes + row:bsize()
+            if bytes >= MAX_BYTES or slice:is_over() then
+                last = row
+                break
+            end
         end
         leadership.commit()
-        last = rows[BATCH]
         if last ~= nil then
             garbage.collect_after(BATCH)
             fiber.yield()
@@ -82,11 +92,30 @@ function backfill.buckets(space)
     end})
 end
 
+-- A bucket can have any number of rows, so the search for those without a value yields, outside of a transaction.
 local function fill_bucket(space, field, bucket)
-    local function next_batch()
-        return space.bucket_index:pairs(bucket):filter(function(row) return row[field.number] == nil end):take(BATCH):totable()
+    if not field.has_default then
+        return
     end
-    if field.has_default and #next_batch() > 0 then
+    local keys = {}
+    local pace = garbage.pacer()
+    for _, row in space.bucket_index:pairs(bucket) do
+        if row[field.number] == nil then
+            table.insert(keys, space.key_definition:extract_key(row))
+        end
+        pace()
+    end
+    for first = 1, #keys, BATCH do
+        local function next_batch()
+            local rows = {}
+            for place = first, math.min(#keys, first + BATCH - 1) do
+                local row = indexes.get(space.name, keys[place])
+                if row ~= nil and row[field.number] == nil then
+                    table.insert(rows, row)
+                end
+            end
+            return rows
+        end
         fill(space, job_for_default(field, next_batch, true))
     end
 end

@@ -3,6 +3,7 @@ local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
+local slices = require('records.storage.slices')
 
 local batches = {}
 
@@ -28,6 +29,7 @@ function batches.change_rows(index, prefix, change)
         else
             rows = index:select(key:extract_key(last), {iterator = 'GT', limit = MAX_EXAMINED})
         end
+        local slice = slices.start()
         local bytes = 0
         last = nil
         for _, row in ipairs(rows) do
@@ -39,6 +41,9 @@ function batches.change_rows(index, prefix, change)
             end
             bytes = bytes + row:bsize()
             last = row
+            if slice:is_over() then
+                break
+            end
         end
         leadership.commit()
         garbage.collect_after(#rows)

@@ -2,6 +2,7 @@
 -- thousands accumulate, the collector blocks Tarantool's thread for up to 100 ms within one call (measured).
 local clock = require('clock')
 local fiber = require('fiber')
+local slices = require('records.storage.slices')
 
 local garbage = {}
 
@@ -26,18 +27,29 @@ function garbage.collect_after(examined)
 end
 
 -- A removed row keeps its part of memtx.memory until the collector frees its object, whose size in Lua is only a few bytes.
+-- Yields if there are megabytes.
 function garbage.collect_removed(bytes)
-    garbage.collect_after(bytes / BYTES_PER_ROW)
+    local rows = bytes / BYTES_PER_ROW
+    local rows_per_slice = slices.SECONDS / SECONDS_PER_ROW
+    while rows > rows_per_slice do
+        garbage.collect_after(rows_per_slice)
+        rows = rows - rows_per_slice
+        fiber.yield()
+    end
+    garbage.collect_after(rows)
 end
 
 -- For long scans in the background: returns a function to call for each row, which collects and yields at times.
 function garbage.pacer()
     local examined = 0
+    local slice = slices.start()
     return function()
         examined = examined + 1
-        if examined % ROWS_PER_YIELD == 0 then
-            garbage.collect_after(ROWS_PER_YIELD)
+        if examined == ROWS_PER_YIELD or slice:is_over() then
+            garbage.collect_after(examined)
             fiber.yield()
+            examined = 0
+            slice = slices.start()
         end
     end
 end

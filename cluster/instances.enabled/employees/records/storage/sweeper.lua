@@ -3,6 +3,7 @@ local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
+local slices = require('records.storage.slices')
 local triggers = require('records.catalog.triggers')
 
 local sweeper = {
@@ -10,16 +11,19 @@ local sweeper = {
     BATCH = 100,
 }
 
--- Removes rows in one transaction, which is no change for subscribers.
+-- Removes rows, in a transaction for each slice. That is no change for subscribers.
 function sweeper.remove(space, keys)
-    if #keys > 0 then
+    local removed = 0
+    while removed < #keys do
         box.begin()
         triggers.skip_transaction()
+        local slice = slices.start()
         local bytes = 0
-        for _, key in ipairs(keys) do
-            local row = space:delete(key)
+        repeat
+            removed = removed + 1
+            local row = space:delete(keys[removed])
             bytes = bytes + (row and box.tuple.bsize(row) or 0)
-        end
+        until removed == #keys or slice:is_over()
         leadership.commit()
         garbage.collect_removed(bytes)
     end

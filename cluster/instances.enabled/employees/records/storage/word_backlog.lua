@@ -4,6 +4,7 @@ local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
+local slices = require('records.storage.slices')
 local triggers = require('records.catalog.triggers')
 local word_entries = require('records.storage.word_entries')
 local word_indexes = require('records.catalog.word_indexes')
@@ -68,6 +69,7 @@ end
 -- A long text takes several transactions. Its job starts again if the row or its entry has changed meanwhile.
 local function catch_up(index, source, state)
     local space, left = index.space, MAX_ENTRIES
+    local slice = slices.start()
     for _, entry in ipairs(space:select(word_indexes.PENDING, {limit = MAX_ROWS})) do
         local key = word_indexes.key_of_entry(index, entry)
         local row = source:get(key)
@@ -84,6 +86,9 @@ local function catch_up(index, source, state)
         end
         space:delete(word_indexes.entry_of(index, word_indexes.PENDING, key))
         state.job = nil
+        if slice:is_over() then
+            return
+        end
     end
 end
 

@@ -1,6 +1,7 @@
 -- Finds rows in an index of words (catalog/word_indexes.lua). A walk is {space, index, lookups, lookup}: it reads the entries of one
 -- lookup (values/words.lua), and asks the index for the others, which is cheaper than reading a row.
 local indexes = require('records.catalog.indexes')
+local row_versions = require('records.storage.row_versions')
 local word_indexes = require('records.catalog.word_indexes')
 local words = require('records.values.words')
 
@@ -19,9 +20,7 @@ end
 
 -- The word of the first entry that select() finds, if it belongs to the lookup.
 local function word_at(index, lookup, from, options)
-    -- Without `fullscan`, Tarantool 3 logs a warning about a large offset.
-    options.limit, options.fullscan = 1, true
-    local entry = index.handle:select(from, options)[1]
+    local entry = row_versions.find_at_offset(index.handle, from, options)
     return entry and entry[1] <= last_of(lookup) and entry[1]
 end
 
@@ -119,10 +118,11 @@ function word_walks.of(space, clause)
 end
 
 -- At least the number of entries, and above `max` only if that number is. It probes from above: one probe tells a common word.
-local function size_of(index, lookup, max)
+local function size_of(index, lookup, max, meter)
     local size = math.huge
     while size > FEW_ENTRIES and not word_at(index, lookup, lookup.key, {iterator = 'GE', offset = max}) do
         size, max = max, math.floor(max / 2)
+        meter:check()
     end
     return size
 end
@@ -133,10 +133,10 @@ function word_walks.rarest(space, clause, max, meter)
     if walks == nil or #walks == 0 then
         return walks and {size = 0}
     end
-    local pending = word_indexes.has_pending(walks[1].index) and size_of(walks[1].index, PENDING, max) or 0
+    local pending = word_indexes.has_pending(walks[1].index) and size_of(walks[1].index, PENDING, max, meter) or 0
     max = max - pending
     for _, walk in ipairs(max >= 0 and walks or {}) do
-        local size = size_of(walk.index, walk.lookup, max)
+        local size = size_of(walk.index, walk.lookup, max, meter)
         if size <= max then
             best, max = {walk, size = pending + size}, math.floor(size / 2)
         end
