@@ -93,7 +93,8 @@ async function describe(tuple: Tuple, session: Session): Promise<StoredSpace> {
     isReadable: tuples.length === 0 || (await canRead(Number(id), session)),
     format: listOf(format).map((field) => ({
       name: textOf(option(field, 'name')),
-      type: typeOf(option(field, 'type')),
+      // A constraint keeps the type of a field that was added to a large space: catalog/formats.lua.
+      type: typeOf(option(field, 'checked_as') ?? option(field, 'type')),
       isNullable: option(field, 'is_nullable') === true,
     })),
     indexes: tuples.map(parseIndex),

@@ -7,6 +7,7 @@
 --   was_required         whether it was required at first, if that has changed: write/fingerprints.lua
 --   is_pending           its position is taken, but it is not served before its index and its values are complete
 --   is_removed           its name is free again. `has_values` until they are erased, then `has_no_copies`: schema/field_copies.lua
+--   checked_as           only in Tarantool, where `type` is then `any`: catalog/formats.lua
 --   references, has_unchecked_rows, has_unconverted_rows, compared_by, sharding   see where they are set
 --
 -- A bound space is a copy of a declared one. Its `name` and the `references` of its fields are stored names; it also has
@@ -20,6 +21,7 @@
 local bucket_field = require('records.catalog.bucket_field')
 local conversions = require('records.values.conversions')
 local declared_space = require('records.declaration.declared_space')
+local formats = require('records.catalog.formats')
 local fun = require('fun')
 local ownership = require('records.catalog.ownership')
 local types = require('records.values.types')
@@ -169,7 +171,7 @@ function binding.bind(declared, all)
     end
     space.has_namesake = space.name ~= declared.name and box.space[declared.name] ~= nil
     if not ownership.is_existing(space) then
-        place_fields(space, box.space[space.name] and box.space[space.name]:format() or {})
+        place_fields(space, formats.read(space.name))
         bucket_field.add_to(space)
     end
     return space

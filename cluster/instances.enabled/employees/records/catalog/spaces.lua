@@ -5,6 +5,7 @@ local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
 local declaration = require('records.declaration.declaration')
+local formats = require('records.catalog.formats')
 local gateways = require('records.releases.gateways')
 local layout = require('records.catalog.layout')
 local meanings = require('records.catalog.meanings')
@@ -33,6 +34,7 @@ local stored_hashes
 
 function spaces.configure(parsed, found)
     spaces.parsed, mistakes, schema_version = parsed, found, nil
+    formats.announce()
 end
 
 -- Discards the cached comparisons: removing rows can resolve a conflict without a schema change.

@@ -3,6 +3,7 @@
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local formats = require('records.catalog.formats')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local moves = require('records.changes.moves')
@@ -118,8 +119,9 @@ local function reset(space)
     end
 end
 
-local function keeps_fields(previous, format)
-    for number, field in ipairs(previous) do
+local function keeps_fields(previous, stored_format)
+    local format = formats.decode(stored_format)
+    for number, field in ipairs(formats.decode(previous)) do
         -- A type that values/conversions.lua has widened has the earlier values, too.
         if (format[number] or {}).type ~= field.type and (format[number] or {}).first_type == nil then
             return false

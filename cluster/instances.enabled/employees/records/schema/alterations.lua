@@ -16,6 +16,8 @@ local collated_fields = require('records.catalog.collated_fields')
 local contradictions = require('records.schema.contradictions')
 local conversions = require('records.values.conversions')
 local field_copies = require('records.schema.field_copies')
+local format_changes = require('records.schema.format_changes')
+local formats = require('records.catalog.formats')
 local fun = require('fun')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
@@ -33,10 +35,9 @@ local MAX_INT = 2 ^ 31 - 1
 
 -- Applies change(entry) to the entry of a field in the format.
 local function edit(space, number, change)
-    local existing = box.space[space.name]
-    local format = existing:format()
+    local format = formats.read(space.name)
     change(format[number])
-    write_pause.alter(space.name, function() existing:format(format) end)
+    format_changes.apply(box.space[space.name], format)
 end
 
 local function drop_index(space, handle)

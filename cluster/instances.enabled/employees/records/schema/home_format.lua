@@ -4,6 +4,8 @@ local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local earlier_outcomes = require('records.sharding.earlier_outcomes')
+local format_changes = require('records.schema.format_changes')
+local formats = require('records.catalog.formats')
 local internal_spaces = require('records.storage.internal_spaces')
 local ownership = require('records.catalog.ownership')
 local survey = require('records.sharding.survey')
@@ -42,8 +44,8 @@ end
 
 local function merge(name, of_home)
     local existing = internal_spaces.create(name)
-    local format, has_rows = existing:format(), existing:len() > 0
-    for number, entry in ipairs(of_home) do
+    local format, has_rows = formats.read(name), existing:len() > 0
+    for number, entry in ipairs(formats.decode(of_home)) do
         if format[number] == nil then
             entry.is_pending = entry.sharding == nil and not entry.is_removed or nil
             entry.is_nullable, entry.references, entry.has_unchecked_rows = entry.is_nullable or has_rows or nil, nil, nil
@@ -52,7 +54,7 @@ local function merge(name, of_home)
         format[number].names = entry.names or format[number].names
         format[number].space_names = entry.space_names or format[number].space_names
     end
-    write_pause.alter(name, function() existing:format(format) end)
+    format_changes.apply(existing, format)
 end
 
 -- True if a bound space must not get its next fields before the home shard has them.

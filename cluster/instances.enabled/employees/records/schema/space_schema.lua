@@ -8,6 +8,8 @@ local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
 local contradictions = require('records.schema.contradictions')
+local format_changes = require('records.schema.format_changes')
+local formats = require('records.catalog.formats')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
 local internal_spaces = require('records.storage.internal_spaces')
@@ -33,7 +35,7 @@ local function ensure_index(space, wanted)
     if layout.find_index(existing, wanted) ~= nil then
         return
     end
-    local parts, format = {}, existing:format()
+    local parts, format = {}, formats.read(space.name)
     for i, number in ipairs(wanted.numbers) do
         parts[i] = {number, format[number].type, is_nullable = format[number].is_nullable, collation = space.fields[number].collation}
     end
@@ -42,7 +44,7 @@ local function ensure_index(space, wanted)
         -- See catalog/time_hints.lua.
         options.hint = false
     end
-    write_pause.alter(space.name, function() existing:create_index(wanted.name, options) end)
+    format_changes.create_index(existing, wanted.name, options)
 end
 
 local function fill_default(space, field)
@@ -110,7 +112,7 @@ end
 
 -- Takes the positions of the new fields.
 local function extend_format(space, existing)
-    local format = existing:format()
+    local format = formats.read(space.name)
     local count = #format
     for number = count + 1, #space.fields do
         local field = space.fields[number]
@@ -118,7 +120,7 @@ local function extend_format(space, existing)
         format[number].is_pending = count == 0 or field.is_indexed or field.defaults_to_now or nil
     end
     if #format > count then
-        write_pause.alter(space.name, function() existing:format(format) end)
+        format_changes.apply(existing, format)
     end
 end
 
@@ -230,15 +232,15 @@ end
 local function make_movable(declared)
     local existing = box.space[declared.name]
     if bucket_field.find(declared.name) == nil then
-        local format = existing:format()
+        local format = formats.read(declared.name)
         table.insert(format, bucket_field.entry_for(declared))
-        write_pause.alter(declared.name, function() existing:format(format) end)
+        format_changes.apply(existing, format)
     end
     if existing.index[vshard.index_name()] == nil then
         local space = rebound(declared)
         backfill.buckets(space)
         local parts = {{field = space.bucket_number, type = 'unsigned', is_nullable = false}}
-        write_pause.alter(space.name, function() existing:create_index(vshard.index_name(), {unique = false, parts = parts}) end)
+        format_changes.create_index(existing, vshard.index_name(), {unique = false, parts = parts})
     end
 end
 

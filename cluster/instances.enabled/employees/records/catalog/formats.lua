@@ -1,0 +1,54 @@
+-- Reads formats. Tarantool checks all rows for a new field, unless that is nullable and of type `any`. So a field that is added to a
+-- large space is stored as such, with its real type in `checked_as`, and with a constraint of that name (values/type_constraint.lua).
+-- schema/format_changes.lua writes these entries. All other code sees them with their real type.
+local formats = {
+    -- The key by which a node tells its peers that it knows `checked_as`. Watching a key needs no privilege.
+    KNOWS_CHECKED_TYPES = 'records.knows_checked_types',
+}
+
+function formats.announce()
+    if box.broadcast ~= nil then
+        box.broadcast(formats.KNOWS_CHECKED_TYPES, true)
+    end
+end
+
+local function decode_entry(stored)
+    if stored.checked_as == nil then
+        return stored
+    end
+    local entry = table.deepcopy(stored)
+    entry.checked_as = nil
+    -- A leader of an older version can have given it another type.
+    if entry.type == 'any' then
+        entry.type = stored.checked_as
+    end
+    if entry.constraint ~= nil then
+        entry.constraint[stored.checked_as] = nil
+        if next(entry.constraint) == nil then
+            entry.constraint = nil
+        end
+    end
+    return entry
+end
+
+---@param stored table[] A format as Tarantool has it.
+---@return table[] format With the real types.
+function formats.decode(stored)
+    local format = {}
+    for number, entry in ipairs(stored) do
+        format[number] = decode_entry(entry)
+    end
+    return format
+end
+
+---@param name string The stored name of a space.
+---@return table[] format With the real types; empty if the space does not exist.
+function formats.read(name)
+    local existing = box.space[name]
+    if existing == nil then
+        return {}
+    end
+    return formats.decode(existing:format())
+end
+
+return formats
