@@ -17,10 +17,26 @@ const titles = {
   [stages.allAgree]: 'When all gateways have it, too',
 };
 
-function describeWork({ work, rows }: PlannedStep): string {
+/** Writes wait for the leader, and then as long for the followers. */
+const nodesInTurn = 2;
+
+const formatMegabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6).toLocaleString('en')} MB`;
+
+function describeEstimate(estimate: NonNullable<PlannedStep['estimate']>): string {
+  const seconds = Math.max(0.1, nodesInTurn * estimate.seconds);
+  const parts = [`about ${seconds.toFixed(1)} s`];
+  if (estimate.index_bytes !== undefined)
+    parts.push(`${formatMegabytes(estimate.index_bytes)} of memtx.memory`);
+  if (estimate.temporary_bytes > 0)
+    parts.push(`temporarily ${formatMegabytes(estimate.temporary_bytes)} outside of memtx.memory`);
+  return parts.join(', ');
+}
+
+function describeWork({ work, rows, estimate }: PlannedStep): string {
   if (work === undefined || rows === 0) return '';
   const seconds = Math.round((rows * works[work].microseconds) / 1e6);
   const count = `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
+  if (estimate !== undefined) return `${works[work].text}: ${count}, ${describeEstimate(estimate)}`;
   return `${works[work].text}: ${count}, ${seconds < 1 ? 'under 1' : `about ${seconds}`} s`;
 }
 

@@ -20,6 +20,10 @@ const plannedStep = z.object({
   work: z.enum(['scan', 'pause', 'rewrite', 'erase', 'words']).optional(),
   rows: z.number(),
   refuses_older_gateways: z.boolean().default(false),
+  /** Measured on the leader, for a pause in a space that is not small: operator/estimates.lua. */
+  estimate: z
+    .object({ seconds: z.number(), temporary_bytes: z.number(), index_bytes: z.number().optional() })
+    .optional(),
 });
 
 /** How a declaration maps to one stored space. */

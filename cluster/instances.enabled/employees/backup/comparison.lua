@@ -112,7 +112,7 @@ end
 
 -- A plan that fails is an obstacle, which an operator can overrule: it must not make a backup useless.
 local function try_plan(given)
-    local done, plan = pcall(make_plan, given)
+    local done, plan = pcall(make_plan, given, {is_backup = true})
     if done then
         return plan
     end

@@ -5,12 +5,15 @@ local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
 local contradictions = require('records.schema.contradictions')
 local declaration = require('records.declaration.declaration')
+local estimates = require('records.operator.estimates')
+local format_changes = require('records.schema.format_changes')
 local fun = require('fun')
 local hash = require('records.declaration.hash')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
+local plan_warnings = require('records.operator.plan_warnings')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
 local word_indexes = require('records.catalog.word_indexes')
@@ -27,31 +30,47 @@ local function reporter(plan, space)
     end
     local function add(step)
         local field = step.number and space.fields[step.number]
+        local estimate
+        if step.work == 'pause' and plan.is_measured then
+            estimate = estimates.measure(space, step.index_numbers)
+        end
         table.insert(plan.steps, {
             subject = space.declared_name .. (field and not field.is_hidden and '.' .. field.name or ''), text = step.text,
             stage = step.stage or agreement.AT_ONCE, work = step.work, rows = existing and existing.index[0] and existing:len() or 0,
-            refuses_older_gateways = step.refuses_older_gateways,
+            refuses_older_gateways = step.refuses_older_gateways, estimate = estimate,
         })
         report(plan.obstacles, step.number, step.find_obstacle and step.find_obstacle())
     end
     return add, report
 end
 
--- What schema/space_schema.lua would do.
-local function plan_additions(space, add)
-    local existing = box.space[space.name]
-    for _, field in ipairs(space.listed) do
-        if field.entry == nil then
-            local is_filled = field.defaults_to_now or field.has_default and field.is_indexed
-            local is_required = not layout.entry_of(field).is_nullable
-            local work = is_filled and 'rewrite' or 'pause'
-            add({number = field.number, text = 'add the field', work = work, refuses_older_gateways = is_required})
+-- This function and the next one list what schema/space_schema.lua would do.
+local function plan_fields(plan, space, add)
+    local new_fields = fun.filter(function(field) return field.entry == nil end, space.listed):totable()
+    local work = 'pause'
+    if #new_fields > 0 and plan.is_measured then
+        local can_add_checked, obstacle = format_changes.can_add_checked(box.space[space.name])
+        if can_add_checked then
+            work = 'scan'
+        elseif obstacle ~= nil then
+            table.insert(plan.warnings, ('%s: writes wait for its new fields, because %s'):format(space.declared_name, obstacle))
         end
     end
-    for _, index in ipairs(layout.indexes_of(space)) do
-        if layout.find_index(existing, index) == nil then
-            add({text = 'build the index ' .. index.name, work = 'pause'})
-        end
+    for _, field in ipairs(new_fields) do
+        local is_filled = field.defaults_to_now or field.has_default and field.is_indexed
+        local is_required = not layout.entry_of(field).is_nullable
+        add({number = field.number, text = 'add the field', work = is_filled and 'rewrite' or work, refuses_older_gateways = is_required})
+    end
+end
+
+local function plan_indexes(space, add)
+    local existing = box.space[space.name]
+    local missing = fun.filter(function(index) return layout.find_index(existing, index) == nil end, layout.indexes_of(space)):totable()
+    if #missing > 0 and format_changes.delays_indexes(existing) then
+        add({text = 'store the types of added fields', work = 'pause'})
+    end
+    for _, index in ipairs(missing) do
+        add({text = 'build the index ' .. index.name, work = 'pause', index_numbers = index.numbers})
     end
 end
 
@@ -155,7 +174,8 @@ local function plan_own(plan, space, earlier)
     if is_dropped or box.space[space.name] == nil or box.space[space.name].index[0] == nil then
         add({text = 'create the space'})
     elseif #catalog.conflicts(space, true) == 0 then
-        plan_additions(space, add)
+        plan_fields(plan, space, add)
+        plan_indexes(space, add)
         plan_words(space, add)
         check_rows(plan, space, add, report)
         list_missing(plan, space)
@@ -186,11 +206,13 @@ local function plan_space(plan, space, earlier)
     end
 end
 
--- `given` is `spaces` of a config.yaml. The result also has the `current` one of this node.
-return function(given)
+-- `given` is `spaces` of a config.yaml. The result also has the `current` one of this node. With `options.is_backup`, the spaces
+-- are those of an opened backup, which has no peers, and whose host says nothing about theirs.
+return function(given, options)
     local parsed, mistakes = declaration.parse(given, layout.has_text_times())
     local bound, left_out = catalog.bind(parsed, spaces.find_changed_meanings(parsed, hash.of(given)))
     local plan = {steps = list(), warnings = list(), layouts = list(), current = hash.essence_of(own_file.given)}
+    plan.is_measured = options == nil or not options.is_backup
     plan.obstacles = setmetatable(problems.texts(problems.sorted(mistakes, left_out)), getmetatable(list()))
     local earlier = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
     local is_kept = {}
@@ -203,6 +225,9 @@ return function(given)
         plan.warnings[#plan.warnings + 1] = not is_kept[name] and #mistakes == 0 and not ownership.is_existing(space) and buckets.is_home()
             and ('spaces: %s is no longer declared, and keeps its rows. To rename it, add "renamed_from: %s" to the new space')
                 :format(space.declared_name, space.declared_name) or nil
+    end
+    for _, warning in ipairs(plan_warnings.find(plan.steps)) do
+        table.insert(plan.warnings, warning)
     end
     return plan
 end

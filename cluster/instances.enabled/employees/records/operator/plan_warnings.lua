@@ -1,0 +1,66 @@
+-- Compares the estimates of a plan (operator/estimates.lua) with what this node can afford.
+local capacity = require('records.storage.capacity')
+local fio = require('fio')
+local leadership = require('replicaset.leadership')
+local write_pause = require('records.storage.write_pause')
+
+local plan_warnings = {}
+
+local MAX_FILE_BYTES = 4096
+local TOO_LONG = '%s: "%s" takes about %.1f s on the leader, and writes wait for at most %d s. '
+    .. 'It will be complete only when no client writes to the space for that long'
+local NO_HOST_MEMORY = '%s: "%s" needs about %d MB outside of memtx.memory, and the host of the leader has %d MB available'
+local NO_MEMTX_MEMORY = 'the new indexes need about %d MB of memtx.memory, and the leader has %d MB free: raise it first'
+
+local function to_megabytes(bytes)
+    return math.ceil(bytes / 1e6)
+end
+
+local function read_number(path, pattern)
+    local file = fio.open(path, {'O_RDONLY'})
+    if file == nil then
+        return nil
+    end
+    local text = file:read(MAX_FILE_BYTES) or ''
+    file:close()
+    return tonumber(text:match(pattern) or '')
+end
+
+-- Bytes that this process can still get from Linux and from its container; infinite if that is unknown.
+local function find_available_memory()
+    local of_host = 1024 * (read_number('/proc/meminfo', 'MemAvailable:%s*(%d+)') or math.huge)
+    local limit = read_number('/sys/fs/cgroup/memory.max', '^%d+') or math.huge
+    -- Not memory.current: the kernel frees the cached files that it includes.
+    local used = read_number('/sys/fs/cgroup/memory.stat', '^anon (%d+)') or 0
+    return math.min(of_host, limit - used)
+end
+
+---@param steps {subject: string, text: string, estimate: Estimate?}[]
+---@return string[]
+function plan_warnings.find(steps)
+    local warnings = {}
+    local index_bytes = 0
+    for _, step in ipairs(steps) do
+        local estimate = step.estimate
+        if estimate ~= nil then
+            index_bytes = index_bytes + (estimate.index_bytes or 0)
+            -- Without MVCC, writes go on after the limit, and the change does too.
+            if estimate.seconds > write_pause.LIMIT and leadership.has_synchronous_spaces() then
+                table.insert(warnings, TOO_LONG:format(step.subject, step.text, estimate.seconds, write_pause.LIMIT))
+            end
+            local available = find_available_memory()
+            if estimate.temporary_bytes > available then
+                local needed = to_megabytes(estimate.temporary_bytes)
+                table.insert(warnings, NO_HOST_MEMORY:format(step.subject, step.text, needed, to_megabytes(available)))
+            end
+        end
+    end
+    local memory = capacity.memory()
+    local free = math.max(0, tonumber(memory.limit - memory.used))
+    if index_bytes > free then
+        table.insert(warnings, NO_MEMTX_MEMORY:format(to_megabytes(index_bytes), to_megabytes(free)))
+    end
+    return warnings
+end
+
+return plan_warnings
