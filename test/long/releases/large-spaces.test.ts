@@ -97,13 +97,14 @@ describe.runIf(process.env['TARANTOOL']?.endsWith('tarantool3'))('a large space'
   });
 
   const later = 'pages:decimal? shelf:string note:string?';
+  const note = { index: true, collation: 'unicode_ci' };
 
   test('plan estimates an index, which gives its field the real type, and the change log goes on', async () => {
     const findReset = () => lua(`return require('records.changes.log').reset_number('books')`);
     const reset = await findReset();
-    const output = await release(books(later, { note: { index: true } }));
+    const output = await release(books(later, { note }));
     expect(output).toMatch(
-      /build the index note +writes wait: 20,000 rows, about \d+\.\d s, 1 MB of memtx.memory, temporarily \d MB/,
+      /build the index note:ci +writes wait: 20,000 rows, about \d+\.\d s, 1 MB of memtx.memory, temporarily \d MB/,
     );
     expect(await lua(listTypes)).toEqual(['checked number', 'checked string', 'string']);
     expect(await send('{ book(id: 1) { pages } }')).toEqual({ book: { pages: '7' } });
@@ -129,14 +130,14 @@ describe.runIf(process.env['TARANTOOL']?.endsWith('tarantool3'))('a large space'
       for id = last - 999, last do box.space.books:replace({id, 'Book ' .. id, id, 'B'}) end
     end, ...)`;
     for (let last = 1_000; last <= rowCount; last += 1_000) await lua(fill, last);
-    const output = await release(books(later, { note: { index: true }, title: { index: true } }));
+    const output = await release(books(later, { note, title: { index: true } }));
     expect(output).toMatch(/store the types of added fields +writes wait/);
     expect(await lua(listTypes)).toEqual(['number', 'string', 'string']);
   });
 
   test('values behind the last field are checked against a new one', async () => {
     await replace(`{2, 'Book', 1, 'B', 'Note', 5}`);
-    const { output } = await plan(books(`${later} city:string?`));
+    const { output } = await plan(books(`${later} city:string?`, { note }));
     expect(output).toContain(
       'writes wait for its new fields, because some rows have values behind the last field',
     );
@@ -147,7 +148,7 @@ describe.runIf(process.env['TARANTOOL']?.endsWith('tarantool3'))('a large space'
     const forget = `box.broadcast(require('records.catalog.formats').KNOWS_CHECKED_TYPES, nil)
       require('records.catalog.formats').announce = function() end`;
     await cluster().evaluate(await findFollower(), forget);
-    const output = await release(books(`${later} city:string?`));
+    const output = await release(books(`${later} city:string?`, { note }));
     expect(output).toContain('because a node is unreachable, or older than version 0.6');
     expect(await lua(listTypes)).toEqual(['number', 'string', 'string', 'string']);
   });

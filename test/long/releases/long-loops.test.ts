@@ -83,16 +83,17 @@ test('the set of digests agrees with a table, also when it is full', async () =>
   expect(await lua(compare)).toEqual({ size: 3_000, differences: 0 });
 });
 
+const countKinds = async () => {
+  const { items } = await send('{ items { totalCount groups(by: [KIND], first: 500) { count } } }');
+  expect(items).toEqual({
+    totalCount: rowCount,
+    groups: Array.from({ length: 500 }, () => ({ count: 60 })),
+  });
+};
+
 describe.runIf(process.env['TARANTOOL']?.endsWith('tarantool3'))('row versions', () => {
   const versions = `require('records.storage.row_versions')`;
   const groups = `require('records.read.query').count({space = 'items', groups = {by = {{field = 'kind'}}}})`;
-  const countKinds = async () => {
-    const { items } = await send('{ items { totalCount groups(by: [KIND], first: 500) { count } } }');
-    expect(items).toEqual({
-      totalCount: rowCount,
-      groups: Array.from({ length: 500 }, () => ({ count: 60 })),
-    });
-  };
 
   test('are freed after a large transaction, without further writes', async () => {
     const left = await lua(`

@@ -258,14 +258,14 @@ local function remove_namesake(space, field, add)
         if obstacle ~= nil then
             error(obstacle, 0)
         end
-        local format = box.space[space.name]:format()
+        local format = formats.read(space.name)
         local entry = format[field.number]
         retire(format[field.namesake], field.namesake)
         format[field.namesake].is_nullable = true
         if binding.find_field(format, field.name) == nil then
             entry.names = {field.name, unpack(entry.names or {})}
         end
-        box.space[space.name]:format(format)
+        format_changes.apply_in_pause(box.space[space.name], format)
     end
     add({
         stage = NODES_AGREE, number = field.number, work = 'pause', text = 'drop the empty field ' .. field.name,

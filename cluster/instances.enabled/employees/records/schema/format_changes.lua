@@ -1,5 +1,6 @@
--- Changes the fields of a format, on the leader, if possible without a check of all rows, for which writes would have to wait.
+-- Changes the format of a space, on the leader, if possible without a check of all rows, for which writes would have to wait.
 -- A checked field is one whose type a constraint keeps: catalog/formats.lua. It gets its real type as soon as that costs nothing.
+-- Every change of such a format must pass here: space:format() refuses its own result if that has a constraint.
 local formats = require('records.catalog.formats')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
@@ -111,23 +112,33 @@ local function encode_checked(entry)
     return stored
 end
 
-local function store(existing, format, is_checked)
+local function write(existing, format, is_checked)
+    local stored = table.copy(format)
     for number in pairs(is_checked) do
-        format[number] = encode_checked(format[number])
+        stored[number] = encode_checked(format[number])
     end
-    write_pause.alter(existing.name, function()
-        if next(is_checked) ~= nil then
-            type_constraint.create()
-        end
-        existing:format(format)
-    end)
+    if next(is_checked) ~= nil then
+        type_constraint.create()
+    end
+    existing:format(stored)
+end
+
+local function store(existing, format, is_checked)
+    write_pause.alter(existing.name, function() write(existing, format, is_checked) end)
+end
+
+--- Like apply() below, for a format without new fields, inside of write_pause.alter().
+---@param existing table A space of Tarantool.
+---@param format table[]
+function format_changes.apply_in_pause(existing, format)
+    write(existing, format, choose_checked(existing, format, false))
 end
 
 local function read_definition(existing)
     return msgpack.encode(box.space._space:get(existing.id))
 end
 
---- Gives a space a format with new fields, or with other types or nullability. Raises the errors of storage/write_pause.lua.
+--- Gives a declared space a format. Raises the errors of storage/write_pause.lua.
 ---@param existing table A space of Tarantool.
 ---@param format table[] With the real types: a changed result of formats.read().
 function format_changes.apply(existing, format)

@@ -127,7 +127,7 @@ end
 -- Lets the nodes serve these fields, and check their references.
 local function publish(space, ready)
     local existing = box.space[space.name]
-    local format, is_changed = existing:format(), false
+    local format, is_changed = formats.read(space.name), false
     for _, field in ipairs(ready) do
         local entry = format[field.number]
         if entry.references == nil and field.references ~= nil then
@@ -137,7 +137,7 @@ local function publish(space, ready)
         entry.is_pending, is_changed = nil, is_changed or entry.is_pending
     end
     if is_changed then
-        write_pause.alter(space.name, function() existing:format(format) end)
+        format_changes.apply(existing, format)
     end
 end
 
@@ -162,14 +162,14 @@ end
 
 local function check_references(space, field)
     local existing = box.space[space.name]
-    local format = existing:format()
+    local format = formats.read(space.name)
     if field.references == nil or not (format[field.number] or {}).has_unchecked_rows then
         return nil
     end
     local message = contradictions.in_reference(space, field)
     if message == nil then
         format[field.number].has_unchecked_rows = nil
-        write_pause.alter(space.name, function() existing:format(format) end)
+        format_changes.apply(existing, format)
     end
     return message
 end
@@ -207,7 +207,7 @@ local function switch_collations(space)
             return
         end
     end
-    local format, is_changed = existing:format(), false
+    local format, is_changed = formats.read(space.name), false
     for number, stored in ipairs(format) do
         local field = space.fields[number]
         if field ~= nil and stored.compared_by ~= field.collation then
@@ -216,7 +216,7 @@ local function switch_collations(space)
     end
     if is_changed then
         drop_outdated_constraints(existing, format)
-        write_pause.alter(space.name, function() existing:format(format) end)
+        format_changes.apply(existing, format)
     end
 end
 
