@@ -20,6 +20,7 @@ local query = require('records.read.query')
 local read_changes = require('records.read.changes')
 local recorded_spaces = require('records.changes.recorded_spaces')
 local retention = require('records.changes.retention')
+local row_versions = require('records.storage.row_versions')
 local samples = require('records.catalog.samples')
 local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
@@ -84,7 +85,7 @@ local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {
     outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes, agreement = agreement,
-    word_backlog = word_backlog,
+    word_backlog = word_backlog, row_versions = row_versions,
     declarations = {idle_pause = 0.1, sweep = function()
         agreement.publish()
         spaces.follow_stored()
