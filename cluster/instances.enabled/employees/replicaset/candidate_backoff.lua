@@ -99,6 +99,8 @@ local function back_off(term)
     end)
 end
 
+candidate_backoff.back_off = back_off
+
 -- True if this node has started and has not caught up with its peers.
 function candidate_backoff.is_orphan()
     return box.info.status == 'orphan'

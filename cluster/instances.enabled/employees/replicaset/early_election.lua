@@ -17,6 +17,8 @@ local peers = require('replicaset.peers')
 local STAGGER = 0.03
 local CALL_TIMEOUT = 0.1
 local ATTEMPT_INTERVAL = 0.005
+-- As a share of the election timeout. A backoff that begins then lasts until the rival has begun the next term.
+local SPLIT_VOTE_AFTER = 0.7
 
 local early_election = {}
 -- {name -> connection} to each peer; empty before the start.
@@ -25,11 +27,13 @@ early_election.peers = {}
 -- Called by a peer that has found the leader's port closed.
 function early_election.is_leader_down(leader)
     local peer = early_election.peers[leader]
+    local info = leadership.info()
     return {
         status = 'ok',
         is_down = peer ~= nil and peer.is_down,
         log_length = candidate_backoff.log_length(),
-        term = leadership.info().term,
+        term = info.term,
+        role = info.role,
     }
 end
 
@@ -99,6 +103,36 @@ local function leader_name()
     return replica and replica.name
 end
 
+local function is_candidate_in(term)
+    local election = box.info.election
+    return election.state == 'candidate' and election.term == term
+end
+
+-- Two candidates that have split the vote time out at almost the same moment, and often split it again. So only the one that
+-- ranks first stands in the next term.
+local function back_off_after_split_vote(term)
+    fiber.sleep(SPLIT_VOTE_AFTER * box.cfg.election_timeout)
+    if not is_candidate_in(term) then
+        return
+    end
+    local rivals = {}
+    for name, answer in pairs(ask_peers(members.self())) do
+        if answer.role == 'candidate' and answer.term == term then
+            rivals[name] = answer
+        end
+    end
+    if rank_among(rivals) > 0 and is_candidate_in(term) then
+        log.info('The vote of term %d is split: leaving the next term to another candidate', term)
+        candidate_backoff.back_off(term)
+    end
+end
+
+local function watch_candidacy(_, election)
+    if election.role == 'candidate' then
+        fibers.start('split_vote', back_off_after_split_vote, election.term)
+    end
+end
+
 -- Watches the process of the leader. Returns a function that ends this.
 function early_election.start()
     local changed = fiber.cond()
@@ -115,7 +149,9 @@ function early_election.start()
             fiber.sleep(ATTEMPT_INTERVAL)
         end
     end)
+    local candidacy_watcher = box.watch('box.election', watch_candidacy)
     return function()
+        candidacy_watcher:unregister()
         stop_worker()
         stop_peers()
     end
