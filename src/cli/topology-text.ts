@@ -1,4 +1,4 @@
-import { findLastResignation, findSickNodes } from '../leadership/health.js';
+import { findLastResignation, findSickNodes, findStayingLeader } from '../leadership/health.js';
 import {
   explainUnlistedMembers,
   memberIdOf,
@@ -64,9 +64,11 @@ export function renderSummaryLine(
     unlisted.length === 0 &&
     problems === 0 &&
     differences.length === 0;
+  const isHeldUp = findStayingLeader(view.nodes) !== null;
+  const color = allHealthy ? 'green' : 'yellow';
   return paint(
-    allHealthy ? 'green' : 'yellow',
-    `Writable: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable, ` +
+    isHeldUp ? 'red' : color,
+    `${isHeldUp ? 'Writes are slow or fail' : 'Writable'}: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable, ` +
       (broken === 0
         ? `replication ${links.length === 0 && reachable > 1 ? 'unknown' : 'healthy'}`
         : `replication broken in ${broken} of ${links.length} rows`) +

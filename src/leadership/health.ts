@@ -54,3 +54,8 @@ export function findLastResignation(nodes: readonly NodeView[]): Resignation | n
   const resignations = reachable.flatMap(({ status }) => status?.health?.resignation ?? []);
   return resignations.toSorted((a, b) => b.term - a.term)[0] ?? null;
 }
+
+/** A sick leader that an obstacle keeps from resigning. Writes are slow or fail meanwhile. */
+export function findStayingLeader(nodes: readonly NodeView[]): SickNode | null {
+  return findSickNodes(nodes).find(({ sickness }) => sickness.obstacle !== null) ?? null;
+}

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { open } from 'node:fs/promises';
+import { mkdir, open } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { OperatorError } from '../errors.js';
 import type { ParentDeathWrapper } from './parent-death-signal.js';
 import type { NodeCommand } from './node-command.js';
@@ -33,6 +34,8 @@ const maxLogBytes = 10 * 1024 * 1024;
  * be started.
  */
 export async function startNode(command: NodeCommand, wrapper: ParentDeathWrapper): Promise<NodeProcess> {
+  // An operator can have moved the data away, so that the node copies it again.
+  await mkdir(dirname(command.logPath), { recursive: true });
   const log = await open(command.logPath, 'a');
   try {
     const { size } = await log.stat();

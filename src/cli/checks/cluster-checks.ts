@@ -157,16 +157,19 @@ function checkMajority(facts: ClusterFacts): Finding {
   const text =
     `${reachable.length} of ${all} nodes are reachable, ${needed} are needed` +
     (stopped.length === 0 ? '' : `; ${namesOf(stopped)} cannot help: no replication from the leader`);
-  const forMissing = views.some((node) => node.refusesPassword)
-    ? 'correct the password'
-    : 'start the missing nodes';
-  const fix = stopped.length === 0 ? forMissing : seeReplicationStopped;
+  const fix = stopped.length === 0 ? adviseOnMissingNodes(facts) : seeReplicationStopped;
   if (spare < 0) return error(text, fix);
   if (spare > 0) return ok(`${text}; ${spare} more can fail`);
   return warning(
     `${text}; no more can fail`,
     all === quorumOf(facts.nodes) ? 'use three or five nodes' : fix,
   );
+}
+
+function adviseOnMissingNodes(facts: ClusterFacts): string {
+  if (leadershipOf(facts).views.some((node) => node.refusesPassword)) return 'correct the password';
+  const hidden = findHiddenLeader(facts);
+  return hidden === null ? 'start the missing nodes' : `${hidden.name} runs: repair the network to it`;
 }
 
 function replicatesFrom({ name, status }: ReachableNode, leader: string): boolean {
@@ -210,7 +213,10 @@ function checkReplication(
     const { upstream } = link;
     if (upstream === null || !isFollowing(upstream)) {
       if (leader !== null && !replicatesFrom(peer, leader)) return [];
-      const fix = peer.name === leader ? seeReplicationStopped : 'see ReplicationLinkDown in docs/runbook.md';
+      const isEitherSick = [status, peer.status].some(({ health }) => health?.sickness != null);
+      const linkFix =
+        peer.name === leader ? seeReplicationStopped : 'see ReplicationLinkDown in docs/runbook.md';
+      const fix = isEitherSick ? 'see NodeSick in docs/runbook.md' : linkFix;
       const reason = upstream === null ? 'no connection' : (upstream.message ?? upstream.status);
       return [error(`${name} does not replicate from ${peer.name}: ${reason}`, fix)];
     }

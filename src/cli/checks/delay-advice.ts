@@ -66,19 +66,27 @@ function checkPauses(nodes: readonly ReportingNode[], quorum: number): readonly 
 
 /** Nodes do not count the waits for their disks, so only a present sickness tells a slow disk from a single stall. */
 function checkDisks(nodes: readonly ReportingNode[], quorum: number): readonly Finding[] {
-  const waiting = nodes.filter(({ delays, timeoutSeconds }) => delays.diskSeconds > 2 * timeoutSeconds);
-  const isPresent = waiting.some(({ sickness }) => sickness?.reason === 'slow-disk');
-  if (waiting.length < quorum || !isPresent) return [];
+  const waiting = nodes.filter(
+    ({ delays, timeoutSeconds, sickness }) =>
+      sickness?.reason === 'slow-disk' && delays.diskSeconds > 2 * timeoutSeconds,
+  );
+  if (waiting.length < quorum) return [];
   const waits = waiting.map(({ delays }) => delays.diskSeconds);
   const longest = formatDuration(Math.max(...waits));
   const text = `${namesOf(waiting)} have waited for their disks in the last hour, for up to ${longest}`;
-  return [warning(text, `give the nodes faster disks${adviseTimeout(waiting, waits)}`)];
+  const hasHung = waits.every((wait) => timeoutFor(wait) > maxTimeoutSeconds);
+  const fix = hasHung ? 'repair these disks' : `give the nodes faster disks${adviseTimeout(waiting, waits)}`;
+  return [warning(text, fix)];
 }
+
+/** The shortest advisable timeout that tolerates a delay. */
+const timeoutFor = (delaySeconds: number): number =>
+  stepSeconds * Math.ceil((margin * delaySeconds) / 2 / stepSeconds);
 
 /** Continues a fix with the timeout that tolerates the longest delay of each node. */
 function adviseTimeout(nodes: readonly ReportingNode[], delaysSeconds: readonly number[]): string {
   const present = Math.max(...nodes.map(({ timeoutSeconds }) => timeoutSeconds));
-  const needed = delaysSeconds.map((delay) => stepSeconds * Math.ceil((margin * delay) / 2 / stepSeconds));
+  const needed = delaysSeconds.map(timeoutFor);
   // A delay that no timeout can tolerate is an incident, which hides the usual delays of that node.
   const tolerable = needed.filter((timeout) => timeout <= maxTimeoutSeconds);
   const advised = tolerable.length > 0 ? Math.max(...tolerable) : 2 * present;

@@ -1,8 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../clock.js';
 import { messageOf, OperatorError } from '../../errors.js';
+import { findStayingLeader } from '../../leadership/health.js';
 import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
-import { explainNotWritable } from '../../replicaset/view.js';
+import { explainNotWritable, type ReplicaSetView } from '../../replicaset/view.js';
 import type { Shard } from '../../shards/shards.js';
 import type { Patience } from './wait.js';
 
@@ -31,6 +32,7 @@ export async function transferToAny(
         await replicaSet.transferLeadership(to, { deadlineAt: systemClock.now() + attemptMs });
         return to;
       } catch (error) {
+        refuseIfDiskHangs(replicaSet.view);
         problems.add(explainNotWritable(replicaSet.view) ?? messageOf(error));
         canRetry = !(error instanceof NotAvailableError || error instanceof NodeOutdatedError);
       }
@@ -39,4 +41,13 @@ export async function transferToAny(
       throw new OperatorError('Cannot transfer leadership', [...problems]);
     await delay(retryDelayMs, undefined, { signal });
   }
+}
+
+/** A transfer needs all writes confirmed, so more attempts would only suspend the reads. @throws OperatorError */
+function refuseIfDiskHangs(view: ReplicaSetView): void {
+  const leader = findStayingLeader(view.nodes);
+  if (leader?.sickness.reason !== 'slow-disk') return;
+  throw new OperatorError('Cannot transfer leadership', [
+    `the disk of ${leader.name} is too slow to confirm its last writes; see SickLeaderStays in docs/runbook.md`,
+  ]);
 }

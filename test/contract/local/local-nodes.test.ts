@@ -93,6 +93,13 @@ describe('local nodes', () => {
     expect((await stat(log)).size).toBe(0);
   });
 
+  test('create the directory of a node again if it was moved away', async () => {
+    const logPath = join(directory, 'a', 'node.log');
+    await open({ ...command('a', 'exec sleep 100'), logPath });
+    await nodes.start();
+    expect((await stat(logPath)).isFile()).toBe(true);
+  });
+
   test('reject a missing program', async () => {
     nodes = new LocalNodes([{ ...command('a', ''), program: '/nowhere' }], noParentDeathSignal);
     await expect(nodes.start()).rejects.toThrow(/^Cannot start a: .*ENOENT/);

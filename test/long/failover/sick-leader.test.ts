@@ -12,6 +12,7 @@ import { useCluster } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 import { countLogLines, isTarantool3, waitForHealth } from '../../support/health.js';
 import { Load } from '../../support/load/load.js';
+import { operate } from '../../support/processes/commands.js';
 import { expectNothingLost } from '../../support/replication.js';
 import { useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 
@@ -106,6 +107,9 @@ describe.runIf(isTarantool3)('A replica set', () => {
       'a mutation has run more often than conflicts may repeat it',
       () => Number(Reflect.get(globalThis, 'raiseRuns')) > 110,
     );
+
+    expect(await operate(cluster(), 'topology')).toContain('Writes are slow or fail');
+    expect(await operate(cluster(), 'transfer', 1)).toContain(`the disk of ${leader} is too slow`);
 
     await cluster().restart(follower);
     expect(await salaries).toEqual(expect.arrayContaining([{ raise: 5001 }, { raise: 5002 }]));

@@ -111,7 +111,7 @@ describe('the topology as text', () => {
    instance001 resigned because of a slow disk, 20 s ago in term 6
 `);
     expect(renderSummaryLine(view({ nodes }), (style, text) => `${style}: ${text}`)).toBe(
-      'yellow: Writable: leader instance002, 3 of 3 nodes reachable, replication healthy, ' +
+      'red: Writes are slow or fail: leader instance002, 3 of 3 nodes reachable, replication healthy, ' +
         'sick: instance001, instance002, detour to instance002 through instance003',
     );
   });

@@ -670,12 +670,20 @@ describe('the checks of health', () => {
     expect(findLevels(facts({ [third]: slow }))).toEqual(['health warning']);
   });
 
+  test('advise no timeout for disks that hang, or that have recovered', () => {
+    const hung = { status: sick({ seconds: 2 }, { diskSeconds: 22 }) };
+    const recovered = { status: healthy({ diskSeconds: 22 }) };
+    expect(problemsOf(onAll(hung)).at(-1)).toMatch(/^delays: .*: repair these disks$/);
+    expect(findLevels(facts({ [second]: recovered, [third]: hung }))).toEqual(['health warning']);
+  });
+
   test('tell a leader that only this host cannot reach from a missing one', () => {
     expect(problemsOf(facts({ [first]: failure('TIMEOUT') }))).toEqual(
       expect.arrayContaining([
         expect.stringMatching(
           /^leader: error: this host cannot reach instance001, the leader of instance002, instance003/,
         ),
+        expect.stringMatching(/^quorum: warning: .*: instance001 runs: repair the network to it$/),
         expect.stringMatching(
           /^detour: warning: .* detour to instance001, through instance002 or instance003: repair/,
         ),
