@@ -107,7 +107,9 @@ async function routeLines(url: string): Promise<readonly string[]> {
   const found = await Promise.all(
     routes.map(async (route) => {
       const [method = '', path = ''] = route.split(' ');
-      const { status } = await fetch(`${url}${path}`, { method, headers: { connection: 'close' } });
+      const { status, body } = await fetch(`${url}${path}`, { method, headers: { connection: 'close' } });
+      // Node throws an uncaught error if the connection closes while a large body is unread.
+      await body?.cancel();
       return status === 404 || status === 405 ? [] : [`route ${route}`];
     }),
   );
