@@ -151,6 +151,21 @@ describe.runIf(isTarantool3)('A replica set', () => {
     expect(outcome).toMatch(/read-only/);
   });
 
+  test('takes no sick leader for a candidate after it has lost its majority', async () => {
+    await cluster().kill(followers[0] ?? '');
+    await hangDisk(leader);
+    const written = gateway.ask(addEmployee);
+    await waitForObstacle('no-healthy-majority');
+    const before = await countLogLines(cluster(), 'This former leader is sick');
+    await cluster().kill(followers[1] ?? '');
+    await waitFor(
+      'it abstains',
+      async () => (await countLogLines(cluster(), 'This former leader is sick')) > before,
+    );
+    await cluster().restart(...followers);
+    await written;
+  });
+
   test('keeps a leader whose followers have slow disks too', async () => {
     const resignations = await countLogLines(cluster(), 'has resigned in favor');
     for (const name of followers) await untilTestEnds(delayLogWrites(cluster().process(name).pid, 300));

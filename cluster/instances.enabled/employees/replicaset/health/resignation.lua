@@ -32,6 +32,8 @@ local COOLDOWN = 300
 local is_running = false
 ---@type {obstacle: Obstacle, term: integer, sickness: Sickness}? why the last attempt has failed
 local last_refusal
+-- The last term that this node has led, and after which it has abstained.
+local abstained_after
 
 ---@param count number
 ---@return number seconds
@@ -116,8 +118,8 @@ local function announce_successor(request, fit)
     peers.ask_all(early_election.peers, 'replicaset.can_take_over', {request}, heartbeats(CALL_TIMEOUT), have_all_fit_answered)
 end
 
--- Stays a voter while this node is sick, unless the others cannot keep a leader without it.
-local function abstain_while_sick()
+-- Returns when this node can be a candidate again: it is healthy, or the others cannot keep a leader without it.
+local function wait_until_healthy_or_needed()
     local led_at = clock.monotonic()
     local function is_needed()
         return clock.monotonic() > led_at + 2 * box.cfg.election_timeout
@@ -128,17 +130,34 @@ local function abstain_while_sick()
         if has_leader then
             led_at = clock.monotonic()
         end
-    until (has_leader and vitals.sickness() == nil) or is_needed()
+    until (has_leader and not vitals.has_symptom()) or is_needed()
+end
+
+---@param message string for the log, which can block: it is written after this node has become a voter
+local function abstain(message)
+    abstained_after = box.info.synchro.queue.term
+    candidate_backoff.abstain_during(function()
+        log.warn(message)
+        wait_until_healthy_or_needed()
+    end)
+end
+
+-- True if fencing has ended the term of this node before it could resign. It has the longest log, and would be elected again.
+---@return boolean
+local function is_fenced_leader()
+    local election = box.info.election
+    if election.leader ~= 0 or candidate_backoff.is_active() then
+        return false
+    end
+    local queue = box.info.synchro.queue
+    return queue.owner == box.info.id and queue.term ~= abstained_after
 end
 
 ---@param request SuccessionRequest
 local function resign(request)
     asynchronous_writes.refuse_after(request.term)
     succession.announce({leader = request.leader, term = request.term, reason = request.sickness, at = clock.monotonic()})
-    candidate_backoff.abstain_during(function()
-        log.warn('This leader is sick (%s) and has resigned in favor of %s', request.sickness, request.successor)
-        abstain_while_sick()
-    end)
+    abstain(('This leader is sick (%s) and has resigned in favor of %s'):format(request.sickness, request.successor))
 end
 
 -- Returns why this leader must stay; nil if it has resigned, or no longer needs to.
@@ -212,17 +231,20 @@ end
 -- Watches the health of this node. Returns a function that ends this.
 ---@return fun()
 function resignation.start()
-    local fell_sick = fiber.cond()
+    local found_symptom = fiber.cond()
     local stop_tracking = asynchronous_writes.watch()
     local stop_sampling = vitals.watch(function()
         succession.settle_announcement()
-        if vitals.has_symptom() and is_established_leader() then
-            fell_sick:signal()
+        if vitals.has_symptom() then
+            found_symptom:signal()
         end
     end)
     local stop_treating = fibers.loop('resignation', function()
-        if fell_sick:wait(1) and vitals.sickness() ~= nil then
-            treat(vitals.sickness())
+        local sickness = found_symptom:wait(1) and vitals.sickness()
+        if sickness and is_established_leader() then
+            treat(sickness)
+        elseif sickness and is_fenced_leader() then
+            abstain(('This former leader is sick (%s): it is no candidate'):format(sickness.reason))
         end
     end)
     is_running = true
