@@ -410,17 +410,20 @@ describe('with many rows', () => {
     test('a call ends at its time limit and returns its position', async () => {
       const question = { ...asked, after: [999_999], filter: { name: { contains: 'x' } } };
       const page = await ask(leader, 'pages', question);
-      // Finding `after` takes two more readings.
-      expect(page).toEqual({ rows: [], scanned_to: [1_000_015], examined: 16 });
+      // A call with a filter looks at the clock after each row, and always examines one.
+      expect(page).toEqual({ rows: [], scanned_to: [1_000_000], examined: 1 });
+      // Only the first look is certain: a slice with time left skips the next ones by the monotonic clock.
+      await letTimePass(leader, 1e-2);
       const count = await ask(leader, 'count', { filter: { name: { contains: 'straw' } } });
-      expect(count['examined']).toBe(32);
+      expect(count['examined']).toBe(1);
       expect(count['scanned_to']).not.toBeNull();
     });
 
     test('a call for several pages returns as many of the first as its time allows', async () => {
       const several = Array.from({ length: 5 }, () => ({ ...asked, space: 'employees' }));
       const pagesIn = async () => Object(await cluster().call(leader, 'records.pages', several)).pages;
-      // A call has 2 ms, and reads the clock once for each page without a filter.
+      // A call has 2 ms. It reads the clock once for its ranks, and once for each further page without a filter.
+      await letTimePass(leader, 0.8e-3);
       expect(await pagesIn()).toHaveLength(2);
       await letTimePass(leader, 1e-6);
       expect(await pagesIn()).toHaveLength(5);
