@@ -107,18 +107,16 @@ export function explainNotWritable({
   return reasons[state];
 }
 
-/**
- * True if another gateway may serve what this one cannot: it reaches no node, or not the leader that its nodes follow. A node
- * can still name a leader that has died, so following means replicating from it.
- */
+/** True if a node follows the leader that it names. A node can still name a leader that has died, so it must also replicate from it. */
+export const followsItsLeader = ({ leader, replication }: NodeStatus): boolean =>
+  replication.some(({ peer, upstream }) => peer === leader && upstream?.status === 'follow');
+
+/** True if another gateway may serve what this one cannot: it reaches no node, or not the leader that its nodes follow. */
 export function isCutOff({ leader, nodes }: ReplicaSetView): boolean {
   if (leader !== null) return false;
   const statuses = nodes.flatMap(({ reach, status }) => (reach === 'reachable' && status ? [status] : []));
-  const isReached = (peer: string) => statuses.some(({ name }) => name === peer);
-  const followsUnreached = (status: NodeStatus) =>
-    status.replication.some(
-      ({ peer, upstream }) => peer === status.leader && upstream?.status === 'follow' && !isReached(peer),
-    );
+  const isReached = (peer: string | null) => statuses.some(({ name }) => name === peer);
+  const followsUnreached = (status: NodeStatus) => followsItsLeader(status) && !isReached(status.leader);
   return statuses.length === 0 || statuses.some(followsUnreached);
 }
 

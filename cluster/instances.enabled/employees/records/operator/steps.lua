@@ -12,6 +12,10 @@ local steps = {
 local encoder = json.new()
 encoder.cfg({encode_number_precision = 17})
 
+local function is_transient_error(err)
+    return type(err) == 'cdata' and transient_errors[err.code] ~= nil
+end
+
 -- Makes a step that other nodes refuse, so that the command repeats it on the leader.
 function steps.on_leader(step)
     return function(argument)
@@ -24,9 +28,17 @@ function steps.writing(step)
     return steps.on_leader(function(argument)
         local done, result = pcall(step, argument)
         box.rollback()
-        local is_interrupted = not leadership.may_write() or type(result) == 'cdata' and transient_errors[result.code]
+        if done and result then
+            return result
+        end
+        if is_transient_error(result) or not leadership.may_write() then
+            error(leadership.NOT_LEADER, 0)
+        end
         -- A table is the reply that a gateway would get.
-        return done and result or error(is_interrupted and leadership.NOT_LEADER or type(result) == 'table' and result.message or result, 0)
+        if type(result) == 'table' and result.message then
+            error(result.message, 0)
+        end
+        error(result, 0)
     end)
 end
 
@@ -43,9 +55,7 @@ end
 
 -- `before` has the term and the writability at the start of the step. A failover can surface as any error of Tarantool or vshard.
 local function is_transient(err, before)
-    if err == leadership.NOT_LEADER or err == steps.RELOADING then
-        return true
-    elseif type(err) == 'cdata' and transient_errors[err.code] ~= nil then
+    if err == leadership.NOT_LEADER or err == steps.RELOADING or is_transient_error(err) then
         return true
     end
     return leadership.term() ~= before.term or leadership.may_write() ~= before.may_write

@@ -7,7 +7,6 @@ local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local gateways = require('records.releases.gateways')
 local leadership = require('replicaset.leadership')
-local members = require('replicaset.members')
 local own_file = require('records.releases.own_file')
 local survey = require('records.sharding.survey')
 
@@ -64,12 +63,7 @@ local function all_nodes_have(hash)
     local function has_it(connection)
         return connection.space[NODE]:get(1)[2] == hash
     end
-    for _, shard in pairs(survey.ask(has_it, nil, members.peers())) do
-        if #shard.results < shard.size then
-            return false
-        end
-    end
-    return true
+    return survey.holds_everywhere(has_it)
 end
 
 function agreement.sweep()

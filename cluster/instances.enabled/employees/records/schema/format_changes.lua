@@ -5,7 +5,6 @@ local formats = require('records.catalog.formats')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
-local members = require('replicaset.members')
 local msgpack = require('msgpack')
 local row_samples = require('records.storage.row_samples')
 local survey = require('records.sharding.survey')
@@ -22,12 +21,7 @@ local function all_nodes_know_checked_types()
     local function knows_them(connection)
         return connection:watch_once(formats.KNOWS_CHECKED_TYPES) == true
     end
-    for _, shard in pairs(survey.ask(knows_them, nil, members.peers())) do
-        if #shard.results < shard.size then
-            return false
-        end
-    end
-    return true
+    return survey.holds_everywhere(knows_them)
 end
 
 -- Another program can have written values behind the last field, and a new constraint does not look at stored rows.

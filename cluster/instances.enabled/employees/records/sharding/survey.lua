@@ -2,6 +2,7 @@
 -- may read every space.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local members = require('replicaset.members')
 local net_box = require('net.box')
 local vshard = require('records.catalog.vshard')
 
@@ -46,6 +47,16 @@ function survey.ask(read, timeout, peers)
         connection:close()
     end
     return by_shard
+end
+
+-- True if `test(connection)` is true for every other node of every shard. A node that fails or does not reply counts as false.
+function survey.holds_everywhere(test)
+    for _, shard in pairs(survey.ask(test, nil, members.peers())) do
+        if #shard.results < shard.size then
+            return false
+        end
+    end
+    return true
 end
 
 return survey

@@ -10,6 +10,7 @@ local delays = require('replicaset.health.delays')
 local early_election = require('replicaset.early_election')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local heartbeats = require('replicaset.health.heartbeats')
 local log = require('log')
 local members = require('replicaset.members')
 local peers = require('replicaset.peers')
@@ -34,12 +35,6 @@ local is_running = false
 local last_refusal
 -- The last term that this node has led, and after which it has abstained.
 local abstained_after
-
----@param count number
----@return number seconds
-local function heartbeats(count)
-    return count * box.cfg.replication_timeout
-end
 
 -- A leader whose PROMOTE is still on its way to the log must stay: logged after that of the next leader, it is a split brain.
 ---@return boolean
@@ -156,7 +151,7 @@ end
 ---@param request SuccessionRequest
 local function resign(request)
     asynchronous_writes.refuse_after(request.term)
-    succession.announce({leader = request.leader, term = request.term, reason = request.sickness, at = clock.monotonic()})
+    succession.announce(request)
     abstain(('This leader is sick (%s) and has resigned in favor of %s'):format(request.sickness, request.successor))
 end
 

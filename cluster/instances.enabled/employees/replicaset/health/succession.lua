@@ -4,6 +4,7 @@ local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
+local heartbeats = require('replicaset.health.heartbeats')
 local members = require('replicaset.members')
 local vitals = require('replicaset.health.vitals')
 
@@ -48,7 +49,7 @@ local function can_write_quickly()
     fibers.start('disk_probe', fibers.finally, function() is_probing = false end, function()
         result:put(pcall(box.ctl.wal_sync) and files.can_write_log())
     end)
-    return result:get(DISK_PROBE_TIMEOUT * box.cfg.replication_timeout) == true
+    return result:get(heartbeats(DISK_PROBE_TIMEOUT)) == true
 end
 
 ---@param request SuccessionRequest
@@ -79,7 +80,7 @@ end
 -- Every candidate starts an election when the leader resigns, and two candidates split the vote.
 ---@param request SuccessionRequest
 local function prepare_election(request)
-    succession.announce({leader = request.leader, term = request.term, reason = request.sickness, at = clock.monotonic()})
+    succession.announce(request)
     if request.successor ~= members.self() then
         candidate_backoff.yield_candidacy({candidate = request.successor, term = request.term, log_length = math.huge})
     end
@@ -95,9 +96,10 @@ function succession.answer(request)
     return prepare_election(request)
 end
 
----@param resignation Resignation that is about to happen
-function succession.announce(resignation)
-    announced = resignation
+-- Notes that a leader is about to resign.
+---@param request SuccessionRequest
+function succession.announce(request)
+    announced = {leader = request.leader, term = request.term, reason = request.sickness, at = clock.monotonic()}
 end
 
 -- Decides whether an announced resignation has happened. Must be called several times per heartbeat.
@@ -109,7 +111,7 @@ function succession.settle_announcement()
     if election.term > announced.term or election.leader == 0 then
         last_resignation = announced
         announced = nil
-    elseif clock.monotonic() > announced.at + ANNOUNCEMENT_VALIDITY * box.cfg.replication_timeout then
+    elseif clock.monotonic() > announced.at + heartbeats(ANNOUNCEMENT_VALIDITY) then
         announced = nil
     end
 end

@@ -6,6 +6,7 @@ local clock = require('clock')
 local delays = require('replicaset.health.delays')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local heartbeats = require('replicaset.health.heartbeats')
 local log_probe = require('replicaset.health.log_probe')
 local lost_time = require('replicaset.health.lost_time')
 
@@ -38,12 +39,6 @@ local sickness
 local disk_wait = 0
 ---@type {at: number, signature: integer}? the time and the length of the log after the last write, if that was slow
 local slow_write
-
----@param count number
----@return number seconds
-local function heartbeats(count)
-    return count * box.cfg.replication_timeout
-end
 
 ---@param reason SicknessReason
 ---@return number seconds
