@@ -7,25 +7,22 @@ import { expectNothingLost, waitForLinks, waitForReplication } from '../../suppo
 
 const restartLine = 'Restarting to join again';
 
-/** Keeps a synchronous write in flight at all times. */
+const createSpace = "box.schema.space.create('visits', {is_sync = true}):create_index('id')";
+
+/** A follower then confirms one row at a time, so the rows behind a registration are still unconfirmed when that commits. */
+const confirmSlowly = "box.space.visits:on_replace(function() require('fiber').sleep(0.1) end)";
+
+/** Keeps five synchronous writes in flight. */
 const startForeignWriters = `
   local fiber = require('fiber')
-  box.begin({is_sync = true})
-  box.schema.space.create('visits', {is_sync = true}):create_index('id')
-  box.commit()
   rawset(_G, 'is_writing', true)
-  for id = 1, 20 do
+  for id = 1, 5 do
       fiber.create(function()
           while is_writing do
-              fiber.sleep(math.random() / 1000)
               box.space.visits:replace({id, fiber.time()})
           end
       end)
-  end
-  -- The next write follows the registration of a node immediately.
-  box.space._cluster:on_replace(function()
-      if is_writing then fiber.new(box.space.visits.replace, box.space.visits, {0}) end
-  end)`;
+  end`;
 
 describe.runIf(isTarantool3)('A node without data', () => {
   const cluster = useCluster();
@@ -52,7 +49,15 @@ describe.runIf(isTarantool3)('A node without data', () => {
   });
 
   test('starts over if other programs disturb its join, which the leader reports', async () => {
-    await cluster().evaluate(await cluster().waitForLeader(), startForeignWriters);
+    const writer = await cluster().waitForLeader();
+    await cluster().evaluate(writer, createSpace);
+    for (const name of cluster().names.filter((each) => each !== writer)) {
+      await waitFor(`${name} has the space`, () =>
+        cluster().evaluate(name, 'return box.space.visits ~= nil'),
+      );
+      await cluster().evaluate(name, confirmSlowly);
+    }
+    await cluster().evaluate(writer, startForeignWriters);
     const { leader, follower } = await replaceFollower();
     const hasStartedOver = async () => (await countLogLines(cluster(), restartLine)) > 0;
     await waitFor('the node starts over', hasStartedOver, { timeoutMs: 30_000 });
