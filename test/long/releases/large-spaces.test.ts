@@ -92,6 +92,13 @@ describe.runIf(process.env['TARANTOOL']?.endsWith('tarantool3'))('a large space'
       ]);
   });
 
+  test('a migration can store the format that it has read', async () => {
+    await lua('box.space.books:format(box.space.books:format())');
+    await lua('box.space.books:alter({format = box.space.books:format()})');
+    expect(await replace(`{2, 'Book', 'many'}`)).toMatch(/constraint 'unsigned' failed/);
+    expect(await send('{ book(id: 1) { pages } }')).toEqual({ book: { pages: 7 } });
+  });
+
   test('the constraint accepts the same values as each type', async () => {
     expect(await lua(compareWithTypes)).toEqual({ differences: '', accepts_some: true });
   });

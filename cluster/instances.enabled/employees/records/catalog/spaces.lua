@@ -35,6 +35,7 @@ local stored_hashes
 function spaces.configure(parsed, found)
     spaces.parsed, mistakes, schema_version = parsed, found, nil
     formats.announce()
+    formats.allow_editing()
 end
 
 -- Discards the cached comparisons: removing rows can resolve a conflict without a schema change.

@@ -1,6 +1,5 @@
 -- Changes the format of a space, on the leader, if possible without a check of all rows, for which writes would have to wait.
 -- A checked field is one whose type a constraint keeps: catalog/formats.lua. It gets its real type as soon as that costs nothing.
--- Every change of such a format must pass here: space:format() refuses its own result if that has a constraint.
 local formats = require('records.catalog.formats')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
