@@ -21,8 +21,7 @@ import { type Paint, alignColumns } from '../terminal.js';
 
 /** The leader, the nodes with their health, replication between each pair, and problems of the declared spaces. */
 export function renderTopology(name: string, view: ReplicaSetView, paint: Paint): string {
-  const reason = explainNotWritable(view);
-  const leader = reason === null ? paint('green', `leader ${view.leader}, writable`) : paint('red', reason);
+  const leader = renderLeader(view, paint);
   const { members, quorum } = membershipOf(view);
   const majority =
     quorum === null ? `${view.quorum} of ${view.nodes.length}` : `${quorum} of ${members.length}`;
@@ -36,6 +35,14 @@ export function renderTopology(name: string, view: ReplicaSetView, paint: Paint)
     ...renderReplication(view, paint),
     ...renderDeclarationProblems(view, paint),
   ].join('\n');
+}
+
+function renderLeader(view: ReplicaSetView, paint: Paint): string {
+  const reason = explainNotWritable(view);
+  if (reason !== null) return paint('red', reason);
+  if (findStayingLeader(view.nodes) !== null)
+    return paint('red', `leader ${view.leader}, writes are slow or fail`);
+  return paint('green', `leader ${view.leader}, writable`);
 }
 
 /** One line: whether writes are possible, and what is not healthy. `allNodes` are those of all shards. */

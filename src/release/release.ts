@@ -261,13 +261,16 @@ export class Release {
     }));
   }
 
-  /** The hashes of those that gateways have. */
+  /** The hashes of the other declarations that gateways still serve. */
   #otherGateways(): readonly string[] {
     const { nodes, hash } = this.#options;
     const statuses = nodesOf(nodes.shards).flatMap(
       ({ reach, status }) => (reach === 'reachable' && status?.declaration) || [],
     );
-    return [...new Set(statuses.flatMap(({ ofGateways }) => ofGateways))].filter((other) => other !== hash);
+    const served = statuses.flatMap((status) =>
+      status.hasGateways === true ? [status.hash, ...status.ofGateways] : status.ofGateways,
+    );
+    return [...new Set(served)].filter((other) => other !== hash);
   }
 
   async #waitForGateways(): Promise<void> {

@@ -78,6 +78,8 @@ export interface DeclarationStatus {
   readonly ageSeconds: number;
   /** The hashes of the gateways that have called it in the last second with another declaration. */
   readonly ofGateways: readonly string[];
+  /** True if a gateway has the same declaration as the node. Nodes before version 0.6 do not report it. */
+  readonly hasGateways?: boolean | undefined;
   /** What `employee-gateway release` has completed last. */
   readonly release: { readonly id: string; readonly hash: string } | null;
   /** True if it does not know the declaration of the gateway that polls it. */
@@ -197,13 +199,15 @@ const declarationStatus = z
     hash: text,
     age: z.number(),
     of_gateways: z.array(text).max(100).default([]),
+    has_gateways: z.boolean().optional(),
     release: orNull(z.object({ id: text, hash: text })),
     needs_outline: z.boolean().default(false),
   })
-  .transform(({ age, of_gateways, needs_outline, ...same }) => ({
+  .transform(({ age, of_gateways, has_gateways, needs_outline, ...same }) => ({
     ...same,
     ageSeconds: age,
     ofGateways: of_gateways,
+    hasGateways: has_gateways,
     needsOutline: needs_outline,
   }));
 

@@ -27,6 +27,7 @@ test.each([1280, 375])(
     await showView(page, 'Cluster');
     await page.getByText('It stays the leader, because the other healthy nodes are no majority.').waitFor();
     await page.getByTestId('node-instance001').getByText('slow disk').waitFor();
+    await page.getByTestId('node-instance001').getByText('writes are slow or fail').waitFor();
     await savePicture(page, `sick-leader-${width}`);
 
     replicaSet.observeNode('instance001', {}, { ...sick(), role: 'follower', writable: false });

@@ -43,6 +43,18 @@ local function stream(source)
     }
 end
 
+-- Tarantool reports the lag of this node's last own transaction. On a former leader, that figure would stay for good.
+local function downstream(source)
+    local described = stream(source)
+    if described == nil or described.lag == nil or source.vclock == nil then
+        return described
+    end
+    if box.info.ro and source.vclock[box.info.id] == box.info.lsn then
+        described.lag = 0
+    end
+    return described
+end
+
 local function links()
     local by_name = {}
     for _, replica in pairs(box.info.replication) do
@@ -57,7 +69,7 @@ local function links()
         table.insert(result, {
             peer = peer.name,
             upstream = stream(replica.upstream) or members.missing_upstream(peer.name),
-            downstream = stream(replica.downstream),
+            downstream = downstream(replica.downstream),
         })
     end
     return result
@@ -85,6 +97,7 @@ local function declaration(caller)
         age = fiber.clock() - own_file.loaded_at,
         needs_outline = needs_outline,
         of_gateways = gateways.others(),
+        has_gateways = gateways.any_agrees(),
         release = stored.announced(),
     }
 end

@@ -128,10 +128,11 @@ const actionsOf: Readonly<Record<LocalNode['state'], readonly (readonly [LocalAc
   ended: [['start', 'Start']],
 };
 
-function detailOf({ reachable, readOnlyReason, lastSeenAt, writable }: NodeState, now: string): string {
+function detailOf(node: NodeState, now: string): string {
+  const { reachable, readOnlyReason, lastSeenAt, writable, health } = node;
   if (!reachable) {
     return lastSeenAt === null ? 'never reached' : `last seen ${formatTime(lastSeenAt, now)}`;
   }
-  if (writable) return 'writable';
+  if (writable) return health?.sickness == null ? 'writable' : 'writes are slow or fail';
   return readOnlyReason === null ? '' : `read-only: ${readOnlyReason}`;
 }

@@ -50,6 +50,12 @@ function gateways.others()
     return hashes
 end
 
+-- True if a gateway with the declaration of this node has polled it recently.
+function gateways.any_agrees()
+    local caller = callers[own_file.hash]
+    return caller ~= nil and fiber.clock() < caller.called_at + QUIET_TIME
+end
+
 -- False also just after the start of this node, before they have polled it.
 function gateways.all_agree()
     return #gateways.others() == 0 and box.info.uptime > QUIET_TIME
