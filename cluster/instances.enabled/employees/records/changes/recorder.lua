@@ -6,6 +6,7 @@ local fibers = require('replicaset.fibers')
 local formats = require('records.catalog.formats')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
+local long_writes = require('records.storage.long_writes')
 local moves = require('records.changes.moves')
 local node_log = require('log')
 local older_leaders = require('records.compat.older_leaders')
@@ -28,9 +29,11 @@ end
 -- The last transaction of recorder.begin(): {id, count, author, and the condition of each space that it has changed}.
 local own = {}
 
--- Begins a transaction that will not yield before recorder.commit(), which gets the result. Recording it is cheaper than
+-- Begins a transaction that yields only as a long write before recorder.commit(), which gets the result. Recording it is cheaper than
 -- recording one of another client. `author` is {subject, operation} or nil.
 function recorder.begin(author)
+    -- A long write would lose its author with `own`.
+    long_writes.disturb()
     box.begin()
     own = {id = triggers.transaction_id(), count = triggers.count(), author = author}
     return own

@@ -4,6 +4,7 @@
 -- The reply has the `groups` of the rows of one call, each as {keys, count, sums, minimums, maximums}. The gateway joins those of
 -- all calls, so one group can occur twice here, such as with two spellings of a text.
 local fiber = require('fiber')
+local msgpack = require('msgpack')
 local periods = require('records.values.periods')
 local plans = require('records.read.plans')
 local ranks = require('records.read.ranks')
@@ -11,6 +12,7 @@ local slices = require('records.storage.slices')
 local sums = require('records.values.sums')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
+local yield_points = require('records.values.yield_points')
 
 local groups = {}
 
@@ -24,6 +26,8 @@ local COMPARISON = 4
 local MAX_BYTES = 4 * 2 ^ 20
 -- Rows between two looks at the clock.
 local CHUNK = 250
+-- Tarantool encodes a reply without a yield, at about 5 microseconds for a group. More groups than this are encoded one by one.
+local MANY_GROUPS = 2000
 -- Table keys for what cannot be one.
 local NULL, MISFIT = {}, {}
 
@@ -192,7 +196,10 @@ end
 -- A search or a linearizable read can bring thousands of rows. They are read, and never change, so it can yield, unless they are
 -- borrowed. Returns the slice to continue with.
 local function pause(scan, slice)
-    if scan.is_borrowing or not slice:is_over() or box.is_in_txn() then
+    if box.is_in_txn() then
+        yield_points.pass()
+        return slice
+    elseif scan.is_borrowing or not slice:is_over() then
         return slice
     end
     fiber.yield()
@@ -202,14 +209,16 @@ end
 function groups.finish(result, scan, scanned_to, examined)
     local rows = scan.coverage and scan.coverage:finish_rows(result.rows) or result.rows
     local found, list = {tree = {}, sum = {}, min = {}, max = {}}, {}
-    local slice = scan.slice
+    local slice = slices.start()
     for first = 1, #rows, CHUNK do
         slice = pause(scan, slice)
         add_rows(scan, found, table.move(rows, first, math.min(#rows, first + CHUNK - 1), 1, {}))
     end
+    local encodes_early = #found > MANY_GROUPS and msgpack.object ~= nil
     for i, group in ipairs(found) do
         slice = pause(scan, slice)
-        list[i] = to_wire(scan, found, group)
+        local entry = to_wire(scan, found, group)
+        list[i] = encodes_early and msgpack.object(entry) or entry
     end
     return {groups = list, scanned_to = scanned_to, examined = examined}
 end

@@ -1,9 +1,10 @@
 -- A meter limits the work of one search (read/search.lua) in one call. `steps` counts the rows read and the index lookups,
 -- `charged` the part of the budget that is spent. At a limit it raises {too_expensive}, {exceeded}, or a reply.
-local binding = require('records.catalog.binding')
 local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
+local long_reads = require('records.storage.long_reads')
 local slices = require('records.storage.slices')
+local yield_points = require('records.values.yield_points')
 
 local meters = {}
 
@@ -22,7 +23,7 @@ local running, waiting = fiber.channel(MAX_RUNNING), 0
 local Meter = {}
 Meter.__index = Meter
 
--- With `limits`, {rows, seconds}, the search never yields, and so sees one snapshot.
+-- With `limits`, {rows, seconds}, the search sees one snapshot: it yields only at yield points (values/yield_points.lua).
 function meters.new(search, limits)
     return setmetatable({
         search = search, limits = limits, steps = 0, garbage = 0, charged = 0, slices = 0, caches = {},
@@ -56,18 +57,13 @@ function Meter:close()
     end
 end
 
--- The iterator of a dropped index ends without an error, and a former leader can have read rows that are not confirmed.
 local function yield(meter)
-    local version, was_read_only = binding.schema_version(), box.info.ro
     garbage.collect_after(meter.garbage)
     meter.slices = meter.slices + 1
     if meter.slices == SHORT_SLICES then
         wait_for_turn(meter)
     end
     fiber.sleep(0)
-    if box.info.ro ~= was_read_only or binding.schema_version() ~= version then
-        try_again('The leader or the schema has changed during the read')
-    end
     meter.garbage, meter.slice = 0, slices.start(SLICE)
 end
 
@@ -80,7 +76,7 @@ function Meter:check()
     elseif self.steps > MAX_STEPS then
         error({too_expensive = {space = self.search.space.declared_name, fields = {}, can_index = false}}, 0)
     elseif self.slice:is_over() then
-        yield(self)
+        long_reads.pause(yield, self)
     end
 end
 
@@ -89,6 +85,9 @@ function Meter:step(rows)
     self.steps, self.garbage = self.steps + 1, self.garbage + (rows or 1)
     if self.steps % STEPS_PER_CHECK == 0 or self.slice:is_over() then
         self:check()
+    end
+    if self.search.is_linearizable then
+        yield_points.pass()
     end
 end
 

@@ -1,9 +1,8 @@
 -- records.get, records.pages and records.count. A call examines a limited number of rows for a limited time, so it never
 -- blocks Tarantool's thread for long. It returns the key where it stopped, and the gateway continues from there. A scan does
--- not yield, so it sees a consistent snapshot; catalog/indexes.lua and read/search.lua have the exceptions.
+-- not yield, so it sees a consistent snapshot; catalog/indexes.lua, read/search.lua and storage/long_reads.lua have the exceptions.
 -- A linearizable read must fit in one call. docs/decisions/0017 has the costs.
 local advice = require('records.read.advice')
-local clock = require('clock')
 local collectors = require('records.read.collectors')
 local consistency = require('records.read.consistency')
 local coverage = require('records.read.coverage')
@@ -15,6 +14,7 @@ local garbage = require('records.storage.garbage')
 local groups = require('records.read.groups')
 local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
+local long_reads = require('records.storage.long_reads')
 local merging = require('records.read.merging')
 local plans = require('records.read.plans')
 local ranks = require('records.read.ranks')
@@ -28,6 +28,7 @@ local spaces = require('records.catalog.spaces')
 local time_hints = require('records.catalog.time_hints')
 local validation = require('records.values.validation')
 local wire = require('records.values.wire')
+local yield_points = require('records.values.yield_points')
 
 local MAX_IDS = 500
 -- Limits of one call. `rows` take about 0.3 ms of Tarantool's thread. `seconds` covers the slow cases: LuaJIT compiles
@@ -41,6 +42,8 @@ local LONG = {rows = 10000, seconds = 0.1, bytes = 6 * 2 ^ 20}
 -- Of a count that borrows its rows, and so leaves no garbage. Groups divide it by their work for each row.
 local BORROWED_ROWS = 5000
 local ROWS_PER_CLOCK_CHECK = 16
+-- Ranks change with each write, so their loops have no yield points.
+local MAX_RANK_SECONDS = 0.04
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
 -- A reply names a missing index if the call has examined this many rows beyond its page.
@@ -131,14 +134,14 @@ end
 
 -- Stops when `max_rows` or the deadline is reached. Always examines some rows, so that each call makes progress.
 local function feed_from_plan(scan, result, max_rows, deadline)
-    local add, taken, began_at = scan.collector.add, 0, scan.after and clock.thread()
+    local add, taken, began_at = scan.collector.add, 0, scan.after and yield_points.cpu_time()
     local slice = slices.ending_at(deadline)
     -- A condition can take milliseconds on one long text.
     local rows_per_check = #scan.filter.fields > 0 and 1 or ROWS_PER_CLOCK_CHECK
     for row in plans.candidates(scan) do
         -- The way back to `after` does not count: it yields, and can take longer than a whole call (indexes.open_after).
         if taken == 0 and began_at then
-            slice = slices.ending_at(deadline + clock.thread() - began_at)
+            slice = slices.ending_at(deadline + yield_points.cpu_time() - began_at)
         end
         if scan.before ~= nil and iterators.has_ended(scan, row) then
             return nil
@@ -147,6 +150,8 @@ local function feed_from_plan(scan, result, max_rows, deadline)
         local is_enough = filter.matches(scan.filter, row) and add(result, row, scan)
         if is_enough or scan.examined >= max_rows or (taken % rows_per_check == 0 and slice:is_over()) then
             return row
+        elseif scan.is_linearizable then
+            yield_points.pass()
         end
     end
 end
@@ -164,12 +169,12 @@ end
 local function feed(scan, result, limits, deadline)
     local covered, limit = scan.coverage, scan.limit
     if limit == nil and covered ~= nil and not scan.plan.is_hash_order then
-        local began_at, few = clock.thread(), covered:few_rows(limits.rows)
+        local began_at, few = yield_points.cpu_time(), covered:few_rows(limits.rows)
         if few then
             return feed_from_buckets(scan, result, few)
         end
         -- The attempt can take as long as a whole call, which would then hardly advance.
-        deadline = deadline + clock.thread() - began_at
+        deadline = deadline + yield_points.cpu_time() - began_at
     elseif limit ~= nil and limit > 0 and limit <= limits.rows and iterators.can_select(scan) and (covered == nil or covered.is_whole) then
         return scan.collector.take(result, iterators.first(scan), scan)
     end
@@ -186,6 +191,7 @@ end
 -- Returns the reply of the collector, and the number of examined rows.
 local function collect(scan, limits, deadline, is_linearizable)
     scan.examined = 0
+    scan.is_linearizable = is_linearizable
     if scan.runs ~= nil then
         return merging.merge(scan), scan.limit
     elseif scan.is_search then
@@ -196,9 +202,10 @@ local function collect(scan, limits, deadline, is_linearizable)
     return advised(scan, scan.collector.finish(result, scan, last and wire.key(scan.order, last), scan.examined), scan.examined)
 end
 
--- The time that a call has for ranks (read/ranks.lua) and for groups.
+-- The time that a call has for ranks (read/ranks.lua).
 local function start_slice(limits)
-    return slices.start(math.max(limits.seconds, slices.SECONDS))
+    local seconds = math.max(limits.seconds, slices.SECONDS)
+    return slices.start(math.min(seconds, MAX_RANK_SECONDS))
 end
 
 -- get(), read_pages() and count() return the reply, the number of examined rows, and the limit that cut the reply short, if any.
@@ -224,11 +231,11 @@ end
 
 -- Reads one page per scan. Omits the remaining pages when a limit is reached. `positions` are those of the change log, by space.
 local function read_pages(scans, limits, is_linearizable)
-    local deadline = clock.thread() + limits.seconds
+    local deadline = yield_points.cpu_time() + limits.seconds
     local slice = start_slice(limits)
     local pages, positions, examined, bytes, exceeded = {}, {}, 0, 0, nil
     for i, scan in ipairs(scans) do
-        if i > 1 and (bytes >= limits.bytes or clock.thread() >= deadline) then
+        if i > 1 and (bytes >= limits.bytes or yield_points.cpu_time() >= deadline) then
             return {pages = pages, positions = positions}, examined, bytes >= limits.bytes and 'bytes' or 'rows'
         end
         positions[scan.name] = positions[scan.name] or recorder.position(scan.space.name)
@@ -271,6 +278,12 @@ local function borrow_rows(scan)
     if not indexes.CAN_BORROW or scan.is_search or scan.space.is_vinyl or #scan.plan.prefixes ~= 1 then
         return false
     end
+    for _, compiled in ipairs(scan.filter.fields) do
+        -- Such a condition has yield points.
+        if compiled.searches_text and compiled.field.collation ~= nil then
+            return false
+        end
+    end
     scan.plan = table.copy(scan.plan)
     scan.plan.index, scan.is_borrowing = indexes.borrowing(scan.plan.index), true
     return true
@@ -286,7 +299,7 @@ local function count(scan, limits, is_linearizable)
         elseif not is_linearizable and borrow_rows(scan) then
             limits = {rows = math.ceil(BORROWED_ROWS / (scan.groups and scan.groups.work or 1)), seconds = limits.seconds}
         end
-        reply, examined = collect(scan, limits, clock.thread() + limits.seconds, is_linearizable)
+        reply, examined = collect(scan, limits, yield_points.cpu_time() + limits.seconds, is_linearizable)
     end
     return reply, examined, reply.exceeded or reply.scanned_to and 'rows'
 end
@@ -318,6 +331,29 @@ local function ends_of(logs, hash)
     return numbers
 end
 
+-- True if a transaction can keep the snapshot of a parsed request, or of a list of them. It cannot read both engines.
+local function can_keep_snapshot(parsed)
+    local requests = parsed.space ~= nil and {parsed} or parsed
+    for _, request in ipairs(requests) do
+        if request.space.is_vinyl or (request.filter ~= nil and rules.reads_engine(request.filter, true)) then
+            return false
+        end
+    end
+    return box.cfg.memtx_use_mvcc_engine == true
+end
+
+local function run_read(read, parsed, limits, is_linearizable)
+    local function read_covered(within)
+        return coverage.read(read, parsed, within, is_linearizable)
+    end
+    if not is_linearizable then
+        return long_reads.run(read_covered, limits)
+    elseif can_keep_snapshot(parsed) then
+        return long_reads.run_on_snapshot(read_covered, limits)
+    end
+    return read_covered(limits)
+end
+
 -- Builds a stored function. `parse` validates the request. `hash` is that of the gateway's declaration.
 local function stored_function(parse, read)
     local function parse_call(request, options, hash)
@@ -335,7 +371,7 @@ local function stored_function(parse, read)
             return consistency.read(function()
                 local first = logs and ends_of(logs, hash)
                 local reply, examined
-                reply, examined, exceeded = coverage.read(read, parsed, limits, is_linearizable)
+                reply, examined, exceeded = run_read(read, parsed, limits, is_linearizable)
                 garbage.collect_after(parsed.is_borrowing and 0 or examined)
                 if exceeded ~= nil and is_linearizable and parsed.is_slowed then
                     return SLOWED
@@ -362,7 +398,7 @@ end
 
 local REPEATABLE = {row = {parse_ids, get}, page = {parse_page, read_page}, count = {parse_count, count}}
 
--- Repeats a read in the open transaction, without a yield in memtx. Returns the count or the joined digests, the number of examined
+-- Repeats a read in the open transaction of a write. Returns the count or the joined digests, the number of examined
 -- rows, and why it cannot be repeated, if so: 'shard', 'engine' or 'scan'. Raises the reply if another node can serve it.
 local function again(kind, request, catalog, max_rows, is_vinyl)
     local parse, read = unpack(REPEATABLE[kind])

@@ -1,10 +1,11 @@
 -- A slice is the CPU time that a loop may take before it yields or stops. A number of rows is no such bound: one row can take a
 -- thousand times as long as another, because of its texts or of storage/row_versions.lua.
 local clock = require('clock')
+local yield_points = require('records.values.yield_points')
 
 local slices = {
     -- Seconds of a loop that can continue later. A few of them in a row, with their commit, stay below 50 ms.
-    SECONDS = 0.01,
+    SECONDS = yield_points.SLICE_SECONDS,
 }
 
 ---@class Slice
@@ -13,7 +14,7 @@ local slices = {
 local Slice = {}
 Slice.__index = Slice
 
----@param ends_at number A value of clock.thread().
+---@param ends_at number A value of yield_points.cpu_time().
 ---@return Slice
 function slices.ending_at(ends_at)
     return setmetatable({ends_at = ends_at, check_at = 0}, Slice)
@@ -22,7 +23,7 @@ end
 ---@param seconds number? The default is SECONDS.
 ---@return Slice
 function slices.start(seconds)
-    return slices.ending_at(clock.thread() + (seconds or slices.SECONDS))
+    return slices.ending_at(yield_points.cpu_time() + (seconds or slices.SECONDS))
 end
 
 --- Cheap enough for each row: the CPU clock needs a system call, and the monotonic clock does not.
@@ -32,7 +33,7 @@ function Slice:is_over()
     if now < self.check_at then
         return false
     end
-    local seconds_left = self.ends_at - clock.thread()
+    local seconds_left = self.ends_at - yield_points.cpu_time()
     self.check_at = now + seconds_left
     return seconds_left <= 0
 end

@@ -4,6 +4,7 @@ local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
+local long_writes = require('records.storage.long_writes')
 local slices = require('records.storage.slices')
 local triggers = require('records.catalog.triggers')
 
@@ -16,6 +17,7 @@ local sweeper = {
 function sweeper.remove(space, keys)
     local removed = 0
     while removed < #keys do
+        long_writes.wait()
         box.begin()
         triggers.skip_transaction()
         local slice = slices.start()
@@ -35,6 +37,7 @@ end
 function sweeper.start(name, job)
     return fibers.loop(name, function()
         admission.wait()
+        long_writes.wait()
         local pause = job.sweep() and (job.busy_pause or 0) or job.idle_pause or 1
         if job.condition ~= nil then
             job.condition:wait(pause)

@@ -3,11 +3,15 @@
 local bit = require('bit')
 local texts = require('records.values.texts')
 local utf8 = require('utf8')
+local yield_points = require('records.values.yield_points')
 
 local compare = utf8.casecmp
 
 -- ICU sorts this character last, for ranges of prefixes.
 local LAST = utf8.char(0xFFFF)
+
+-- A search passes a yield point after this many bytes of a text.
+local BYTES_PER_YIELD_POINT = 256
 
 local collation = {compare = compare, LAST = LAST}
 
@@ -147,7 +151,12 @@ function collation.containing(part)
             return text:lower():find(lower_part, 1, true) ~= nil
         end
         local at = 1
+        local yield_point_at = BYTES_PER_YIELD_POINT
         while at <= #text do
+            if at > yield_point_at then
+                yield_points.pass()
+                yield_point_at = at + BYTES_PER_YIELD_POINT
+            end
             local char = char_at(text, at)
             if can_start[char] and is_at(text, at, part) then
                 return true

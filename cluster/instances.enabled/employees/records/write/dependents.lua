@@ -6,10 +6,11 @@ local indexes = require('records.catalog.indexes')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
 local values = require('records.values.values')
+local yield_points = require('records.values.yield_points')
 
 local dependents = {}
 
--- Of one write. Neither the leader nor its followers send heartbeats meanwhile, and after two missed ones the leader steps down.
+-- Limits of one write. A node sends no heartbeats while it commits or applies the write, and after two missed ones the leader steps down.
 local MAX_ROWS, MAX_BYTES = 12000, 4 * 2 ^ 20
 -- The WAL has a removed row once, in the log of changes; a changed row as it was, and twice as it is.
 local COPIES = {cascade = 1, set_null = 3}
@@ -32,6 +33,7 @@ local function follow(plan, removal, referrer, spent)
     local space, action = referrer.served, referrer.on_remove
     local options = {iterator = indexes.equal_of(referrer.handle), limit = MAX_ROWS + 1}
     for _, row in ipairs(referrer.handle:select(key_of(removal.space, removal.row), options)) do
+        yield_points.pass()
         if action == 'set_null' or mark(plan, space, row) then
             table.insert(plan[action], {space = space, row = row, field = referrer.field, place = removal.place})
             spent.rows, spent.bytes = spent.rows + 1, spent.bytes + COPIES[action] * row:bsize()
@@ -48,6 +50,7 @@ local function find_all(space, rows, spent)
         plan.cascade[i] = {space = space, row = row, place = i - 1}
     end
     for _, removal in ipairs(plan.cascade) do
+        yield_points.pass()
         for _, referrer in ipairs(removal.space.referrers) do
             if referrer.on_remove ~= nil and referrer.handle ~= nil and not follow(plan, removal, referrer, spent) then
                 return nil
@@ -63,12 +66,33 @@ local function clear(space, found, field)
     box.space[space.name]:replace(spaces.change(row, stamps.advance(space, row, {[field.number] = box.NULL})))
 end
 
--- Deletes a stored row, and keeps its id from being generated again.
-function dependents.delete(space, row)
+local function delete_row(space, row)
     -- Vinyl finds the row only by the bytes that it has stored.
     box.space[space.name]:delete(space.key_definition:extract_key(row))
+end
+
+-- Deletes a stored row, and keeps its id from being generated again.
+function dependents.delete(space, row)
+    delete_row(space, row)
     if space.has_serial_ids then
-        ids.retire(space, row[1])
+        ids.retire(space, {row[1]})
+    end
+end
+
+-- Like dependents.delete() for a list of {space, row}. The ids are retired last, because that can end the yields.
+local function delete_all(removals)
+    local ids_by_space = {}
+    for _, removal in ipairs(removals) do
+        yield_points.pass()
+        local space = removal.space
+        delete_row(space, removal.row)
+        if space.has_serial_ids then
+            ids_by_space[space] = ids_by_space[space] or {}
+            table.insert(ids_by_space[space], removal.row[1])
+        end
+    end
+    for space, removed_ids in pairs(ids_by_space) do
+        ids.retire(space, removed_ids)
     end
 end
 
@@ -83,6 +107,7 @@ function dependents.release(space, rows, progress)
         return nil, {status = 'rejected', code = 'DEPENDENTS_TOO_LARGE', max = MAX_BYTES}
     end
     for _, change in ipairs(plan.set_null) do
+        yield_points.pass()
         if not (plan.seen[change.space.name] or {})[values.key_of(change.space.key, change.row)] then
             clear(change.space, change.row, change.field)
         end
@@ -90,9 +115,9 @@ function dependents.release(space, rows, progress)
     -- The last level first, as a `foreign_key` of Tarantool needs it.
     local removed = {}
     for i = #plan.cascade, #rows + 1, -1 do
-        dependents.delete(plan.cascade[i].space, plan.cascade[i].row)
         table.insert(removed, plan.cascade[i])
     end
+    delete_all(removed)
     return removed
 end
 
@@ -100,6 +125,7 @@ end
 function dependents.find_used(removed)
     local is_used = {}
     for _, removal in ipairs(removed) do
+        yield_points.pass()
         local space = removal.space
         is_used[removal.place] = is_used[removal.place]
             or #space.referrers > 0 and constraints.is_referenced(space, key_of(space, removal.row), space.is_vinyl)

@@ -8,10 +8,12 @@
 -- without a central sequence. The last id of each bucket is stored in it: no clock can repeat an id.
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
+local fun = require('fun')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local spaces = require('records.catalog.spaces')
+local yield_points = require('records.values.yield_points')
 
 local ids = {}
 
@@ -144,6 +146,8 @@ function ids.next(space, bucket, given)
     if bucket ~= nil then
         return next_in_bucket(space, bucket, given)
     end
+    -- A write that is disturbed and repeated would leave a gap in the ids.
+    yield_points.disable()
     local sequence, rows = sequence_of(space), box.space[space.name]
     local removed, id = removed_ids(space), nil
     local function is_free()
@@ -184,27 +188,42 @@ function ids.advance_past(space, given)
     end
 end
 
--- Keeps the id of a removed row from being generated. Must run in the transaction that removes the row.
-function ids.retire(space, id)
+local function retire_in_bucket(space, id)
+    local bucket = buckets.of_row(space, {id})
+    if id < UNREACHABLE and id > last_in_bucket(space, bucket) then
+        box.space[internal_spaces.IDS]:replace({space.name, id, bucket})
+    end
+end
+
+-- Keeps the ids of removed rows from being generated. Must run in the transaction that removes the rows.
+function ids.retire(space, list)
     if space.sharding_key ~= nil then
-        local bucket = buckets.of_row(space, {id})
-        if id < UNREACHABLE and id > last_in_bucket(space, bucket) then
-            box.space[internal_spaces.IDS]:replace({space.name, id, bucket})
+        for _, id in ipairs(list) do
+            yield_points.pass()
+            retire_in_bucket(space, id)
         end
         return
     end
     local sequence = sequence_of(space)
-    if id >= UNREACHABLE or has_reached(sequence, id) then
+    local removed = {}
+    for _, id in ipairs(list) do
+        yield_points.pass()
+        if id < UNREACHABLE and not has_reached(sequence, id) then
+            table.insert(removed, tonumber(id))
+        end
+    end
+    if #removed == 0 then
         return
     end
-    local removed = {tonumber(id)}
+    -- A yield aborts a transaction that has written to `_schema`.
+    yield_points.disable()
     for _, other in ipairs(removed_ids(space)) do
         if not has_reached(sequence, other) then
             table.insert(removed, other)
         end
     end
     if #removed > MAX_REMOVED then
-        advance_to(sequence, math.max(unpack(removed)))
+        advance_to(sequence, fun.max(removed))
         removed = {}
     end
     store_entry(space, sequence_name(space), removed)

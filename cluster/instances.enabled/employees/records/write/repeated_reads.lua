@@ -8,7 +8,7 @@ local repeated_reads = {}
 
 local READ = validation.set({'kind', 'request', 'result', 'bucket'})
 local KINDS = validation.set({'row', 'page', 'count'})
--- Examined by all reads of a write: about 10 ms, in which no other request runs.
+-- Examined by all reads of a write: about 10 ms, in which no other write runs.
 local MAX_ROWS = 10000
 
 function repeated_reads.check_keys(reads)

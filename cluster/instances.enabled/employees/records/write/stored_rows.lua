@@ -1,6 +1,6 @@
 -- The steps `update` and `remove` (write/steps.lua), of one row or many.
 --
--- The transaction does not yield before its commit, so its checks still hold at the commit: a row never refers to a row
+-- No other transaction commits meanwhile (storage/long_writes.lua), so the checks still hold at the commit: a row never refers to a row
 -- that a concurrent transaction removes (test/long/spaces/references.test.ts). Vinyl yields, and aborts on a conflict.
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')

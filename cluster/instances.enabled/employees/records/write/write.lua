@@ -9,6 +9,7 @@ local fingerprint_of = require('records.write.fingerprints')
 local given_ids = require('records.write.given_ids')
 local guards = require('records.write.guards')
 local leadership = require('replicaset.leadership')
+local long_writes = require('records.storage.long_writes')
 local outcomes = require('records.storage.outcomes')
 local ownership = require('records.catalog.ownership')
 local placement = require('records.write.placement')
@@ -72,7 +73,7 @@ local function reply_to_error(err, stage)
     if type(err) == 'cdata' then
         code, kind = err.code, err.type
     elseif type(err) == 'table' and err.status ~= nil then
-        return err, false
+        return err, err == long_writes.DISTURBED
     end
     local reason = transient_errors[code] or 'NODE_FAILURE'
     -- A duplicate key that get() did not find belongs to an unconfirmed transaction, which MVCC hides on Tarantool 3.
@@ -141,7 +142,7 @@ local function attempt(write)
         -- Inserted first, so that a concurrent attempt at the same request fails here.
         outcomes.reserve(write, applied_at, time_left)
         stage = 'row'
-        local outcome = apply(write, applied_at)
+        local outcome = long_writes.apply(write, apply, applied_at)
         stage = 'commit'
         if outcome.status == 'ok' then
             recorder.commit(transaction, time_left)
@@ -170,6 +171,11 @@ local function attempt_in_vinyl(write)
     return reply, reply.code == 'TRY_AGAIN'
 end
 
+local function wait_for_turn()
+    admission.wait()
+    long_writes.wait()
+end
+
 -- `write` is {id, fingerprint, apply, expires_at, is_vinyl, space, author}, and with sharding {targets, bucket}.
 local function run(write)
     local attempt_once = write.is_vinyl and attempt_in_vinyl or attempt
@@ -178,7 +184,7 @@ local function run(write)
         reply, is_pending = attempt_once(write)
         if is_pending then
             fiber.sleep(PENDING_PAUSE)
-            admission.wait()
+            wait_for_turn()
         end
     until not is_pending or clock.monotonic() > write.expires_at or not leadership.may_write()
     return reply
@@ -215,7 +221,7 @@ local function serve(request, options, hash, author, extras)
     if #step.parsed > MANY_ROWS then
         fiber.yield()
     end
-    admission.wait()
+    wait_for_turn()
     if clock.monotonic() > expires_at then
         return not_applied('DEADLINE_PASSED', 'The write reached the node after its deadline')
     end

@@ -1,0 +1,100 @@
+-- Lets the transaction of a long write yield, so that the leader goes on sending heartbeats and serving reads.
+--
+-- The checks of a write assume that nothing changes until its commit. So other writes wait meanwhile. If any transaction commits all
+-- the same, such as one of another program, the write is disturbed, and must be rolled back and repeated.
+local fiber = require('fiber')
+local leadership = require('replicaset.leadership')
+local triggers = require('records.catalog.triggers')
+local yield_points = require('records.values.yield_points')
+
+local long_writes = {
+    -- Raised after a disturbance. It is also the reply if the write cannot be repeated on this node.
+    DISTURBED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'Another transaction has disturbed a long write'},
+}
+
+local TRIGGER_NAME = 'records.long_writes'
+-- After this many disturbances, a write runs without a yield. Otherwise a program that writes all the time would starve it.
+local MAX_DISTURBANCES = 3
+-- Seconds. The limits of a write keep it far below this time.
+local LONGEST_WAIT = 5
+
+-- The state of the one write that has yielded, until its statements are complete.
+local is_open = false
+local is_disturbed = false
+local closed = fiber.cond()
+
+--- Marks the open long write, if any, as disturbed.
+function long_writes.disturb()
+    is_disturbed = true
+end
+
+local function open()
+    is_open = true
+    is_disturbed = false
+    require('trigger').set('box.before_commit', TRIGGER_NAME, long_writes.disturb)
+end
+
+local function close()
+    require('trigger').del('box.before_commit', TRIGGER_NAME)
+    is_open = false
+    closed:broadcast()
+end
+
+local function yield()
+    local term = leadership.term()
+    local statement_count = triggers.count()
+    fiber.sleep(0)
+    local has_other_statements = triggers.count() ~= statement_count
+    local is_deposed = leadership.term() ~= term or not leadership.may_write()
+    -- Any read fails if Tarantool has aborted the transaction, for example at `database.txn_timeout`.
+    local is_aborted = not pcall(box.space._schema.get, box.space._schema, 'version')
+    if has_other_statements or is_deposed or is_aborted then
+        long_writes.disturb()
+    end
+    if is_disturbed then
+        error(long_writes.DISTURBED, 0)
+    end
+end
+
+--- Returns when a transaction can commit without disturbing a long write.
+function long_writes.wait()
+    local deadline = fiber.clock() + LONGEST_WAIT
+    while is_open and fiber.clock() < deadline do
+        closed:wait(deadline - fiber.clock())
+    end
+end
+
+--- Calls `apply(write, argument)` in the open transaction of memtx, and yields at its yield points. Returns its result, or raises its
+--- error or DISTURBED. The caller must commit without a yield.
+---@param write {disturbances: integer?}
+---@param apply function
+function long_writes.apply(write, apply, argument)
+    local disturbances = write.disturbances or 0
+    if disturbances >= MAX_DISTURBANCES or not box.cfg.memtx_use_mvcc_engine then
+        return apply(write, argument)
+    end
+    local has_yielded = false
+    local function after_slice()
+        if not is_open then
+            has_yielded = true
+            open()
+        end
+        if has_yielded then
+            yield()
+        end
+    end
+    local done, result = yield_points.pcall(after_slice, apply, write, argument)
+    if has_yielded then
+        close()
+    end
+    -- Code in between can have caught the error of the handler, and turned it into a rejection.
+    if has_yielded and is_disturbed then
+        write.disturbances = disturbances + 1
+        error(long_writes.DISTURBED, 0)
+    elseif not done then
+        error(result, 0)
+    end
+    return result
+end
+
+return long_writes

@@ -1,0 +1,82 @@
+-- A yield point is a place in a loop at which a long call can yield or be abandoned. The loop does not know what is safe: the call
+-- decides that in its handler (storage/long_reads.lua, storage/long_writes.lua). Without a handler, a yield point does nothing.
+local clock = require('clock')
+local fiber = require('fiber')
+
+local yield_points = {
+    -- The CPU time between two calls of a handler.
+    SLICE_SECONDS = 0.01,
+}
+
+-- Seconds between two readings of the CPU clock, which needs a system call.
+local CHECK_INTERVAL = 0.001
+
+---@class HandledCall
+---@field handler fun(slice_count: integer)
+---@field slice_count integer The slices that have ended.
+---@field slice_ends_at number? On the CPU clock of the thread.
+---@field paused_seconds number The CPU time that other fibers have used while the handler yielded.
+
+---@type table<integer, HandledCall> By the id of a fiber.
+local calls = {}
+local next_check_at = 0
+
+---@param call HandledCall
+local function check_slice(call)
+    local now = clock.thread()
+    if call.slice_ends_at == nil then
+        call.slice_ends_at = now + yield_points.SLICE_SECONDS
+    elseif now >= call.slice_ends_at then
+        call.slice_count = call.slice_count + 1
+        call.handler(call.slice_count)
+        local resumed_at = clock.thread()
+        call.paused_seconds = call.paused_seconds + resumed_at - now
+        call.slice_ends_at = resumed_at + yield_points.SLICE_SECONDS
+    end
+end
+
+--- Calls the handler of this fiber if a slice has ended. The handler can yield, or raise an error.
+function yield_points.pass()
+    local now = clock.monotonic()
+    if now < next_check_at then
+        return
+    end
+    next_check_at = now + CHECK_INTERVAL
+    local call = calls[fiber.id()]
+    if call ~= nil then
+        check_slice(call)
+    end
+end
+
+--- The CPU clock of the thread, in seconds. It stands still while this fiber waits at a yield point.
+---@return number
+function yield_points.cpu_time()
+    local call = calls[fiber.id()]
+    if call == nil then
+        return clock.thread()
+    end
+    return clock.thread() - call.paused_seconds
+end
+
+--- Ends the yields of this call.
+function yield_points.disable()
+    local call = calls[fiber.id()]
+    if call ~= nil then
+        call.slice_ends_at = math.huge
+    end
+end
+
+local function remove_handler(...)
+    calls[fiber.id()] = nil
+    return ...
+end
+
+--- Like pcall(fn, ...), with a handler for the yield points that `fn` passes.
+---@param handler fun(slice_count: integer)
+---@param fn function
+function yield_points.pcall(handler, fn, ...)
+    calls[fiber.id()] = {handler = handler, slice_count = 0, paused_seconds = 0}
+    return remove_handler(pcall(fn, ...))
+end
+
+return yield_points
