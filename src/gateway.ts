@@ -1,9 +1,9 @@
 import type { Logger } from 'pino';
-import type { Address } from './address.js';
+import type { Address } from './base/address.js';
 import { combineAuthenticators } from './auth/combine-authenticators.js';
 import { createAuthenticator } from './auth/create-authenticator.js';
 import { DevelopmentTokens } from './auth/development-tokens.js';
-import { systemClock } from './clock.js';
+import { systemClock } from './base/clock.js';
 import {
   checkAccessMode,
   accessModeOf,
@@ -17,8 +17,8 @@ import { ConfigWatcher } from './config/config-watcher.js';
 import type { Configuration } from './config/configuration.js';
 import { readProjectName } from './config/project-name.js';
 import { tracesUrlOf } from './config/settings.js';
-import { DisposeStack } from './dispose-stack.js';
-import { messageOf, OperatorError } from './errors.js';
+import { DisposeStack } from './base/dispose-stack.js';
+import { messageOf, OperatorError } from './base/errors.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
 import { createHttpServer } from './http/server.js';
@@ -26,12 +26,12 @@ import type { LogOutput } from './observability/log-output.js';
 import type { createMetrics, Metrics } from './observability/metrics.js';
 import { logOperations } from './observability/operation-log.js';
 import type { Tracing, TracingOptions } from './observability/tracing.js';
-import { ImportedFiles } from './operations/imported-files.js';
-import { loadProject } from './operations/load.js';
-import { nodeOpenerOf } from './plain/plain-node.js';
+import { ImportedFiles } from './extensions/imported-files.js';
+import { loadProject } from './extensions/load.js';
+import { nodeOpenerOf } from './select-only/plain-node.js';
 import { recordErrorCodesOf } from './records/model/errors.js';
 import { pollArgumentsOf } from './records/protocol/declaration.js';
-import { ReleaseFollower } from './release/follower.js';
+import { ReleaseFollower } from './admin/release/follower.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import { clusterSourceOf } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';

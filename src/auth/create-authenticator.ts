@@ -1,6 +1,6 @@
-import type { Clock } from '../clock.js';
-import { asError, ConfigError } from '../errors.js';
-import { TextFileError, readTextFile } from '../text-file.js';
+import type { Clock } from '../base/clock.js';
+import { asError, ConfigError } from '../base/errors.js';
+import { TextFileError, readTextFile } from '../base/text-file.js';
 import type { Algorithm } from './algorithms.js';
 import type { Authenticator } from './identity.js';
 import type { Log } from '../observability/log.js';

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import { clientNetworkOf } from './client-network.js';
 
 export interface Identity {

@@ -6,8 +6,8 @@ import {
   type JWTVerifyGetKey,
   type RemoteJWKSet,
 } from 'jose';
-import type { Clock } from '../clock.js';
-import { asObject } from '../json.js';
+import type { Clock } from '../base/clock.js';
+import { asObject } from '../base/json.js';
 import type { Log } from '../observability/log.js';
 import { AuthenticationUnavailableError } from './errors.js';
 import { selectKeys } from './static-keys.js';

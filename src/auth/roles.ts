@@ -1,5 +1,5 @@
-import { claimIn, type Claims } from '../claims.js';
-import { deprecatedPermissions } from '../deprecated-names.js';
+import { claimIn, type Claims } from '../base/claims.js';
+import { deprecatedPermissions } from '../base/deprecated-names.js';
 
 export type RolePermissions = ReadonlyMap<string, readonly string[]>;
 

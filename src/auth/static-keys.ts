@@ -1,7 +1,7 @@
 import { createPublicKey, createSecretKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose';
-import { asError } from '../errors.js';
-import { isObject, parseJson } from '../json.js';
+import { asError } from '../base/errors.js';
+import { isObject, parseJson } from '../base/json.js';
 import { algorithmsOf, type Algorithm } from './algorithms.js';
 import type { TokenKeys } from './verify-token.js';
 

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import { InvalidTokenError, UnauthenticatedError } from './errors.js';
 import type { Authenticator, Identity } from './identity.js';
 import { permissionsOf, rolesIn, type RolePermissions } from './roles.js';

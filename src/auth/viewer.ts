@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { OperatorError } from '../errors.js';
-import { parseJson } from '../json.js';
+import { OperatorError } from '../base/errors.js';
+import { parseJson } from '../base/json.js';
 import { maxSubjectLength } from './verify-token.js';
 import { isVisitorSubject } from './visitors.js';
 

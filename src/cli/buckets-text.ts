@@ -1,7 +1,7 @@
 import { type BucketReport, isHomeShard } from '../shards/bucket-report.js';
-import { type Paint, alignColumns } from '../terminal.js';
-import { colors } from './checks/findings.js';
-import { checkBuckets } from './checks/sharding-checks.js';
+import { type Paint, alignColumns } from '../base/terminal.js';
+import { colors } from '../admin/checks/findings.js';
+import { checkBuckets } from '../admin/checks/sharding-checks.js';
 
 const columns = ['active', 'target', 'sending', 'receiving', 'garbage'] as const;
 

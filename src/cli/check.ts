@@ -1,30 +1,30 @@
-import { systemClock } from '../clock.js';
+import { systemClock } from '../base/clock.js';
 import { checkAccessMode } from '../config/access-mode.js';
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { warnOfOtherProject } from '../local/locks.js';
 import { checkPlugins } from '../graphql/plugins.js';
-import type { OwnOperation } from '../operations/declaration.js';
-import { loadProject } from '../operations/load.js';
-import { warnOfStaleTypes } from '../operations/space-types.js';
+import type { OwnOperation } from '../extensions/declaration.js';
+import { loadProject } from '../extensions/load.js';
+import { warnOfStaleTypes } from '../extensions/space-types.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
-import { openTerminal } from '../terminal.js';
-import { clusterChecks } from './checks/cluster-checks.js';
+import { openTerminal } from '../base/terminal.js';
+import { clusterChecks } from '../admin/checks/cluster-checks.js';
 import {
   type ClusterFacts,
   factsByShard,
   gatherClusterFacts,
   reachableNodes,
-} from './checks/cluster-facts.js';
-import { type CheckFinding, renderFindings, runChecks, summarize, toJson } from './checks/findings.js';
-import { healthChecks } from './checks/health-checks.js';
-import { nodeConfigChecks } from './checks/node-config-checks.js';
-import { optionChecks } from './checks/option-checks.js';
-import { plainChecks } from './checks/plain-checks.js';
-import { releaseChecks } from './checks/release-checks.js';
-import { gatherSettingsFacts, settingsChecks } from './checks/settings-checks.js';
-import { shardingChecks } from './checks/sharding-checks.js';
-import { storageChecks } from './checks/storage-checks.js';
-import { timingChecks } from './checks/timing-checks.js';
+} from '../admin/checks/cluster-facts.js';
+import { type CheckFinding, renderFindings, runChecks, summarize, toJson } from '../admin/checks/findings.js';
+import { healthChecks } from '../admin/checks/health-checks.js';
+import { nodeConfigChecks } from '../admin/checks/node-config-checks.js';
+import { optionChecks } from '../admin/checks/option-checks.js';
+import { plainChecks } from '../admin/checks/plain-checks.js';
+import { releaseChecks } from '../admin/checks/release-checks.js';
+import { gatherSettingsFacts, settingsChecks } from '../admin/checks/settings-checks.js';
+import { shardingChecks } from '../admin/checks/sharding-checks.js';
+import { storageChecks } from '../admin/checks/storage-checks.js';
+import { timingChecks } from '../admin/checks/timing-checks.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { readOrReport } from './run-command.js';
 

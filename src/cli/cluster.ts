@@ -1,4 +1,4 @@
-import { systemClock } from '../clock.js';
+import { systemClock } from '../base/clock.js';
 import { ConfigWatcher } from '../config/config-watcher.js';
 import { type ClusterServiceFactory, launch } from '../local/launch.js';
 import { silentLog } from '../observability/log.js';

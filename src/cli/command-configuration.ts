@@ -1,6 +1,5 @@
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { warnOfDotEnv } from '../config/dot-env.js';
-import { warnOfOption } from '../config/options/doubtful-options.js';
 import { warnOfOtherProject } from '../local/locks.js';
 import { readEnvironment } from './environment-file.js';
 
@@ -16,18 +15,6 @@ export async function readCommandConfiguration(environmentFile?: string): Promis
     ...(await warnOfOtherProject(configuration.cluster)),
   ];
   return { ...configuration, warnings };
-}
-
-/** For commands that report mistakes in rules and unknown options by themselves. */
-export function withoutRulesAndOptions(
-  warnings: readonly string[],
-  cluster: Configuration['cluster'],
-): readonly string[] {
-  const reported = [
-    ...cluster.spaces.flatMap(({ ruleMistakes }) => ruleMistakes),
-    ...cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []),
-  ];
-  return warnings.filter((text) => !reported.some((each) => text.includes(each)));
 }
 
 /** For commands whose standard output is read by programs. */

@@ -1,5 +1,5 @@
-import { packageRoot } from '../package-root.js';
-import { alignColumns } from '../terminal.js';
+import { packageRoot } from '../base/package-root.js';
+import { alignColumns } from '../base/terminal.js';
 import { backupCommands } from './backup/commands.js';
 import { restoreOptions } from './backup/restore-options.js';
 import {
@@ -10,7 +10,7 @@ import {
   type Command,
   type Commands,
 } from './command.js';
-import { fileCommands } from './files/commands.js';
+import { fileCommands } from './import-export/commands.js';
 import { historyCommands } from './history/commands.js';
 import { nodeCommands } from './nodes/commands.js';
 import { timeoutOption } from './nodes/timeout.js';
@@ -110,7 +110,7 @@ export const commands = {
       const { buildGatewaySchema, printGatewaySchema, printSubgraph } =
         await import('../graphql/build-schema.js');
       const { printWarnings, readCommandConfiguration } = await import('./command-configuration.js');
-      const { loadProject } = await import('../operations/load.js');
+      const { loadProject } = await import('../extensions/load.js');
       const configuration = await readCommandConfiguration(environmentFileOf(args));
       printWarnings(configuration);
       const { cluster, settings } = configuration;

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { packageRoot } from '../package-root.js';
+import { packageRoot } from '../base/package-root.js';
 import { commands, parseCommandLine, renderHelp } from './command-line.js';
 import { runCommand } from './run-command.js';
 

@@ -3,10 +3,10 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { readClusterConfig } from '../config/cluster-config.js';
 import { findProjectConfig } from '../config/project-config.js';
-import { OperatorError, messageOf } from '../errors.js';
-import { asObject } from '../json.js';
-import { writeSpaceTypes } from '../operations/space-types.js';
-import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
+import { OperatorError, messageOf } from '../base/errors.js';
+import { asObject } from '../base/json.js';
+import { writeSpaceTypes } from '../extensions/space-types.js';
+import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
 
 const docs = 'node_modules/employee-gateway/docs/';
 const examples = ['operations/salaries.ts', 'test/salaries.test.mjs'];

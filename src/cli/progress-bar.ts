@@ -1,4 +1,4 @@
-import { openTerminal } from '../terminal.js';
+import { openTerminal } from '../base/terminal.js';
 
 export interface Progress {
   /** Such as `Exporting employees`. */

@@ -1,23 +1,23 @@
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
-import { loadProject } from '../operations/load.js';
-import { warnOfStaleTypes } from '../operations/space-types.js';
+import { loadProject } from '../extensions/load.js';
+import { warnOfStaleTypes } from '../extensions/space-types.js';
 import { declaredOf } from '../records/model/space.js';
-import { findBreaks } from '../release/breaks.js';
-import type { NodeSteps } from '../operator/node-steps.js';
-import { renderLayouts, renderPlan } from '../release/plan-text.js';
-import { makePlan, type Plan } from '../release/plan.js';
-import { Release } from '../release/release.js';
+import { findBreaks } from '../admin/release/breaks.js';
+import type { NodeSteps } from '../admin/node-steps.js';
+import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
+import { makePlan, type Plan } from '../admin/release/plan.js';
+import { Release } from '../admin/release/release.js';
 import { nodesOf } from '../shards/observed-shards.js';
-import type { Finding } from './checks/findings.js';
-import { checkOptions } from './checks/option-checks.js';
-import { withoutRulesAndOptions } from './command-configuration.js';
+import type { Finding } from '../admin/checks/findings.js';
+import { checkOptions } from '../admin/checks/option-checks.js';
+import { withoutRulesAndOptions } from '../admin/checks/remaining-warnings.js';
 import type { Arguments } from './command.js';
 import { timeoutMsOf } from './nodes/timeout.js';
-import { asOperator, type Operator } from './operator.js';
+import { asOperator, type Operator } from './admin-connection.js';
 import { readOrReport } from './run-command.js';
 
 interface Planned extends Operator {

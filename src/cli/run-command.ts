@@ -1,6 +1,6 @@
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { watchNpm } from '../local/npm-parent.js';
-import { explainOpenFileLimit } from '../open-files.js';
+import { explainOpenFileLimit } from '../base/open-files.js';
 
 /** How a command is asked to stop. */
 export interface Shutdown {

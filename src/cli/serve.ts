@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import type { Logger } from 'pino';
-import { type Clock, systemClock } from '../clock.js';
+import { type Clock, systemClock } from '../base/clock.js';
 import type { Configuration } from '../config/configuration.js';
 import type { Settings } from '../config/settings.js';
 import { createGateway } from '../gateway.js';
 import { type OpenLog, openLog } from '../observability/log.js';
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { type NodePhase, TarantoolNode } from '../tarantool/node.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import type { Shutdown } from './run-command.js';

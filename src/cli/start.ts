@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ConfigError } from '../errors.js';
+import { ConfigError } from '../base/errors.js';
 import { type ClusterServiceFactory, launch, type StartBackup } from '../local/launch.js';
 import { describeLoggedError } from '../local/messages.js';
 import type { Space } from '../records/model/space.js';

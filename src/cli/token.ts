@@ -1,10 +1,10 @@
 import { DevelopmentTokens } from '../auth/development-tokens.js';
 import { InvalidViewerError, type Viewer } from '../auth/viewer.js';
-import { systemClock } from '../clock.js';
+import { systemClock } from '../base/clock.js';
 import { servesOnlyThisMachine } from '../config/access-mode.js';
 import { readConfiguration } from '../config/configuration.js';
 import { loadDotEnv } from '../config/dot-env.js';
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { printWarnings } from './command-configuration.js';
 import { readOrReport } from './run-command.js';
 import type { Arguments } from './command.js';

@@ -1,3 +1,4 @@
+import { formatDuration } from '../base/format-duration.js';
 import { findLastResignation, findSickNodes, findStayingLeader } from '../leadership/health.js';
 import {
   explainUnlistedMembers,
@@ -17,7 +18,7 @@ import {
   type ReplicationLink,
   type ReplicationStream,
 } from '../tarantool/node-status.js';
-import { type Paint, alignColumns } from '../terminal.js';
+import { type Paint, alignColumns } from '../base/terminal.js';
 
 /** The leader, the nodes with their health, replication between each pair, and problems of the declared spaces. */
 export function renderTopology(name: string, view: ReplicaSetView, paint: Paint): string {
@@ -227,13 +228,3 @@ function describeStream(stream: ReplicationStream | null): string {
 }
 
 const orDash = (value: string | number | undefined): string => (value === undefined ? '-' : String(value));
-
-/** With two significant digits: `0.3 ms`, `12 s`, `5 min`, `3 h`, `12 d`. */
-export function formatDuration(seconds: number): string {
-  if (seconds < 0.01) return `${(Math.round(seconds * 10_000) / 10).toFixed(1)} ms`;
-  if (seconds < 1) return `${Math.round(seconds * 1000)} ms`;
-  if (seconds < 120) return `${Math.round(seconds)} s`;
-  if (seconds < 7_200) return `${Math.round(seconds / 60)} min`;
-  if (seconds < 172_800) return `${Math.round(seconds / 3_600)} h`;
-  return `${Math.round(seconds / 86_400)} d`;
-}

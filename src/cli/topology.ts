@@ -1,13 +1,13 @@
-import { systemClock, timeoutSignal } from '../clock.js';
+import { systemClock, timeoutSignal } from '../base/clock.js';
 import type { Configuration } from '../config/configuration.js';
 import { silentLog } from '../observability/log.js';
-import { nodeOpenerOf } from '../plain/plain-node.js';
+import { nodeOpenerOf } from '../select-only/plain-node.js';
 import { memberIdOf, unlistedMembersOf } from '../replicaset/members.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { type BucketReport, reportBuckets } from '../shards/bucket-report.js';
 import { waitForViews } from '../shards/observed-shards.js';
 import { OpenShards } from '../shards/open-shards.js';
-import { openTerminal, type Paint } from '../terminal.js';
+import { openTerminal, type Paint } from '../base/terminal.js';
 import { renderBuckets } from './buckets-text.js';
 import { printWarnings, readCommandConfiguration } from './command-configuration.js';
 import { renderSummaryLine, renderTopology } from './topology-text.js';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { OperatorError } from '../errors.js';
-import { operationsFolderOf } from '../operations/load.js';
-import { writeSpaceTypes } from '../operations/space-types.js';
+import { OperatorError } from '../base/errors.js';
+import { operationsFolderOf } from '../extensions/load.js';
+import { writeSpaceTypes } from '../extensions/space-types.js';
 import { printWarnings, readCommandConfiguration } from './command-configuration.js';
 import { environmentFileOf, type Arguments } from './command.js';
 

@@ -1,5 +1,5 @@
 import { isLoopbackHost } from '../auth/loopback.js';
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { pageNames, type PageName } from '../http/pages/page-names.js';
 import type { ClusterDefinition, Login } from './cluster-config.js';
 import type { Configuration } from './configuration.js';

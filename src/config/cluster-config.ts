@@ -1,5 +1,5 @@
-import { asError, ConfigError } from '../errors.js';
-import { TextFileError, readTextFile } from '../text-file.js';
+import { asError, ConfigError } from '../base/errors.js';
+import { TextFileError, readTextFile } from '../base/text-file.js';
 import { type Definition, type ClusterContent, defineCluster } from './definition.js';
 import { parseTarantoolYaml } from './tarantool-yaml.js';
 

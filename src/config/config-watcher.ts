@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { asError, ConfigError } from '../errors.js';
+import { asError, ConfigError } from '../base/errors.js';
 import type { Log } from '../observability/log.js';
 import {
   type ClusterDefinition,

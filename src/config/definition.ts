@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Isolation } from '../operations/declaration.js';
+import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { hashOfDeclaration } from '../records/declaration/hash.js';
 import { declaredOf, type Space } from '../records/model/space.js';

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { ConfigError, messageOf } from '../errors.js';
-import { readTextFile } from '../text-file.js';
+import { ConfigError, messageOf } from '../base/errors.js';
+import { readTextFile } from '../base/text-file.js';
 import { type Environment, bareValueOf, maxEnvironmentBytes } from './environment.js';
 import { findNearestProject } from './project-config.js';
 import { isPathSetting } from './settings.js';

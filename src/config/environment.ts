@@ -1,5 +1,5 @@
-import { countEdits } from '../edit-distance.js';
-import { deprecatedPermissions, deprecatedSettings } from '../deprecated-names.js';
+import { countEdits } from '../base/edit-distance.js';
+import { deprecatedPermissions, deprecatedSettings } from '../base/deprecated-names.js';
 
 /* Environment variables as people write them: in files of Docker and systemd, which keep quotes, or with a slip in a name. */
 

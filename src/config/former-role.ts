@@ -1,4 +1,4 @@
-import { isolations, type Isolation } from '../operations/declaration.js';
+import { isolations, type Isolation } from '../extensions/declaration.js';
 import { checkRetention } from './retention-settings.js';
 import { type ConfigMap, asMap, valueAt } from './scopes.js';
 

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { readTextFile } from '../text-file.js';
+import { readTextFile } from '../base/text-file.js';
 import { type ClusterDefinition, type Login, chooseLogin, readConfigText } from './cluster-config.js';
 import { bareValueOf } from './environment.js';
 import { findReplicaSets } from './instances.js';

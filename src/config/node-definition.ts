@@ -1,4 +1,4 @@
-import { type Address, formatAddress, isWildcard, parseAddress } from '../address.js';
+import { type Address, formatAddress, isWildcard, parseAddress } from '../base/address.js';
 import type { Instance } from './instances.js';
 import { asMap, asText, fillTemplate, hasTemplate, valueAt } from './scopes.js';
 

@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path';
-import { isObject, parseJson } from '../json.js';
-import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
-import { readTextFile } from '../text-file.js';
+import { isObject, parseJson } from '../base/json.js';
+import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
+import { readTextFile } from '../base/text-file.js';
 
 /** The name is sent in a header, and shown in one line. */
 const maxLength = 100;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
-import { asError, ConfigError } from '../errors.js';
-import { TextFileError, readTextFile } from '../text-file.js';
+import { asError, ConfigError } from '../base/errors.js';
+import { TextFileError, readTextFile } from '../base/text-file.js';
 import type { Settings } from './settings.js';
 
 // The files that settings name, except CLUSTER_CONFIG (cluster-config.ts) and JWT_KEY_FILE (src/auth).

@@ -1,14 +1,14 @@
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { bareHostOf, parseAddress } from '../address.js';
+import { bareHostOf, parseAddress } from '../base/address.js';
 import { algorithms } from '../auth/algorithms.js';
 import { isLoopbackHost } from '../auth/loopback.js';
 import { isNetwork } from '../auth/proxies.js';
 import { parseRolePermissions } from '../auth/roles.js';
-import { ConfigError } from '../errors.js';
+import { ConfigError } from '../base/errors.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
 import { pageNames, type PageName } from '../http/pages/page-names.js';
-import { defaultClusterConfigIn } from '../package-root.js';
+import { defaultClusterConfigIn } from '../base/package-root.js';
 import { type Environment, findSettings, bareValueOf } from './environment.js';
 import { validateJwtSettings } from './jwt-settings.js';
 

@@ -1,4 +1,4 @@
-import type { OwnOperation } from '../operations/declaration.js';
+import type { OwnOperation } from '../extensions/declaration.js';
 import type { Space } from '../records/model/space.js';
 import { hasRecordsRole } from './former-role.js';
 import { type ConfiguredReplicaSet, type Instance, namesOf } from './instances.js';

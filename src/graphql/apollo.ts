@@ -9,8 +9,8 @@ import {
 } from '@apollo/server/plugin/disabled';
 import { GraphQLError } from 'graphql';
 import type { Logger } from 'pino';
-import { within } from '../clock.js';
-import { asError, messageOf, OperatorError } from '../errors.js';
+import { within } from '../base/clock.js';
+import { asError, messageOf, OperatorError } from '../base/errors.js';
 import { applyChecks, CheckedRequest, executorOf, type ApolloContext } from './apollo-checks.js';
 import type { GatewayContext } from './context.js';
 import { validationOptionsOf } from './documents.js';

@@ -1,10 +1,10 @@
 import { permissionsWith } from '../auth/field-permissions.js';
 import type { Identity } from '../auth/identity.js';
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
-import type { OwnOperationContext } from '../operations/call.js';
+import type { OwnOperationContext } from '../extensions/call.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';

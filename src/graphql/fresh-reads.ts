@@ -1,5 +1,5 @@
 import { getVariableValues, valueFromASTUntyped, visit } from 'graphql';
-import { asObject } from '../json.js';
+import { asObject } from '../base/json.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
 /** True if the document has a read that no cache may answer: a LINEARIZABLE read, or a read with a bookmark. */

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { OperationTypeNode, type GraphQLFormattedError, type OperationDefinitionNode } from 'graphql';
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import type {
   ObservedOperation,
   ObservedRead,
@@ -8,7 +8,7 @@ import type {
   ReadObserver,
   TraceContext,
 } from '../observability/operation-observer.js';
-import { kindOf } from '../operation-kind.js';
+import { kindOf } from '../base/operation-kind.js';
 import type { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import type { Transport } from './transport.js';
 

@@ -9,7 +9,7 @@ import type { Logger } from 'pino';
 import type { ClassType } from 'type-graphql';
 import { clusterPermissionsOf } from '../auth/field-permissions.js';
 import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js';
-import type { OwnOperation } from '../operations/declaration.js';
+import type { OwnOperation } from '../extensions/declaration.js';
 import { addFieldAuthorization } from './authorization/field-authorization.js';
 import {
   authorizedFieldsOf,

@@ -1,7 +1,7 @@
 import type { ApolloServerPlugin } from '@apollo/server';
-import { OperatorError } from '../errors.js';
-import type { PluginContext } from '../operations/api.js';
-import { callerOf } from '../operations/call.js';
+import { OperatorError } from '../base/errors.js';
+import type { PluginContext } from '../extensions/api.js';
+import { callerOf } from '../extensions/call.js';
 import type { GatewayContext } from './context.js';
 
 export type Plugin = ApolloServerPlugin<GatewayContext & PluginContext>;

@@ -5,8 +5,8 @@ import {
   OperationTypeNode,
   type GraphQLSchema,
 } from 'graphql';
-import { asError } from '../errors.js';
-import { kindOf } from '../operation-kind.js';
+import { asError } from '../base/errors.js';
+import { kindOf } from '../base/operation-kind.js';
 import type { Space } from '../records/model/space.js';
 import { createOperationAuthorizer } from './authorization/operation-authorization.js';
 import type { FieldPermissions } from './authorization/permission-table.js';

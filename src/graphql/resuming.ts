@@ -1,4 +1,4 @@
-import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
+import { createGenerator, end, type ClosableGenerator } from '../base/closable-generator.js';
 import type { RecordContext } from '../records/context.js';
 import { DeclarationReplacedError } from '../records/query/position.js';
 

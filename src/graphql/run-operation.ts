@@ -1,6 +1,6 @@
 import { getOperationAST, GraphQLError, OperationTypeNode } from 'graphql';
-import { kindOf } from '../operation-kind.js';
-import { asError } from '../errors.js';
+import { kindOf } from '../base/operation-kind.js';
+import { asError } from '../base/errors.js';
 import { executePrepared } from './execute-prepared.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { OperationTracker } from './operation-tracker.js';

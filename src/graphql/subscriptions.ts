@@ -9,7 +9,7 @@ import {
   type GraphQLSchema,
   type FormattedExecutionResult,
 } from 'graphql';
-import { createGenerator, end, type ClosableGenerator } from '../closable-generator.js';
+import { createGenerator, end, type ClosableGenerator } from '../base/closable-generator.js';
 import { extensionsIn } from '../records/api/feature.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import { GroupBudget } from '../records/store/group-budget.js';

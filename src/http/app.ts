@@ -10,7 +10,7 @@ import {
 import type { ErrorCode } from '../graphql/errors/error-codes.js';
 import { formatError } from '../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
-import { joinWave } from '../waves.js';
+import { joinWave } from '../base/waves.js';
 import { errorBody, HttpRequestError, pathOf, requestIdOf } from './operation-request.js';
 import { closeLingering, endWithError } from './raw-response.js';
 import { readJsonBodies, tooLarge, unsupported } from './request-body.js';

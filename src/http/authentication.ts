@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { type Authenticator, unauthenticated, type Credentials, type Identity } from '../auth/identity.js';
-import { asError } from '../errors.js';
+import { asError } from '../base/errors.js';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../auth/errors.js';
 import { rateLimited, type RateLimiter } from '../graphql/limits/rate-limiter.js';
 

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import type { LeadershipState, NodeView, ReplicaSetView } from '../replicaset/view.js';
 import { countServedBuckets, nodesOf, type ObservedShards, viewsOf } from '../shards/observed-shards.js';
 import { firstShard } from '../shards/shards.js';

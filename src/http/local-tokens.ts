@@ -4,7 +4,7 @@ import { ForbiddenError, UnauthenticatedError } from '../auth/errors.js';
 import type { Authenticator } from '../auth/identity.js';
 import { isLocalRequest } from '../auth/loopback.js';
 import { viewerSchema } from '../auth/viewer.js';
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { credentialsOf } from './authentication.js';
 import { isOwnPage } from './local-nodes.js';
 import { badRequest } from './operation-request.js';

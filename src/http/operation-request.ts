@@ -5,7 +5,7 @@ import type { OperationSource } from '../graphql/context.js';
 import { errorCodes, type ErrorCode } from '../graphql/errors/error-codes.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';
 import type { Transport } from '../graphql/transport.js';
-import { isObject, parseJson } from '../json.js';
+import { isObject, parseJson } from '../base/json.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 
 /** A request that has no operation which could be executed. The response has this status, and a GraphQL error. */

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { type Address, formatAddress, urlOf } from '../address.js';
+import { type Address, formatAddress, urlOf } from '../base/address.js';
 import type { DevelopmentTokens } from '../auth/development-tokens.js';
 import { type Authenticator, allowAll } from '../auth/identity.js';
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import type { ContextOptions } from '../graphql/context.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
 import { RateLimiter } from '../graphql/limits/rate-limiter.js';

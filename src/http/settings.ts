@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Limits } from '../graphql/limits/limits.js';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
-import { packageRoot } from '../package-root.js';
+import { packageRoot } from '../base/package-root.js';
 import { pageNames, type PageName } from './pages/page-names.js';
 
 export interface HttpSettings {

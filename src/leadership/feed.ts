@@ -1,5 +1,5 @@
-import type { Clock } from '../clock.js';
-import { BadInputError } from '../errors.js';
+import type { Clock } from '../base/clock.js';
+import { BadInputError } from '../base/errors.js';
 import { attachToShards, firstShard, type Shard, type Shards } from '../shards/shards.js';
 import { type BroadcasterOptions, createBroadcaster } from './broadcaster.js';
 import { conflate } from './conflate.js';

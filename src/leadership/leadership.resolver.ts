@@ -1,5 +1,5 @@
 import { Arg, Ctx, Extensions, Int, Mutation, Query, Resolver, Root, Subscription } from 'type-graphql';
-import { BadInputError } from '../errors.js';
+import { BadInputError } from '../base/errors.js';
 import type { Shard, Shards } from '../shards/shards.js';
 import type { LeadershipFeed } from './feed.js';
 import { costOfShards, LeadershipChange, TopologySnapshot } from './leadership.type.js';

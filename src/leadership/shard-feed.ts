@@ -1,5 +1,5 @@
-import { BadInputError } from '../errors.js';
-import type { Clock } from '../clock.js';
+import { BadInputError } from '../base/errors.js';
+import type { Clock } from '../base/clock.js';
 import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
 import { maxHistory } from '../replicaset/tracker.js';
 import type { LeadershipEvent } from '../replicaset/view.js';

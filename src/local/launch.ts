@@ -1,20 +1,20 @@
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { checkAccessMode, webFeaturesOf } from '../config/access-mode.js';
-import type { Address } from '../address.js';
+import type { Address } from '../base/address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { loadDotEnv } from '../config/dot-env.js';
 import type { Settings } from '../config/settings.js';
-import { DisposeStack } from '../dispose-stack.js';
-import { messageOf } from '../errors.js';
+import { DisposeStack } from '../base/dispose-stack.js';
+import { messageOf } from '../base/errors.js';
 import type { LocalNodeControl } from '../http/local-nodes.js';
-import { writeSpaceTypes } from '../operations/space-types.js';
+import { writeSpaceTypes } from '../extensions/space-types.js';
 import { type ObservedShards, viewsOf, waitForViews } from '../shards/observed-shards.js';
-import { type Terminal, openTerminal } from '../terminal.js';
-import { timeoutSignal } from '../clock.js';
-import { planRestoration, type RestoreChoices } from './backup/restore-nodes.js';
-import { checkIsolation } from './backup/targets.js';
-import { installTarantoolPackage } from './debian-package.js';
+import { type Terminal, openTerminal } from '../base/terminal.js';
+import { timeoutSignal } from '../base/clock.js';
+import { planRestoration, type RestoreChoices } from '../admin/backup/restore-nodes.js';
+import { checkIsolation } from '../admin/backup/targets.js';
+import { installTarantoolPackage } from '../node-setup/debian-package.js';
 import type { ExitedNode, LocalNodes } from './local-nodes.js';
 import { describeFailedNode, describeNodeExit, hasFailed, renderSummary } from './messages.js';
 import { NodeControl } from './node-control.js';
@@ -23,7 +23,7 @@ import { checkLogin, checkOwnership } from './preflight.js';
 import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
 import { ProjectWatcher, type ReloadableGateway } from './project-watcher.js';
 import { describeLateStart, namedViewsOf, reportShards } from './shard-reports.js';
-import { type TarantoolBinary, findTarantool } from './tarantool-binary.js';
+import { type TarantoolBinary, findTarantool } from '../node-setup/tarantool-binary.js';
 
 /** A first start takes two or three seconds. */
 const startTimeoutMs = 60_000;

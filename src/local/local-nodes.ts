@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ParentDeathWrapper } from './parent-death-signal.js';
-import type { NodeCommand } from './node-command.js';
+import type { NodeCommand } from '../node-setup/node-command.js';
 import { type NodeExit, type NodeProcess, startNode } from './node-process.js';
 
 /** A node that exited without being stopped by this process. */

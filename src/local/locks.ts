@@ -4,10 +4,10 @@ import { realpath } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { formatAddress } from '../address.js';
+import { formatAddress } from '../base/address.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
-import type { DisposeStack } from '../dispose-stack.js';
-import { OperatorError } from '../errors.js';
+import type { DisposeStack } from '../base/dispose-stack.js';
+import { OperatorError } from '../base/errors.js';
 
 /*
  * Locks of data directories and addresses. A lock is a unix socket in Linux's abstract namespace: the kernel removes it with the

@@ -1,14 +1,14 @@
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { pageNames, type PageName } from '../http/pages/page-names.js';
 import { isElection } from '../leadership/elections.js';
 import type { ErrorLine } from '../observability/log.js';
 import type { LeadershipEvent, ReplicaSetView } from '../replicaset/view.js';
 import { describeSicknessReason } from '../tarantool/health-text.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
-import { type Paint, alignColumns } from '../terminal.js';
+import { type Paint, alignColumns } from '../base/terminal.js';
 import type { ExitedNode } from './local-nodes.js';
 import type { NodeExit } from './node-process.js';
-import type { TarantoolBinary } from './tarantool-binary.js';
+import type { TarantoolBinary } from '../node-setup/tarantool-binary.js';
 
 export interface NamedView extends ReplicaSetView {
   /** Null without sharding. */

@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
-import { messageOf } from '../errors.js';
-import { timeoutSignal } from '../clock.js';
-import type { Evaluate } from '../operator/node-steps.js';
-import { consoleSocket, nodeDirectory } from './node-command.js';
+import { messageOf } from '../base/errors.js';
+import { timeoutSignal } from '../base/clock.js';
+import type { Evaluate } from '../admin/node-steps.js';
+import { consoleSocket, nodeDirectory } from '../node-setup/node-command.js';
 
 /** A plan reads all rows of the spaces that change. */
 const timeoutMs = 120_000;

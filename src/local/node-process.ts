@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import type { ParentDeathWrapper } from './parent-death-signal.js';
-import type { NodeCommand } from './node-command.js';
+import type { NodeCommand } from '../node-setup/node-command.js';
 
 /** One of the two is null. */
 export interface NodeExit {

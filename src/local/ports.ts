@@ -1,7 +1,7 @@
 import { createConnection, createServer } from 'node:net';
 import { once } from 'node:events';
-import type { Address } from '../address.js';
-import { explainOpenFileLimit } from '../open-files.js';
+import type { Address } from '../base/address.js';
+import { explainOpenFileLimit } from '../base/open-files.js';
 
 /**
  * - `taken`: another process listens there.

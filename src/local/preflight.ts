@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
-import { type Address, formatAddress } from '../address.js';
+import { type Address, formatAddress } from '../base/address.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
-import type { DisposeStack } from '../dispose-stack.js';
-import { ConfigError, OperatorError } from '../errors.js';
+import type { DisposeStack } from '../base/dispose-stack.js';
+import { ConfigError, OperatorError } from '../base/errors.js';
 import { hasTemplate } from '../config/scopes.js';
-import { findObstacle } from './data-directory.js';
+import { findObstacle } from '../node-setup/data-directory.js';
 import { tryLock } from './locks.js';
-import { breaksLuaPath, nodeDirectory, ownApplication } from './node-command.js';
+import { breaksLuaPath, nodeDirectory, ownApplication } from '../node-setup/node-command.js';
 import { probePort } from './ports.js';
-import type { TarantoolBinary } from './tarantool-binary.js';
+import type { TarantoolBinary } from '../node-setup/tarantool-binary.js';
 
 /**
  * New, empty nodes would take the addresses of nodes that are down, or join their replica set.

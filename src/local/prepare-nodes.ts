@@ -1,19 +1,19 @@
 import { dirname } from 'node:path';
-import type { Address } from '../address.js';
+import type { Address } from '../base/address.js';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
-import type { DisposeStack } from '../dispose-stack.js';
-import { OperatorError } from '../errors.js';
-import type { Terminal } from '../terminal.js';
+import type { DisposeStack } from '../base/dispose-stack.js';
+import { OperatorError } from '../base/errors.js';
+import type { Terminal } from '../base/terminal.js';
 import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
-import { checkDataAccess, createNodeDirectories } from './data-directory.js';
+import { checkDataAccess, createNodeDirectories } from '../node-setup/data-directory.js';
 import { LocalNodes } from './local-nodes.js';
 import { lockDirectory } from './locks.js';
-import { breaksLuaPath, nodeCommand } from './node-command.js';
+import { breaksLuaPath, nodeCommand } from '../node-setup/node-command.js';
 import { findParentDeathWrapper, noParentDeathSignal } from './parent-death-signal.js';
 import { checkPaths, checkPlan } from './preflight.js';
-import type { TarantoolBinary } from './tarantool-binary.js';
-import { checkVshard, validatesWithVshard } from './vshard.js';
+import type { TarantoolBinary } from '../node-setup/tarantool-binary.js';
+import { checkVshard, validatesWithVshard } from '../node-setup/vshard.js';
 
 /** What is going to run: the nodes of a configuration, and the gateway at an address, unless that is null. */
 export interface NodePlan {

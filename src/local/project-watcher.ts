@@ -3,14 +3,14 @@ import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import { type Configuration, validateConfiguration } from '../config/configuration.js';
-import { messageOf } from '../errors.js';
+import { messageOf } from '../base/errors.js';
 import type { Gateway } from '../gateway.js';
-import { asObject } from '../json.js';
-import { operationsFolderOf } from '../operations/load.js';
-import { findSources } from '../operations/sources.js';
-import { writeSpaceTypes } from '../operations/space-types.js';
+import { asObject } from '../base/json.js';
+import { operationsFolderOf } from '../extensions/load.js';
+import { findSources } from '../extensions/sources.js';
+import { writeSpaceTypes } from '../extensions/space-types.js';
 import { type ObservedShards, viewsOf } from '../shards/observed-shards.js';
-import type { Terminal } from '../terminal.js';
+import type { Terminal } from '../base/terminal.js';
 import { NodeReloader } from './node-reloader.js';
 
 /** A save is noticed within two intervals. */

@@ -1,8 +1,8 @@
-import { OperatorError } from '../errors.js';
+import { OperatorError } from '../base/errors.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { countServedBuckets, type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
-import type { Terminal } from '../terminal.js';
+import type { Terminal } from '../base/terminal.js';
 import { describeDeclarationProblems, describeLeadershipChange, type NamedView } from './messages.js';
 
 /** Without sharding, the output does not name the replica set. */

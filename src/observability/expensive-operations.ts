@@ -1,6 +1,6 @@
 import { Kind, OperationTypeNode, type OperationDefinitionNode, type SelectionSetNode } from 'graphql';
-import type { Clock } from '../clock.js';
-import { kindOf } from '../operation-kind.js';
+import type { Clock } from '../base/clock.js';
+import { kindOf } from '../base/operation-kind.js';
 import type {
   ObservedOperation,
   ObservedRead,

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { type Address, urlOf } from '../address.js';
-import { OperatorError, messageOf } from '../errors.js';
+import { type Address, urlOf } from '../base/address.js';
+import { OperatorError, messageOf } from '../base/errors.js';
 import type { Metrics } from './metrics.js';
 
 type MetricsSource = Pick<Metrics, 'contentType' | 'text' | 'stop'>;

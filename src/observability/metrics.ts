@@ -1,5 +1,5 @@
 import { Registry, collectDefaultMetrics } from 'prom-client';
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import { addBuckets } from './bucket-metrics.js';
 import { observeCalls } from './call-metrics.js';
 import type { ClusterSource, ReplicaSetSource } from './cluster-source.js';

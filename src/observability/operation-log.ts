@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { OperationTypeNode } from 'graphql';
 import type { Logger } from 'pino';
-import type { Clock } from '../clock.js';
-import { withDeprecatedKeys } from '../deprecated-names.js';
-import { kindOf } from '../operation-kind.js';
+import type { Clock } from '../base/clock.js';
+import { withDeprecatedKeys } from '../base/deprecated-names.js';
+import { kindOf } from '../base/operation-kind.js';
 import type { ObservedOperation, OperationObserver, OperationResult } from './operation-observer.js';
 
 interface OperationLogOptions {

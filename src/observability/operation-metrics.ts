@@ -1,6 +1,6 @@
 import { OperationTypeNode } from 'graphql';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-import { kindOf } from '../operation-kind.js';
+import { kindOf } from '../base/operation-kind.js';
 import type { OperationObserver } from './operation-observer.js';
 import { addCounter, Children, durationBuckets, prefix } from './prometheus.js';
 

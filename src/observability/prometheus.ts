@@ -1,5 +1,5 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { deprecatedMetrics } from '../deprecated-names.js';
+import { deprecatedMetrics } from '../base/deprecated-names.js';
 
 /** All metrics of the gateway begin with it; those without it describe the process and come from prom-client. */
 export const prefix = 'employee_gateway_';

@@ -1,6 +1,6 @@
 import type { Registry } from 'prom-client';
-import type { Clock } from '../clock.js';
-import { withDeprecatedKeys } from '../deprecated-names.js';
+import type { Clock } from '../base/clock.js';
+import { withDeprecatedKeys } from '../base/deprecated-names.js';
 import type { ClusterSource, ObservedNode, ReplicaSetSource, ShardLabel } from './cluster-source.js';
 import { healthMetrics } from './health-metrics.js';
 import { addCounter, addGauge, type Description, type Sample } from './prometheus.js';

@@ -22,7 +22,7 @@ import {
 } from '@opentelemetry/resources';
 import { BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-base';
 import type { Logger } from 'pino';
-import { withDeprecatedKeys } from '../deprecated-names.js';
+import { withDeprecatedKeys } from '../base/deprecated-names.js';
 import type {
   ClusterSource,
   FinishedCall,

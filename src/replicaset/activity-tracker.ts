@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 
 /** The default REQUEST_TIMEOUT_MS: nodes are polled at the full rate while a request can be in flight. */
 const activeAfterRequestMs = 10_000;

@@ -1,6 +1,6 @@
-import type { Clock } from '../clock.js';
-import { messageOf } from '../errors.js';
-import { explainOpenFileLimit } from '../open-files.js';
+import type { Clock } from '../base/clock.js';
+import { messageOf } from '../base/errors.js';
+import { explainOpenFileLimit } from '../base/open-files.js';
 import type { NodeError } from '../tarantool/errors.js';
 import { parseNodeStatus } from '../tarantool/node-status.js';
 import type { NodePhase, TarantoolNode } from '../tarantool/node.js';

@@ -1,6 +1,6 @@
-import { formatAddress } from '../address.js';
-import type { Address } from '../address.js';
-import type { Clock } from '../clock.js';
+import { formatAddress } from '../base/address.js';
+import type { Address } from '../base/address.js';
+import type { Clock } from '../base/clock.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
 import { Tunnel } from '../tarantool/tunnel.js';
 import { ActivityTracker } from './activity-tracker.js';

@@ -18,7 +18,7 @@ import type { RequestCounts } from './request.js';
 import { Router } from './router.js';
 import { chooseNode } from './selection.js';
 import { ReplicaSetTracker } from './tracker.js';
-import { LeadershipTransfer } from './transfer.js';
+import { LeadershipTransfer } from './leadership-transfer.js';
 import type { ReplicaSetView } from './view.js';
 
 interface ReplicaSetOptions extends NodeConnectionsOptions {

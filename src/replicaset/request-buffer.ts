@@ -14,7 +14,7 @@
  *
  * No wake-up is lost: a request is queued and checked in one synchronous block, and `wake()` follows each change of the view.
  */
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import { DeadlineSet } from '../tarantool/deadline-set.js';
 import type { Indexed } from '../tarantool/swap-remove-set.js';
 import { OverloadedError, StoppingError } from './errors.js';

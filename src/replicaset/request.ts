@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import type { NodeError } from '../tarantool/errors.js';
 import { problemsOfRequest } from './declaration-problems.js';
 import {

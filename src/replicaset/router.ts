@@ -14,7 +14,7 @@
  * If a write gets no reply, its outcome is unknown until a node replies to a retry, whatever fails in between (as with MongoDB's
  * retryable writes, where the error of the attempt that may have been applied wins).
  */
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';

@@ -1,5 +1,5 @@
-import type { Clock } from '../clock.js';
-import { asObject } from '../json.js';
+import type { Clock } from '../base/clock.js';
+import { asObject } from '../base/json.js';
 import {
   CancelledError,
   ClusterUnavailableError,

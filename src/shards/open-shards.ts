@@ -1,7 +1,7 @@
 import type { Log } from '../observability/log.js';
 import type { NodeAddress } from '../replicaset/node-connections.js';
 import { type OpenReplicaSet, openReplicaSet } from '../replicaset/open-replica-set.js';
-import { sizeWavesFor } from '../waves.js';
+import { sizeWavesFor } from '../base/waves.js';
 import { statusOfLeader } from './observed-shards.js';
 import type { Shard, Shards } from './shards.js';
 

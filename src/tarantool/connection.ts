@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
-import type { Clock } from '../clock.js';
-import { messageOf } from '../errors.js';
+import type { Clock } from '../base/clock.js';
+import { messageOf } from '../base/errors.js';
 import { DeadlineSet, timeoutAfterIo } from './deadline-set.js';
 import { type Driver, openDriver } from './driver.js';
 import { classifyTarantoolError, NodeError, type NodeErrorCode, type Outcome } from './errors.js';

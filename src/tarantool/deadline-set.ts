@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 import { SwapRemoveSet, type Indexed } from './swap-remove-set.js';
 
 /** The longest delay of a Node timer; a longer one would fire immediately. */

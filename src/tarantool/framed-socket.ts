@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { Address } from '../address.js';
-import { messageOf } from '../errors.js';
-import { joinWave } from '../waves.js';
+import type { Address } from '../base/address.js';
+import { messageOf } from '../base/errors.js';
+import { joinWave } from '../base/waves.js';
 import { checkDecodedSize } from './decoded-size.js';
 import type { NodeErrorCode } from './errors.js';
 import { readHeader, type FrameHeader } from './frame-header.js';

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import { z } from 'zod';
-import type { Clock } from '../clock.js';
-import { messageOf } from '../errors.js';
+import type { Clock } from '../base/clock.js';
+import { messageOf } from '../base/errors.js';
 import { parseAs } from './node-status.js';
 import type { NodePhase, TarantoolNode } from './node.js';
 

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import type { Viewer } from '../auth/viewer.js';
-import { within } from '../clock.js';
+import { within } from '../base/clock.js';
 import { findParentDeathWrapper } from '../local/parent-death-signal.js';
-import { packageRoot } from '../package-root.js';
+import { packageRoot } from '../base/package-root.js';
 
 /** What a test asks of its gateway. Each result is a text. */
 export type Call =

@@ -1,9 +1,9 @@
-import { timeoutSignal } from '../clock.js';
-import { messageOf, OperatorError } from '../errors.js';
+import { timeoutSignal } from '../base/clock.js';
+import { messageOf, OperatorError } from '../base/errors.js';
 import type { LocalNodes } from '../local/local-nodes.js';
-import { consoleSocket, nodeDirectory } from '../local/node-command.js';
+import { consoleSocket, nodeDirectory } from '../node-setup/node-command.js';
 import { evaluate, evaluateIn } from '../local/node-console.js';
-import { expressionOf, resultOf, type Step } from '../operator/node-steps.js';
+import { expressionOf, resultOf, type Step } from '../admin/node-steps.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import { explainNotWritable, isSetUp, type ReplicaSetView } from '../replicaset/view.js';
 import { type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';

@@ -6,12 +6,12 @@ import { loadDotEnv } from '../config/dot-env.js';
 import { findReplicaSets } from '../config/instances.js';
 import { asMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
-import type { DisposeStack } from '../dispose-stack.js';
-import { OperatorError } from '../errors.js';
+import type { DisposeStack } from '../base/dispose-stack.js';
+import { OperatorError } from '../base/errors.js';
 import { tryLock } from '../local/locks.js';
 import { probePort } from '../local/ports.js';
 import { checkLogin } from '../local/preflight.js';
-import { defaultClusterConfigIn, packageRoot } from '../package-root.js';
+import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
 
 /** Options that name addresses or files of the project's own nodes, or keep shards from getting equal shares. */
 const ownOptions = Object.entries({

@@ -1,5 +1,5 @@
 /* The module `employee-gateway/testing`: docs/testing.md. Its declarations are published alone, so they must import nothing. */
-import { timeoutSignal } from '../clock.js';
+import { timeoutSignal } from '../base/clock.js';
 import { GatewayProcess } from './gateway-process.js';
 
 declare global {

@@ -4,8 +4,8 @@ import { WebSocket } from 'ws';
 import { check } from '../../src/cli/check.js';
 import { commands } from '../../src/cli/command-line.js';
 import { topology } from '../../src/cli/topology.js';
-import { deprecatedSettings } from '../../src/deprecated-names.js';
-import { packageRoot } from '../../src/package-root.js';
+import { deprecatedSettings } from '../../src/base/deprecated-names.js';
+import { packageRoot } from '../../src/base/package-root.js';
 import { exportedNames } from '../support/exported-names.js';
 
 /** The routes of the gateway. Only ever add to this list. */

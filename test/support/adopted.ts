@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../src/package-root.js';
+import { packageRoot } from '../../src/base/package-root.js';
 import { Launched } from './processes/launched.js';
 
 const program = `${packageRoot}dist/bundled/employee-gateway.js`;

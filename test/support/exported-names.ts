@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import * as api from '../../src/operations/api.js';
-import { packageRoot } from '../../src/package-root.js';
+import * as api from '../../src/extensions/api.js';
+import { packageRoot } from '../../src/base/package-root.js';
 
-const source = readFileSync(`${packageRoot}src/operations/api.ts`, 'utf8');
+const source = readFileSync(`${packageRoot}src/extensions/api.ts`, 'utf8');
 
 /** The values and types that a project can import. */
 export const exportedNames = [

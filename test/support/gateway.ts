@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { WebSocket } from 'ws';
 import { chooseLogin, readClusterConfig } from '../../src/config/cluster-config.js';
 import { createGateway } from '../../src/gateway.js';
-import { packageRoot } from '../../src/package-root.js';
+import { packageRoot } from '../../src/base/package-root.js';
 import { parseSettings } from '../../src/config/settings.js';
 import type { TestCluster } from './cluster.js';
 

@@ -1,4 +1,4 @@
-import { systemClock } from '../../src/clock.js';
+import { systemClock } from '../../src/base/clock.js';
 import { NodeError } from '../../src/tarantool/errors.js';
 import type { TarantoolNode } from '../../src/tarantool/node.js';
 import type { TestCluster } from './cluster.js';

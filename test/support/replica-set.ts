@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { chooseLogin } from '../../src/config/cluster-config.js';
-import { systemClock } from '../../src/clock.js';
+import { systemClock } from '../../src/base/clock.js';
 import type { NodeAddress } from '../../src/replicaset/node-connections.js';
 import { type OpenReplicaSet, openReplicaSet } from '../../src/replicaset/open-replica-set.js';
 import type { TestCluster } from './cluster.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { permissionsWith } from '../../src/auth/field-permissions.js';
 import { readClusterConfig } from '../../src/config/cluster-config.js';
-import { packageRoot } from '../../src/package-root.js';
+import { packageRoot } from '../../src/base/package-root.js';
 import { parseDeclaration } from '../../src/records/declaration/declaration.js';
 import type { Space } from '../../src/records/model/space.js';
 

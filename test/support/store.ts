@@ -1,4 +1,4 @@
-import type { Clock } from '../../src/clock.js';
+import type { Clock } from '../../src/base/clock.js';
 import type { Operation } from '../../src/records/store/operation.js';
 import type { Cluster } from '../../src/records/store/reader.js';
 import { createStores, type Store } from '../../src/records/store/store.js';

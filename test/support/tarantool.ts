@@ -1,6 +1,6 @@
-import { installTarantoolPackage } from '../../src/local/debian-package.js';
-import { type TarantoolBinary, findTarantool } from '../../src/local/tarantool-binary.js';
-import { openTerminal } from '../../src/terminal.js';
+import { installTarantoolPackage } from '../../src/node-setup/debian-package.js';
+import { type TarantoolBinary, findTarantool } from '../../src/node-setup/tarantool-binary.js';
+import { openTerminal } from '../../src/base/terminal.js';
 
 /** The Tarantool to test with: the one that `npm start` would take, got in the same way when there is none. */
 export async function findTestTarantool(): Promise<TarantoolBinary> {

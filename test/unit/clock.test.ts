@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { timeoutSignal } from '../../src/clock.js';
+import { timeoutSignal } from '../../src/base/clock.js';
 
 const reasonOf = (signal: AbortSignal) =>
   new Promise<unknown>((resolve) => {

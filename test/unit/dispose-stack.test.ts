@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DisposeStack } from '../../src/dispose-stack.js';
+import { DisposeStack } from '../../src/base/dispose-stack.js';
 
 test('resources are released one by one, in reverse order', async () => {
   const released: string[] = [];

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
-import { packageRoot } from '../../src/package-root.js';
+import { packageRoot } from '../../src/base/package-root.js';
 
 /** From the top down: each imports only what stands below it. A file belongs to the longest entry that it begins with. */
 const order = [
@@ -15,18 +15,17 @@ const order = [
   'web',
   'src/testing',
   'src/cli',
-  'src/adopt',
   'src/local',
   'src/gateway.ts',
-  'src/release',
-  'src/operator',
+  'src/admin',
+  'src/node-setup',
   'src/config',
   'src/http',
-  'src/files',
+  'src/import-export',
   'src/graphql',
-  'src/operations',
+  'src/extensions',
   'src/auth',
-  'src/plain',
+  'src/select-only',
   'src/records',
   'src/records/api',
   'src/records/context.ts',
@@ -41,7 +40,7 @@ const order = [
   'src/replicaset',
   'src/tarantool',
   'src/observability',
-  'src',
+  'src/base',
 ];
 
 /** Where a library may be used; its types may be imported anywhere. */
@@ -49,8 +48,8 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^(tarantool-driver|msgpackr)$/, ['src/tarantool']],
   [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
   [/^@apollo\//, ['src/graphql', 'src/http']],
-  [/^csv-(parse|stringify)\b/, ['src/files']],
-  [/^jiti$/, ['src/operations']],
+  [/^csv-(parse|stringify)\b/, ['src/import-export']],
+  [/^jiti$/, ['src/extensions']],
   [/^jose$/, ['src/auth']],
   [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],
   [/^(pino|prom-client|@opentelemetry\/.*)$/, ['src/observability', 'src/gateway.ts']],
@@ -107,7 +106,7 @@ test('each library is known only to its folders', () => {
 
 test('resolvers, own operations and files reach rows only through a Store', () => {
   const resolvers = imports.filter(({ file }) =>
-    /^src\/(operations\/|files\/|records\/(api\/|[^/]+$))/.test(file),
+    /^src\/(extensions\/|import-export\/|records\/(api\/|[^/]+$))/.test(file),
   );
   const below = /^src\/(records\/(store|protocol)|shards|tarantool|replicaset(?!\/errors))\//;
   expect(resolvers.filter(({ target, isType }) => below.test(target) && !isType)).toEqual([]);

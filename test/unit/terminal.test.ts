@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { alignColumns, openTerminal } from '../../src/terminal.js';
+import { alignColumns, openTerminal } from '../../src/base/terminal.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

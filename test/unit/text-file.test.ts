@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { assert, property, string } from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { decodeText, explainSystemError, readTextFile } from '../../src/text-file.js';
+import { decodeText, explainSystemError, readTextFile } from '../../src/base/text-file.js';
 
 const bigEndian = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
 

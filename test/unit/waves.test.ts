@@ -1,6 +1,6 @@
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { joinWave, sizeWavesFor } from '../../src/waves.js';
+import { joinWave, sizeWavesFor } from '../../src/base/waves.js';
 
 async function run(requests: number, shards = 1): Promise<string> {
   sizeWavesFor(shards);

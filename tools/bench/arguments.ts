@@ -1,4 +1,4 @@
-import { ConfigError } from '../../src/errors.js';
+import { ConfigError } from '../../src/base/errors.js';
 import { readInteger, readOptions, readPositiveNumber } from '../command-options.js';
 import type { ComparePlan } from './compare.js';
 import type { FanOutPlan } from './fan-out.js';

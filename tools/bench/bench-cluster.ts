@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
+import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
 import { encodeList } from '../../src/records/query/cursor.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
 import { sectionOf, type Adjust } from '../testkit/private-config.js';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
 import { type NodeProcess, startNode } from '../../src/local/node-process.js';
-import { packageRoot } from '../../src/package-root.js';
-import { DisposeStack } from '../../src/dispose-stack.js';
+import { packageRoot } from '../../src/base/package-root.js';
+import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { findFreePorts } from '../testkit/free-ports.js';
 import { waitFor } from '../testkit/wait-for.js';
 import type { BenchCluster } from './bench-cluster.js';

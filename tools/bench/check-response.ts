@@ -1,4 +1,4 @@
-import { asObject } from '../../src/json.js';
+import { asObject } from '../../src/base/json.js';
 /** A request body, and the expected response as JSON without white space. */
 export interface CheckedRequest {
   readonly body: string;

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { cpus, loadavg, totalmem } from 'node:os';
 import { join } from 'node:path';
-import { asObject } from '../../src/json.js';
-import { packageRoot } from '../../src/package-root.js';
+import { asObject } from '../../src/base/json.js';
+import { packageRoot } from '../../src/base/package-root.js';
 
 const packages = ['mercurius', 'graphql-jit', '@apollo/server', 'fastify', 'graphql', 'tarantool-driver'];
 

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { asObject } from '../../src/json.js';
+import { asObject } from '../../src/base/json.js';
 import { GraphQLClient, type GraphQLResult } from '../testkit/graphql-client.js';
 import { percentile } from '../testkit/percentile.js';
 import { type TargetOptions, startGateway } from './bench-targets.js';

@@ -1,4 +1,4 @@
-import { asObject } from '../../src/json.js';
+import { asObject } from '../../src/base/json.js';
 import { LoadError, type TargetOptions, startGateway } from './bench-targets.js';
 import type { Output } from './compare.js';
 import { median } from './results.js';

@@ -1,11 +1,11 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { installTarantoolPackage } from '../../src/local/debian-package.js';
-import { findTarantool } from '../../src/local/tarantool-binary.js';
-import { DisposeStack } from '../../src/dispose-stack.js';
+import { installTarantoolPackage } from '../../src/node-setup/debian-package.js';
+import { findTarantool } from '../../src/node-setup/tarantool-binary.js';
+import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { readOrReport, runCommand } from '../../src/cli/run-command.js';
-import { openTerminal } from '../../src/terminal.js';
+import { openTerminal } from '../../src/base/terminal.js';
 import { type BenchArguments, type ChangesPlan, parseArguments, usage } from './arguments.js';
 import { BenchCluster } from './bench-cluster.js';
 import { LoadError, type TargetOptions, baselineName, startTargets } from './bench-targets.js';

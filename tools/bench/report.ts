@@ -1,4 +1,4 @@
-import { type Paint, alignColumns } from '../../src/terminal.js';
+import { type Paint, alignColumns } from '../../src/base/terminal.js';
 import { percentile } from '../testkit/percentile.js';
 import { baselineName, directName, gatewayName } from './bench-targets.js';
 import { type DeliveryResults, cursorCount } from './changes/delivery.js';

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { WebSocket } from 'ws';
-import { asObject } from '../../src/json.js';
+import { asObject } from '../../src/base/json.js';
 import { decodeList } from '../../src/records/query/cursor.js';
 import { probe } from './changes/probes.js';
 import type { ReceivedEvent, SubscriberOptions } from './subscribers.js';

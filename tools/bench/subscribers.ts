@@ -1,9 +1,9 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { DisposeStack } from '../../src/dispose-stack.js';
-import { asObject } from '../../src/json.js';
-import { packageRoot } from '../../src/package-root.js';
+import type { DisposeStack } from '../../src/base/dispose-stack.js';
+import { asObject } from '../../src/base/json.js';
+import { packageRoot } from '../../src/base/package-root.js';
 import { waitFor } from '../testkit/wait-for.js';
 
 export interface SubscriberOptions {

@@ -5,7 +5,7 @@
 import { readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Plugin } from 'rolldown';
-import { packageRoot } from '../../src/package-root.js';
+import { packageRoot } from '../../src/base/package-root.js';
 import { billOfMaterials, licenses } from './libraries.js';
 
 const dist = join(packageRoot, 'dist');

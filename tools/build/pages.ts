@@ -4,8 +4,8 @@
  * installation or a start.
  */
 import { join } from 'node:path';
-import { packageRoot } from '../../src/package-root.js';
-import { alignColumns, openTerminal } from '../../src/terminal.js';
+import { packageRoot } from '../../src/base/package-root.js';
+import { alignColumns, openTerminal } from '../../src/base/terminal.js';
 import { type PageResult, buildPage, findPages, findStalePages } from './build-pages.js';
 
 const directories = { packageRoot, pagesDirectory: join(packageRoot, 'dist/pages') };

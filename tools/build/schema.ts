@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildGatewaySchema, printGatewaySchema } from '../../src/graphql/build-schema.js';
 import { readClusterConfig } from '../../src/config/cluster-config.js';
-import { defaultClusterConfigIn, packageRoot } from '../../src/package-root.js';
+import { defaultClusterConfigIn, packageRoot } from '../../src/base/package-root.js';
 
 const file = join(packageRoot, 'schema.graphql');
 const { spaces } = await readClusterConfig(defaultClusterConfigIn(packageRoot));

@@ -1,4 +1,4 @@
-import { ConfigError } from '../../src/errors.js';
+import { ConfigError } from '../../src/base/errors.js';
 import { readOptions, readInteger, readPositiveNumber } from '../command-options.js';
 import type { RunPlan } from './run.js';
 import { type FaultKind, faultDescriptions, faultKinds, isFaultKind } from './schedule.js';

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { timeoutSignal } from '../../src/clock.js';
-import { OperatorError } from '../../src/errors.js';
+import { timeoutSignal } from '../../src/base/clock.js';
+import { OperatorError } from '../../src/base/errors.js';
 import { type ReplicaSetObserver, waitForView } from '../../src/replicaset/replica-set.js';
 import type { ReplicaSetView } from '../../src/replicaset/view.js';
 import type { EmployeesApi } from '../testkit/employees-api.js';

@@ -1,9 +1,9 @@
 import { relative } from 'node:path';
 import { type Configuration, readConfiguration } from '../../src/config/configuration.js';
-import { installTarantoolPackage } from '../../src/local/debian-package.js';
-import { type TarantoolBinary, findTarantool } from '../../src/local/tarantool-binary.js';
-import { OperatorError } from '../../src/errors.js';
-import type { Terminal } from '../../src/terminal.js';
+import { installTarantoolPackage } from '../../src/node-setup/debian-package.js';
+import { type TarantoolBinary, findTarantool } from '../../src/node-setup/tarantool-binary.js';
+import { OperatorError } from '../../src/base/errors.js';
+import type { Terminal } from '../../src/base/terminal.js';
 import { PrivateCluster, type PrivateClusterOptions, accepts } from '../testkit/private-cluster.js';
 import { sectionOf, type Adjust, writeOperations } from '../testkit/private-config.js';
 import { waitFor } from '../testkit/wait-for.js';

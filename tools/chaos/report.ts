@@ -1,4 +1,4 @@
-import { type Paint, alignColumns } from '../../src/terminal.js';
+import { type Paint, alignColumns } from '../../src/base/terminal.js';
 import { renderTopology } from '../../src/cli/topology-text.js';
 import type { Check } from './evaluation.js';
 import type { Percentiles, Results } from './results.js';

@@ -6,7 +6,7 @@ import { createGateway } from '../../src/gateway.js';
 import { isElection } from '../../src/leadership/elections.js';
 import { firstShard } from '../../src/shards/shards.js';
 import { openLogFile } from '../../src/observability/log.js';
-import { DisposeStack } from '../../src/dispose-stack.js';
+import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { EmployeesApi } from '../testkit/employees-api.js';
 import { GraphQLClient } from '../testkit/graphql-client.js';
 import { History } from '../testkit/history.js';

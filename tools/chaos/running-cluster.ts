@@ -1,5 +1,5 @@
 import type { Configuration } from '../../src/config/configuration.js';
-import { OperatorError } from '../../src/errors.js';
+import { OperatorError } from '../../src/base/errors.js';
 import type { NodeStatus } from '../../src/tarantool/node-status.js';
 import { DirectConnections, findLeader } from '../testkit/direct-connections.js';
 import type { PrivateCluster } from '../testkit/private-cluster.js';

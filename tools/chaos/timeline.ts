@@ -1,4 +1,4 @@
-import type { Paint } from '../../src/terminal.js';
+import type { Paint } from '../../src/base/terminal.js';
 import type { TimelineEvent } from './drill.js';
 import type { Run } from './run.js';
 import { measureWriteGaps } from './write-gaps.js';

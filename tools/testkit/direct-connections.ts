@@ -1,4 +1,4 @@
-import { systemClock } from '../../src/clock.js';
+import { systemClock } from '../../src/base/clock.js';
 import type { ClusterDefinition } from '../../src/config/cluster-config.js';
 import { TarantoolNode } from '../../src/tarantool/node.js';
 import { type NodeStatus, parseNodeStatus } from '../../src/tarantool/node-status.js';

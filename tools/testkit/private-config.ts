@@ -1,8 +1,8 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { asObject, isObject } from '../../src/json.js';
-import { packageRoot } from '../../src/package-root.js';
+import { asObject, isObject } from '../../src/base/json.js';
+import { packageRoot } from '../../src/base/package-root.js';
 
 type Config = Record<string, unknown>;
 

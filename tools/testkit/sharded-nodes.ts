@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TarantoolBinary } from '../../src/local/tarantool-binary.js';
-import { packageRoot } from '../../src/package-root.js';
+import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
+import { packageRoot } from '../../src/base/package-root.js';
 import { findLeader } from './direct-connections.js';
 import type { PrivateCluster } from './private-cluster.js';
 import { sectionOf, type Adjust } from './private-config.js';

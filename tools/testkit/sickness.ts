@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
-import { OperatorError } from '../../src/errors.js';
+import { OperatorError } from '../../src/base/errors.js';
 import { waitFor } from './wait-for.js';
 
 /* Faults with which the process of a node lives on. */

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createClient, type SubscribePayload } from 'graphql-ws';
 import { WebSocket } from 'ws';
-import { asObject } from '../../src/json.js';
+import { asObject } from '../../src/base/json.js';
 
 export interface Received<Data> {
   readonly data: Data;

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { OperatorError } from '../../errors.js';
-import { readBackup } from '../../local/backup/restore-nodes.js';
-import { checkEngine, openShard, withScratch } from '../../local/backup/scratch-copy.js';
-import { describeBackup } from '../../operator/backup/backup-text.js';
-import { type CopiedShard, copySnapshots } from '../../operator/backup/copy-snapshots.js';
-import { formatDeclaration } from '../../operator/backup/declaration-text.js';
+import { OperatorError } from '../../base/errors.js';
+import { readBackup } from '../../admin/backup/restore-nodes.js';
+import { checkEngine, openShard, withScratch } from '../../admin/backup/scratch-copy.js';
+import { describeBackup } from '../../admin/backup/backup-text.js';
+import { type CopiedShard, copySnapshots } from '../../admin/backup/copy-snapshots.js';
+import { formatDeclaration } from '../../admin/backup/declaration-text.js';
 import {
   findBucketProblems,
   type Manifest,
@@ -14,11 +14,11 @@ import {
   readManifest,
   type ShardBackup,
   writeManifest,
-} from '../../operator/backup/manifest.js';
+} from '../../admin/backup/manifest.js';
 import { BucketSet } from '../../shards/bucket-set.js';
 import { nodesOf } from '../../shards/observed-shards.js';
 import type { Arguments } from '../command.js';
-import { asOperator, type Operator } from '../operator.js';
+import { asOperator, type Operator } from '../admin-connection.js';
 import { type LocalFiles, withLocalFiles } from './local-files.js';
 
 type Files = LocalFiles & { readonly scratch: string };

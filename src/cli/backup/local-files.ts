@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import { readSettings } from '../../config/configuration.js';
 import type { Settings } from '../../config/settings.js';
-import { OperatorError } from '../../errors.js';
-import type { Opening } from '../../local/backup/scratch-copy.js';
-import { findTarantool } from '../../local/tarantool-binary.js';
-import { openTerminal, type Terminal } from '../../terminal.js';
+import { OperatorError } from '../../base/errors.js';
+import type { Opening } from '../../admin/backup/scratch-copy.js';
+import { findTarantool } from '../../node-setup/tarantool-binary.js';
+import { openTerminal, type Terminal } from '../../base/terminal.js';
 import { environmentFileOf, type Arguments } from '../command.js';
 import { readEnvironment } from '../environment-file.js';
 import { readOrReport } from '../run-command.js';

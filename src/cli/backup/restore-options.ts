@@ -1,5 +1,5 @@
-import { ConfigError } from '../../errors.js';
-import type { RestoreChoices } from '../../local/backup/restore-nodes.js';
+import { ConfigError } from '../../base/errors.js';
+import type { RestoreChoices } from '../../admin/backup/restore-nodes.js';
 import { type Arguments, valueOf } from '../command.js';
 
 /** More rows than most spaces get between two backups, and small enough for clients that keep ids in 32 bits. */

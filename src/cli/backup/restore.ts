@@ -1,8 +1,8 @@
 import { readClusterConfig } from '../../config/cluster-config.js';
-import { DisposeStack } from '../../dispose-stack.js';
-import { OperatorError } from '../../errors.js';
-import { planRestoration } from '../../local/backup/restore-nodes.js';
-import { createNodeDirectories } from '../../local/data-directory.js';
+import { DisposeStack } from '../../base/dispose-stack.js';
+import { OperatorError } from '../../base/errors.js';
+import { planRestoration } from '../../admin/backup/restore-nodes.js';
+import { createNodeDirectories } from '../../node-setup/data-directory.js';
 import { lockDirectory } from '../../local/locks.js';
 import type { Arguments } from '../command.js';
 import { readOrReport } from '../run-command.js';

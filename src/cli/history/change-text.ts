@@ -1,4 +1,4 @@
-import { changedFields, valueIn } from '../../operator/history/selection.js';
+import { changedFields, valueIn } from '../../admin/history/selection.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import type { Author } from '../../records/query/history.js';

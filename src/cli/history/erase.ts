@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { OperatorError } from '../../errors.js';
-import type { Transfer } from '../../files/transfer.js';
-import { readChanges, unlessUnrecorded, valueIn } from '../../operator/history/selection.js';
-import type { Step } from '../../operator/node-steps.js';
+import { OperatorError } from '../../base/errors.js';
+import type { Transfer } from '../../import-export/file-job.js';
+import { readChanges, unlessUnrecorded, valueIn } from '../../admin/history/selection.js';
+import type { Step } from '../../admin/node-steps.js';
 import { formatId, parseId, type Id } from '../../records/model/ids.js';
 import { findSpace } from '../../records/model/space.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { rowById } from '../../records/query/read.js';
 import type { Arguments } from '../command.js';
-import { withTransfer } from '../files/transfer.js';
-import { asOperator } from '../operator.js';
+import { withTransfer } from '../import-export/open-file-job.js';
+import { asOperator } from '../admin-connection.js';
 import { counted, word } from './change-text.js';
 
 /** The results of operator/erasure.lua. */

@@ -1,9 +1,9 @@
-import { readChanges, valueIn } from '../../operator/history/selection.js';
+import { readChanges, valueIn } from '../../admin/history/selection.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import type { PastChange } from '../../records/store/changes/history.js';
 import type { Arguments } from '../command.js';
-import { withTransfer } from '../files/transfer.js';
+import { withTransfer } from '../import-export/open-file-job.js';
 import { counted, differenceText, toJson, transactionText, word } from './change-text.js';
 import { parseLimit, parseSelection } from './options.js';
 

@@ -1,5 +1,5 @@
-import { BadInputError } from '../../errors.js';
-import type { Selection } from '../../operator/history/selection.js';
+import { BadInputError } from '../../base/errors.js';
+import type { Selection } from '../../admin/history/selection.js';
 import { parseId } from '../../records/model/ids.js';
 import type { Space } from '../../records/model/space.js';
 import { timeOfTransaction } from '../../records/protocol/changes.js';

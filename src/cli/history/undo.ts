@@ -1,10 +1,10 @@
-import { OperatorError } from '../../errors.js';
-import type { Confusion, RowLog } from '../../operator/history/reused-ids.js';
-import { planUndo, type Reversal, type UndoPlan } from '../../operator/history/undo-plan.js';
-import { applyUndo } from '../../operator/history/undo.js';
+import { OperatorError } from '../../base/errors.js';
+import type { Confusion, RowLog } from '../../admin/history/reused-ids.js';
+import { planUndo, type Reversal, type UndoPlan } from '../../admin/history/undo-plan.js';
+import { applyUndo } from '../../admin/history/undo.js';
 import type { Arguments } from '../command.js';
-import { withTransfer } from '../files/transfer.js';
-import { asOperator } from '../operator.js';
+import { withTransfer } from '../import-export/open-file-job.js';
+import { asOperator } from '../admin-connection.js';
 import { authorText, counted, differenceText, transactionText, word } from './change-text.js';
 import { parseLimit, parseSelection } from './options.js';
 

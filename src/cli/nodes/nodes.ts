@@ -1,11 +1,11 @@
-import { OperatorError } from '../../errors.js';
-import { expelFrom } from '../../operator/nodes/expel.js';
-import { transferToAny } from '../../operator/nodes/transfer.js';
-import { waitForReplication } from '../../operator/nodes/wait.js';
+import { OperatorError } from '../../base/errors.js';
+import { expelFrom } from '../../admin/nodes/expel.js';
+import { transferToAny } from '../../admin/nodes/transfer-to-any.js';
+import { waitForReplication } from '../../admin/nodes/wait.js';
 import { unlistedMembersOf } from '../../replicaset/members.js';
 import { firstShard, type Shard, type Shards } from '../../shards/shards.js';
 import { valueOf, type Arguments } from '../command.js';
-import { asGateway, asOperator } from '../operator.js';
+import { asGateway, asOperator } from '../admin-connection.js';
 import { timeoutMsOf } from './timeout.js';
 
 /** `employee-gateway transfer`. Resolves to the exit code. */

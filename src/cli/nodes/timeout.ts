@@ -1,4 +1,4 @@
-import { OperatorError } from '../../errors.js';
+import { OperatorError } from '../../base/errors.js';
 import { valueOf, type Arguments } from '../command.js';
 
 /** In seconds. A node that starts reads all of its data; `release` waits for a usual restart, the others only for elections and connections. */

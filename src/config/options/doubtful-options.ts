@@ -1,4 +1,4 @@
-import { countEdits } from '../../edit-distance.js';
+import { countEdits } from '../../base/edit-distance.js';
 import { type ConfigMap, asMap, asText, isMap } from '../scopes.js';
 import { enterpriseOptions, laterOptions, optionNames } from './option-names.js';
 

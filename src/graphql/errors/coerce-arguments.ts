@@ -16,7 +16,7 @@ import {
   type ValueNode,
   type VariableDefinitionNode,
 } from 'graphql';
-import { maxInputErrors, messageOf, requiredInput, type InputError } from '../../errors.js';
+import { maxInputErrors, messageOf, requiredInput, type InputError } from '../../base/errors.js';
 
 type Values = Readonly<Record<string, unknown>>;
 

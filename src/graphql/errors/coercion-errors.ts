@@ -11,7 +11,7 @@ import {
   type GraphQLSchema,
   type VariableDefinitionNode,
 } from 'graphql';
-import { maxInputErrors } from '../../errors.js';
+import { maxInputErrors } from '../../base/errors.js';
 
 /*
  * graphql-js reports an invalid value (a salary of 1.5, an unknown enum value) only in a message. This file finds its field

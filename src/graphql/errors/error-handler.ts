@@ -1,7 +1,7 @@
 import { getOperationAST, type GraphQLError, type GraphQLSchema } from 'graphql';
 import type { Logger } from 'pino';
 import type { Identity } from '../../auth/identity.js';
-import { messageOf } from '../../errors.js';
+import { messageOf } from '../../base/errors.js';
 import { cutTuples } from '../../observability/log.js';
 import { describeOperation } from '../../observability/operation-log.js';
 import { MutationOutcomeUnknownError } from '../../records/model/errors.js';

@@ -1,7 +1,7 @@
 import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 import { ForbiddenError, AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
-import { BadInputError } from '../../errors.js';
-import { OperationError } from '../../operations/api.js';
+import { BadInputError } from '../../base/errors.js';
+import { OperationError } from '../../extensions/api.js';
 import { StoreError } from '../../records/model/errors.js';
 import {
   CancelledError,

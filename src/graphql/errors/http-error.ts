@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import { isObject } from '../../json.js';
+import { isObject } from '../../base/json.js';
 import type { ErrorCode } from './error-codes.js';
 
 interface ResponseHead {

@@ -9,7 +9,7 @@ import {
   type GraphQLField,
   type OperationDefinitionNode,
 } from 'graphql';
-import { BadInputError, maxInputErrors, type InputError } from '../../errors.js';
+import { BadInputError, maxInputErrors, type InputError } from '../../base/errors.js';
 import { fragmentsOf } from '../execution/collect-fields.js';
 import { ArgumentCoercion } from './coerce-arguments.js';
 import type { InvalidOperation } from './coercion-errors.js';

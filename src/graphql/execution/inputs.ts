@@ -15,7 +15,7 @@ import {
   type ValueNode,
   valueFromAST,
 } from 'graphql';
-import { isObject } from '../../json.js';
+import { isObject } from '../../base/json.js';
 
 /*
  * Fast paths for valid variables and arguments: graphql-js looks up their types for each request, which takes a tenth of the time of a

@@ -1,5 +1,5 @@
 import { OperationTypeNode, type GraphQLError, type GraphQLSchema } from 'graphql';
-import { kindOf } from '../../operation-kind.js';
+import { kindOf } from '../../base/operation-kind.js';
 import { countCost } from '../../records/api/lists.js';
 import type { ValidOperation } from '../documents.js';
 import type { createPlanner } from '../execution/plan.js';

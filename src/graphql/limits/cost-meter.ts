@@ -7,7 +7,7 @@ import {
   type GraphQLResolveInfo,
   type GraphQLSchema,
 } from 'graphql';
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 import type { CancelSignal } from '../../replicaset/replica-set.js';
 import type { ItemizedCost } from './cost.js';
 import { fieldCostsOf } from './field-costs.js';

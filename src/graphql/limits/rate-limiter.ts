@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../base/clock.js';
 import { GraphQLHttpError } from '../errors/http-error.js';
 
 interface Bucket {

@@ -7,7 +7,7 @@ import {
   type OperationDefinitionNode,
 } from 'graphql';
 import { clusterPermissionsOf } from '../../auth/field-permissions.js';
-import { kindOf } from '../../operation-kind.js';
+import { kindOf } from '../../base/operation-kind.js';
 import type { Space } from '../../records/model/space.js';
 import type { ValidOperation } from '../documents.js';
 import { collectFields, fragmentsOf, selectionsInside } from '../execution/collect-fields.js';

@@ -8,7 +8,7 @@ import { createRuledIdentities } from '../../graphql/context.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
 import { cspHeaders, type CspPolicy } from '../security-headers.js';
-import { seesOperations } from '../operations-route.js';
+import { seesOperations } from '../expensive-operations-route.js';
 import type { PageName } from './page-names.js';
 import { pageScriptHashOf } from './page-script.js';
 

@@ -1,6 +1,6 @@
 import { EventEmitter, once } from 'node:events';
 import { CloseCode, MessageType, type WebSocket as ProtocolSocket } from 'graphql-ws';
-import { isObject, parseJson } from '../../json.js';
+import { isObject, parseJson } from '../../base/json.js';
 import type { SendResult } from './socket-protocol.js';
 
 /*

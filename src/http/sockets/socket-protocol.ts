@@ -2,7 +2,7 @@ import { execute, GraphQLError, subscribe, type ExecutionArgs, type ExecutionRes
 import { CloseCode, makeServer, type ConnectionInitMessage, type Server } from 'graphql-ws';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
 import type { Credentials, Identity } from '../../auth/identity.js';
-import { createGenerator, end, type ClosableGenerator } from '../../closable-generator.js';
+import { createGenerator, end, type ClosableGenerator } from '../../base/closable-generator.js';
 import type { ErrorCode } from '../../graphql/errors/error-codes.js';
 import { executePrepared } from '../../graphql/execute-prepared.js';
 import type { OperationTracker } from '../../graphql/operation-tracker.js';

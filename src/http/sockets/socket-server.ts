@@ -6,7 +6,7 @@ import type { Logger } from 'pino';
 import { WebSocket, WebSocketServer, type RawData } from 'ws';
 import { unauthenticated } from '../../auth/identity.js';
 import type { ServedApi } from '../../graphql/served-api.js';
-import { isObject, parseJson } from '../../json.js';
+import { isObject, parseJson } from '../../base/json.js';
 import { ActiveOperations } from '../active-operations.js';
 import { credentialsOf } from '../authentication.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';

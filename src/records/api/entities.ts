@@ -1,5 +1,5 @@
-import { BadInputError } from '../../errors.js';
-import { asObject } from '../../json.js';
+import { BadInputError } from '../../base/errors.js';
+import { asObject } from '../../base/json.js';
 import type { RecordContext } from '../context.js';
 import type { Space } from '../model/space.js';
 import type { Addition } from './feature.js';

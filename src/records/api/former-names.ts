@@ -10,7 +10,7 @@ import {
   type GraphQLInputType,
   type GraphQLSchema,
 } from 'graphql';
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 import { bothNamesError } from '../model/former-names.js';
 import type { Input } from '../query/inputs.js';
 import { extend, type Addition } from './feature.js';

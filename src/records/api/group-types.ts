@@ -6,7 +6,7 @@ import {
   type GraphQLLeafType,
   type GraphQLResolveInfo,
 } from 'graphql';
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';

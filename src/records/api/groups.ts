@@ -1,5 +1,5 @@
 import { GraphQLError, type GraphQLResolveInfo } from 'graphql';
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { formerOf } from '../model/former-names.js';
 import type { Space, SpaceField } from '../model/space.js';
 import {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { isNameOfSpace } from '../model/former-names.js';
 import { parseId } from '../model/ids.js';

@@ -1,4 +1,4 @@
-import { liveDirective } from '../../operation-kind.js';
+import { liveDirective } from '../../base/operation-kind.js';
 import type { SchemaFeature } from './feature.js';
 
 /** `subscription { live }` and `query @live`. graphql/live executes both. */

@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { parseId } from '../model/ids.js';
 import { readOf } from '../model/permissions.js';

@@ -1,5 +1,5 @@
 import type { GraphQLResolveInfo } from 'graphql';
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { FilterTooExpensiveError } from '../model/errors.js';
 import type { Space, SpaceField } from '../model/space.js';

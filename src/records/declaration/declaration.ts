@@ -1,4 +1,4 @@
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 import {
   avoiding,
   builtInNamesWith,

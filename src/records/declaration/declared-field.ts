@@ -1,4 +1,4 @@
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 import { avoiding, camelCase } from '../model/names.js';
 import type { SpaceField } from '../model/space.js';
 import { toNormal } from '../model/values.js';

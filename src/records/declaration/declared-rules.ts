@@ -1,4 +1,4 @@
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 import { camelCase, snakeCase } from '../model/names.js';
 import type { Rule } from '../model/rule.js';
 import { ruleKinds, type Space, type SpaceField } from '../model/space.js';
@@ -7,7 +7,7 @@ import { operatorsOf } from '../query/filter.js';
 import { filterLimits } from '../query/parse-filter.js';
 import { operandOf } from '../query/rule-filter.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { maxListLength } from '../values/operators.js';
+import { maxListLength } from '../values/filter-operators.js';
 import { isEntry, isPermission, type Entry } from './declared-entries.js';
 
 /*

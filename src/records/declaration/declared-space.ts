@@ -1,4 +1,4 @@
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 import { avoiding, namesOf, snakeCase, type SpaceNames } from '../model/names.js';
 import { hasCertainSingular, pluralOf, singularOf } from '../model/plurals.js';
 import type { Fields, Space, SpaceField } from '../model/space.js';

@@ -1,4 +1,4 @@
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 import { fixedNamesOf, graphqlNamesOf } from '../model/names.js';
 import type { Space } from '../model/space.js';
 import { identifierRule, isIdentifier, type Entry, type Report } from './declared-entries.js';

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 
 /* The hash of a declaration, as declaration/hash.lua computes it. */
 

@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import type { InputError } from '../../errors.js';
+import type { InputError } from '../../base/errors.js';
 import type { Space, SpaceField } from './space.js';
 
 type Details = Readonly<Record<string, unknown>>;

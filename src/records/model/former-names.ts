@@ -1,4 +1,4 @@
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { avoiding, camelCase, capitalize } from './names.js';
 import { declaredOf, isId, relationNameOf, type Space, type SpaceField } from './space.js';
 

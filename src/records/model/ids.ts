@@ -1,4 +1,4 @@
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { idTypeOf } from '../values/field-types.js';
 import { checkId } from '../values/number-types.js';
 import type { StoredValue } from '../values/stored-value.js';

@@ -1,4 +1,4 @@
-import { BadInputError, requiredInput } from '../../errors.js';
+import { BadInputError, requiredInput } from '../../base/errors.js';
 import { firstSpellings } from '../values/collation.js';
 import { fieldTypeOf, fieldTypes, storedTypeOf, type TypeName } from '../values/field-types.js';
 import { jsonScalar } from '../values/json.js';

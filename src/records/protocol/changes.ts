@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { GraphQLError } from 'graphql';
 import { z } from 'zod';
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../base/clock.js';
 import {
   ClusterUnavailableError,
   NodeOutdatedError,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { BadInputError } from '../../errors.js';
-import { asObject } from '../../json.js';
+import { BadInputError } from '../../base/errors.js';
+import { asObject } from '../../base/json.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, WriteOptions } from '../../replicaset/replica-set.js';
 import { replyTooLarge } from '../../tarantool/connection.js';

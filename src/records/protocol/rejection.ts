@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BadInputError, type InputError } from '../../errors.js';
+import { BadInputError, type InputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { replyTooLarge } from '../../tarantool/connection.js';
 import type { Reply } from '../../tarantool/reply.js';

@@ -1,4 +1,4 @@
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { decodeList, encodeList } from './cursor.js';
 import { isIdempotencyKey } from './idempotency-keys.js';
 

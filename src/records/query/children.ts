@@ -1,5 +1,5 @@
-import { BadInputError, parseBoth, parseEach } from '../../errors.js';
-import { asObject } from '../../json.js';
+import { BadInputError, parseBoth, parseEach } from '../../base/errors.js';
+import { asObject } from '../../base/json.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
 import { parseItems, parseNewRows, parseRemoval, parseUpdate, type Input } from './inputs.js';
 import { asChild, maxSequenceSteps, type Step, type StepKind } from './write.js';

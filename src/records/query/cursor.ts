@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { BadInputError } from '../../errors.js';
-import { parseJson } from '../../json.js';
+import { BadInputError } from '../../base/errors.js';
+import { parseJson } from '../../base/json.js';
 import { parseKey, type Key, type Order } from './order.js';
 
 /*

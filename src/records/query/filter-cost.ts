@@ -1,4 +1,4 @@
-import { asObject } from '../../json.js';
+import { asObject } from '../../base/json.js';
 import { withPresentKeys } from '../model/former-names.js';
 import { findSpace, type Space } from '../model/space.js';
 import { filterKeysOf } from './filter-keys.js';

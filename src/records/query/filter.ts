@@ -4,7 +4,7 @@ import { fits, Row } from '../model/row.js';
 import { findField, type Space, type SpaceField } from '../model/space.js';
 import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
 import { isFloat } from '../values/number-types.js';
-import { operators, sameSymbols } from '../values/operators.js';
+import { operators, sameSymbols } from '../values/filter-operators.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { searchableOf, searchFor } from '../values/words.js';
 import { hasIdType } from './filter-keys.js';

@@ -1,4 +1,4 @@
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { orderNameOf, type Space, type SpaceField } from '../model/space.js';
 import { compareBytes } from '../values/collation.js';
 import { compareExactly } from '../values/exact-number.js';

@@ -1,4 +1,4 @@
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { capitalize, Names } from '../model/names.js';
 import { isId, orderNameOf, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 import { fieldTypeOf, fieldTypes } from '../values/field-types.js';

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 
 const maxKeyLength = 128;
 

@@ -1,6 +1,6 @@
 import { GraphQLID } from 'graphql';
-import { BadInputError, parseBoth, parseEach, requiredInput } from '../../errors.js';
-import { asObject } from '../../json.js';
+import { BadInputError, parseBoth, parseEach, requiredInput } from '../../base/errors.js';
+import { asObject } from '../../base/json.js';
 import { keyOfId, parseId } from '../model/ids.js';
 import {
   changeableFieldsOf,

@@ -1,4 +1,4 @@
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { formatId, toIdPart } from '../model/ids.js';
 import { Row } from '../model/row.js';
 import { hasDefault, orderNameOf, type Space, type SpaceField } from '../model/space.js';

@@ -1,12 +1,12 @@
 import { GraphQLInt } from 'graphql';
-import { BadInputError } from '../../errors.js';
-import { asObject } from '../../json.js';
+import { BadInputError } from '../../base/errors.js';
+import { asObject } from '../../base/json.js';
 import { withPresentKeys } from '../model/former-names.js';
 import { formatId, splitId } from '../model/ids.js';
 import { findSpace, type Space, type SpaceField } from '../model/space.js';
 import { parseOperand } from '../model/values.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { maxListLength } from '../values/operators.js';
+import { maxListLength } from '../values/filter-operators.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { lengthOf, normalText, problemWithSearchText } from '../values/texts.js';
 import { filterKeysOf, idFieldOf, type FilterKey, type RelationKey } from './filter-keys.js';

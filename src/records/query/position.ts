@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import { isNameOfSpace } from '../model/former-names.js';
 import type { Space } from '../model/space.js';
 import { decodeList, encodeList } from './cursor.js';

@@ -1,4 +1,4 @@
-import { BadInputError } from '../../errors.js';
+import { BadInputError } from '../../base/errors.js';
 import type { ReadTarget } from '../../replicaset/replica-set.js';
 import { decodeBookmark, type Bookmark } from './bookmark.js';
 

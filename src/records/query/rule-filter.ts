@@ -1,10 +1,10 @@
 import { GraphQLError, GraphQLInt } from 'graphql';
-import { claimIn, type Claims } from '../../claims.js';
+import { claimIn, type Claims } from '../../base/claims.js';
 import { decideRule, type Permissions, type Rule } from '../model/rule.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
 import { parseOperand, toNormal } from '../model/values.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { sameSymbols } from '../values/operators.js';
+import { sameSymbols } from '../values/filter-operators.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { allOf, anyOf, combined, everyRow, noRow, notOf, type Conditions, type RowFilter } from './filter.js';
 

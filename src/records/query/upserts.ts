@@ -1,4 +1,4 @@
-import { BadInputError, parseBoth, parseEach, requiredInput } from '../../errors.js';
+import { BadInputError, parseBoth, parseEach, requiredInput } from '../../base/errors.js';
 import { changeableFieldsOf, hasDefault, uniqueKeysOf, type Fields, type Space } from '../model/space.js';
 import type { Input } from './inputs.js';
 import type { Step } from './write.js';

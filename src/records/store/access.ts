@@ -1,6 +1,6 @@
 import { GraphQLError } from 'graphql';
-import { claimIn, type Claims } from '../../claims.js';
-import { BadInputError, parseEach, requiredInput } from '../../errors.js';
+import { claimIn, type Claims } from '../../base/claims.js';
+import { BadInputError, parseEach, requiredInput } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { inAllRows, refusalOf, type Permissions } from '../model/permissions.js';
 import { partsOf } from '../model/rule.js';

@@ -1,6 +1,6 @@
 import { CancelledError } from '../../replicaset/errors.js';
 import type { ReplicaSetObserver } from '../../replicaset/replica-set.js';
-import { joinWave } from '../../waves.js';
+import { joinWave } from '../../base/waves.js';
 import type { ReadCall } from '../protocol/reads.js';
 import { keyOfReadMode, type ReadMode } from '../query/read-mode.js';
 import type { Operation } from './operation.js';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../base/clock.js';
 import { homeBucket, type BucketRouter } from '../../shards/bucket-router.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../base/clock.js';
 import { ClusterUnavailableError, NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { BytesExceededError, ScanUnfinishedError } from '../model/errors.js';

@@ -1,4 +1,4 @@
-import type { ClosableGenerator } from '../../closable-generator.js';
+import type { ClosableGenerator } from '../../base/closable-generator.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { attachToShards } from '../../shards/shards.js';
 import { privatePermissionsOf, readOf } from '../model/permissions.js';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../base/clock.js';
 import type { ReplicaSet } from '../../replicaset/replica-set.js';
 import type { Space } from '../model/space.js';
 import { testTextsOnce } from '../protocol/changes.js';

@@ -1,5 +1,5 @@
 import type { GraphQLLeafType } from 'graphql';
-import type { OperatorGroup } from './operators.js';
+import type { OperatorGroup } from './filter-operators.js';
 import type { Comparison, Limits, StoredValue } from './stored-value.js';
 
 /* What a field type consists of. field-types.ts lists them. */

@@ -1,6 +1,6 @@
 import { GraphQLBoolean } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
-import { parseJson } from '../../json.js';
+import { parseJson } from '../../base/json.js';
 import { compareTimes, dateTime, isNodeTime } from './date-time.js';
 import { dateScalar, isDate } from './date.js';
 import { enumTypeOf, type EnumField } from './enum-type.js';

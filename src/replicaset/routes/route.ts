@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../base/clock.js';
 import { timeoutAfterIo } from '../../tarantool/deadline-set.js';
 import type { NodePhase, TarantoolNode, TarantoolNodeOptions } from '../../tarantool/node.js';
 import type { Monitor, PollConnection, Polling } from '../monitor.js';

@@ -1,4 +1,4 @@
-import type { ImportProblem, ImportSummary } from '../../../src/files/import/report.js';
+import type { ImportProblem, ImportSummary } from '../../../src/import-export/import/report.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import type { Caller } from '../../support/callers.js';
 import type { TestCluster } from '../../support/cluster.js';

@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import type { NodeError } from '../../../src/tarantool/errors.js';
 import { findLogErrors } from '../../../tools/testkit/log-errors.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';

@@ -3,7 +3,7 @@ import { parseDeclaration } from '../../../src/records/declaration/declaration.j
 import { Row } from '../../../src/records/model/row.js';
 import { matcherOf } from '../../../src/records/query/filter.js';
 import { fieldTypeOf } from '../../../src/records/values/field-types.js';
-import { operators } from '../../../src/records/values/operators.js';
+import { operators } from '../../../src/records/values/filter-operators.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { existing, fieldsOf, useExistingSpaces } from '../../support/existing-spaces.js';
 

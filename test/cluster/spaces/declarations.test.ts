@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { typeNames } from '../../../src/records/values/field-types.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { singularOf } from '../../../src/records/model/plurals.js';
 import { likeVersion0_3, singulars } from '../../support/plurals.js';
 import { findTestTarantool } from '../../support/tarantool.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual, promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { hasType, keyOfValue, toNormal, toStored } from '../../../src/records/model/values.js';
 import { dateTime } from '../../../src/records/values/date-time.js';
 import { isExactNumber } from '../../../src/records/values/exact-number.js';

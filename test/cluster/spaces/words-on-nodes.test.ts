@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { searchableOf, searchFor, wordsOf } from '../../../src/records/values/words.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

@@ -1,10 +1,10 @@
 import { combineAuthenticators } from '../../../src/auth/combine-authenticators.js';
 import { createAuthenticator } from '../../../src/auth/create-authenticator.js';
 import { DevelopmentTokens } from '../../../src/auth/development-tokens.js';
-import { systemClock, type Clock } from '../../../src/clock.js';
+import { systemClock, type Clock } from '../../../src/base/clock.js';
 import { parseSettings } from '../../../src/config/settings.js';
 import type { HttpSettings } from '../../../src/http/settings.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { audience, issuer } from '../../support/fakes/token-issuer.js';
 import { spaces } from '../../support/spaces.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';

@@ -14,7 +14,7 @@ import {
 } from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { hashOfDeclaration } from '../../../src/records/declaration/hash.js';
 
 /* Random declarations, which the gateway and each installed Tarantool parse and hash on their own. */

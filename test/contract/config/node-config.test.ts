@@ -3,10 +3,10 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { formatAddress } from '../../../src/address.js';
+import { formatAddress } from '../../../src/base/address.js';
 import { parseClusterConfig } from '../../../src/config/cluster-config.js';
-import { asError } from '../../../src/errors.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { asError } from '../../../src/base/errors.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 /* On Tarantool 2.6 our Lua code reads config.yaml. It must understand and refuse the same as the gateway. */
 

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { checkOptions } from '../../../src/cli/checks/option-checks.js';
+import { checkOptions } from '../../../src/admin/checks/option-checks.js';
 import { findDoubtfulOptions } from '../../../src/config/options/doubtful-options.js';
 import { asMap } from '../../../src/config/scopes.js';
 

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { RaiseSalaries } from '../../../examples/operations/raise-salaries.js';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { createHttpServer, type HttpServer } from '../../../src/http/server.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
 import { useCluster } from '../../support/cluster.js';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { parse } from 'graphql';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { declare } from '../../support/spaces.js';
 import { startGateway } from '../http/gateway-under-test.js';
 

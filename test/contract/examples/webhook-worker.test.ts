@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { InvalidTokenError } from '../../../src/auth/errors.js';
 import type { Credentials } from '../../../src/auth/identity.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { startGateway } from '../http/gateway-under-test.js';
 
 test('the worker tries a renewed token, and exits when the newest one is refused', async () => {

@@ -11,7 +11,7 @@ import {
   streamWithToken,
   type TokenSource,
 } from '../../../examples/clients/with-token.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { StandingWallClock } from '../../support/fakes/manual-clock.js';
 import { TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { startGatewayWithIdentities } from '../auth/gateway-with-identities.js';

@@ -1,7 +1,7 @@
 import type { ApolloServerPlugin } from '@apollo/server';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { HttpSettings } from '../../../src/http/settings.js';
-import { asObject } from '../../../src/json.js';
+import { asObject } from '../../../src/base/json.js';
 import { CancelledError } from '../../../src/replicaset/errors.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';

@@ -5,7 +5,7 @@ import { createClient } from 'graphql-ws';
 import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { afterResignation, sick } from '../../support/fakes/node-health.js';
 import { declare } from '../../support/spaces.js';
 import { startGateway } from '../http/gateway-under-test.js';

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { loadProject } from '../../../src/operations/load.js';
+import { loadProject } from '../../../src/extensions/load.js';
 import { encodeChangesCursor } from '../../../src/records/query/position.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { pino } from 'pino';
 import type { Authenticator } from '../../../src/auth/identity.js';
-import { systemClock, type Clock } from '../../../src/clock.js';
+import { systemClock, type Clock } from '../../../src/base/clock.js';
 import type { LocalNodeControl } from '../../../src/http/local-nodes.js';
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/server.js';
 import type { HttpSettings } from '../../../src/http/settings.js';

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { UnauthenticatedError } from '../../../src/auth/errors.js';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { withPermissions } from '../../support/fakes/identities.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
 

@@ -1,6 +1,6 @@
 import { fastify } from 'fastify';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { addHealthRoutes } from '../../../src/http/health.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 

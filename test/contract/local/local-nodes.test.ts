@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { findParentDeathWrapper, noParentDeathSignal } from '../../../src/local/parent-death-signal.js';
 import { LocalNodes, type ExitedNode } from '../../../src/local/local-nodes.js';
-import type { NodeCommand } from '../../../src/local/node-command.js';
+import type { NodeCommand } from '../../../src/node-setup/node-command.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 
 let directory: string;

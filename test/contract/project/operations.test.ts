@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
-import { DisposeStack } from '../../../src/dispose-stack.js';
+import { systemClock } from '../../../src/base/clock.js';
+import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { createHttpServer } from '../../../src/http/server.js';
-import { loadProject } from '../../../src/operations/load.js';
+import { loadProject } from '../../../src/extensions/load.js';
 import { useCluster } from '../../support/cluster.js';
 import { unsharded } from '../../support/fakes/fake-replica-set.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';

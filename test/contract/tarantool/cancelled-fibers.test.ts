@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { NodeUnderTest } from '../../support/node/node-under-test.js';
 import { RealTarantool } from '../../support/node/real-tarantool.js';
 

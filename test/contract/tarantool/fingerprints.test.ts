@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* A retry can reach a leader of another version, which must compute the fingerprint that the first one has stored. */

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* The heartbeats of a leader on Tarantool 2.6, by a simulated clock in milliseconds. The lease lasts 500. */

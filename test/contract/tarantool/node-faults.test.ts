@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import type { TarantoolNodeOptions } from '../../../src/tarantool/node.js';
 import { FakeTarantool, frame, greeting, prefix, replyFrame } from '../../support/fakes/fake-tarantool.js';
 import type { FakePeer, FakeRequest } from '../../support/fakes/fake-tarantool.js';

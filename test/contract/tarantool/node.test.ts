@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import type { TarantoolNodeOptions } from '../../../src/tarantool/node.js';
 import { LeakDetector } from '../../support/node/leaks.js';
 import { harnesses } from '../../support/node/node-harness.js';

@@ -1,8 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ownApplication } from '../../../src/local/node-command.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { withConfigOf } from '../../compatibility/releases.js';
 import { employees, follow } from '../../support/changes.js';

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { useCluster } from '../../support/cluster.js';
 import { Launched } from '../../support/processes/launched.js';
 import { waitForReplication } from '../../support/replication.js';

@@ -1,7 +1,7 @@
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { csvOf } from '../../cluster/files/imports.js';
 import { useCluster, withSettings } from '../../support/cluster.js';

@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { afterEach, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { EmployeesApi } from '../../../tools/testkit/employees-api.js';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 const tarantool = process.env['TARANTOOL'] ?? 'tarantool';
 const script = join(packageRoot, 'cluster/instances.enabled/employees/container/probe.lua');

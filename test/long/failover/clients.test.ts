@@ -9,7 +9,7 @@ import { GatewayFailure, request } from '../../../examples/clients/fetch.js';
 import { type LeadershipChange, watchLeadership } from '../../../examples/clients/leadership.js';
 import { hireAndFind } from '../../../examples/clients/read-your-writes.js';
 import { createSocketClient } from '../../../examples/clients/socket.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { LinkProxy } from '../../../tools/testkit/network/link-proxy.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { readConfiguration } from '../../../src/config/configuration.js';
 import { createGateway } from '../../../src/gateway.js';
 import type { ReplicaSetObserver } from '../../../src/replicaset/replica-set.js';

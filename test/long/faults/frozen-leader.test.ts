@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import type { TarantoolNode } from '../../../src/tarantool/node.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { findBucketProblems, readManifest } from '../../../src/operator/backup/manifest.js';
+import { findBucketProblems, readManifest } from '../../../src/admin/backup/manifest.js';
 import { startShardNodes } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { commandFor, delaySnapshots, expectExit } from '../../support/backups.js';

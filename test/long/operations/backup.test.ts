@@ -1,7 +1,7 @@
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { measureFile, readManifest, writeManifest } from '../../../src/operator/backup/manifest.js';
+import { measureFile, readManifest, writeManifest } from '../../../src/admin/backup/manifest.js';
 import type { List } from '../../../tools/testkit/check-changes.js';
 import { type Adjust, sectionOf } from '../../../tools/testkit/private-config.js';
 import { groupByShard } from '../../../tools/testkit/sharded-nodes.js';

@@ -1,8 +1,8 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ownApplication } from '../../../src/local/node-command.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Writers } from '../../support/load/writers.js';

@@ -2,7 +2,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { readManifest } from '../../../src/operator/backup/manifest.js';
+import { readManifest } from '../../../src/admin/backup/manifest.js';
 import { type Adjust, sectionOf } from '../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { commandFor, expectExit } from '../../support/backups.js';

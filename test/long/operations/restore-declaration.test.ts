@@ -2,7 +2,7 @@ import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { readManifest, writeManifest } from '../../../src/operator/backup/manifest.js';
+import { readManifest, writeManifest } from '../../../src/admin/backup/manifest.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { commandFor, expectExit } from '../../support/backups.js';
 import { TestCluster, useCluster, withSettings } from '../../support/cluster.js';

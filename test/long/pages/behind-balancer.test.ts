@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { useBrowser } from '../../support/browser/browser.js';
 import { untilLoaded } from '../../support/browser/console-page.js';

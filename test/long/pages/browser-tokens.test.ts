@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startGatewayWithIdentities } from '../../contract/auth/gateway-with-identities.js';
 import type { GatewayUnderTest } from '../../contract/http/gateway-under-test.js';

@@ -2,7 +2,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { run } from '../../support/adopted.js';
 import { callerOf, configWith, startWithTokens, type Caller } from '../../support/callers.js';

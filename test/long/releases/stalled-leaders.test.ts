@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { findLeader } from '../../../tools/testkit/direct-connections.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
 import { usesVshard } from '../../../tools/testkit/sharded-nodes.js';

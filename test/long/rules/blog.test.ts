@@ -3,7 +3,7 @@ import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { defaultClusterConfigIn, packageRoot } from '../../../src/package-root.js';
+import { defaultClusterConfigIn, packageRoot } from '../../../src/base/package-root.js';
 import { callerOf, type Caller } from '../../support/callers.js';
 import { Launched, Place } from '../../support/processes/launched.js';
 

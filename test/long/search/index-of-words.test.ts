@@ -1,8 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { ownApplication } from '../../../src/local/node-command.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

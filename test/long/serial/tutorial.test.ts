@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { useBrowser } from '../../support/browser/browser.js';
 import { Launched } from '../../support/processes/launched.js';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { type ConfigMap, mergeScopes } from '../../../src/config/scopes.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { waitForShardLeader } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

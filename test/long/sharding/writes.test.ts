@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { operationsFolderOf } from '../../../src/operations/load.js';
+import { operationsFolderOf } from '../../../src/extensions/load.js';
 import { bucketOfText } from '../../../src/shards/hash.js';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { groupByShard, startShardNodes, withSharding } from '../../../tools/testkit/sharded-nodes.js';

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import type { TestGateway } from '../../../src/testing/testing.js';
 import { type Adjust, sectionOf } from '../../../tools/testkit/private-config.js';
 import { groupByShard, vshardEnvironment, withSharding } from '../../../tools/testkit/sharded-nodes.js';

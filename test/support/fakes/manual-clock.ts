@@ -1,4 +1,4 @@
-import { systemClock, type Clock } from '../../../src/clock.js';
+import { systemClock, type Clock } from '../../../src/base/clock.js';
 
 /** Changes only by `advance`. Monotonic and wall-clock time differ, so that a test fails if they are mixed up. */
 export class ManualClock implements Clock {

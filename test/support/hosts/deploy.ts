@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { parseEnvironmentFile } from '../../../src/cli/environment-file.js';
 import { parseSettings } from '../../../src/config/settings.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 /** `pollIntervalMs` comes from `POLL_INTERVAL_MS`. */
 export const variableOf = (setting: string): string =>

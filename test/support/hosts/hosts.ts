@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { Launched } from '../processes/launched.js';
 
 const run = promisify(execFile);

@@ -1,4 +1,4 @@
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import type { Row } from '../../../src/records/model/row.js';
 import type { Space } from '../../../src/records/model/space.js';
 import type { ReadCall } from '../../../src/records/protocol/reads.js';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { MutationOutcomeUnknownError } from '../../../src/records/model/errors.js';
 import { ClusterUnavailableError } from '../../../src/replicaset/errors.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { MutationOutcomeUnknownError } from '../../../src/records/model/errors.js';
 import { decodeBookmark } from '../../../src/records/query/bookmark.js';
 import type { ReadMode } from '../../../src/records/query/read-mode.js';

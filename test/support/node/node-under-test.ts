@@ -1,4 +1,4 @@
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { TarantoolNode } from '../../../src/tarantool/node.js';
 import type { NodePhase, TarantoolNodeOptions } from '../../../src/tarantool/node.js';
 import type { Reply } from '../../../src/tarantool/reply.js';

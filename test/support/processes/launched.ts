@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { chmod, mkdtemp, readdir, readlink, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { findLogErrors } from '../../../tools/testkit/log-errors.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';

@@ -1,5 +1,5 @@
-import { installDebianPackage } from '../../../src/local/debian-package.js';
-import { openTerminal } from '../../../src/terminal.js';
+import { installDebianPackage } from '../../../src/node-setup/debian-package.js';
+import { openTerminal } from '../../../src/base/terminal.js';
 import { findChromium } from '../browser/chromium.js';
 
 /** Once per run, before any test that needs it: a browser, got as `npm start` gets Tarantool. */

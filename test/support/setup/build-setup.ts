@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { TestProject } from 'vitest/node';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 /** Builds the project and its pages for the tests that run it as a process: once per run, since test files run side by side. */
 export async function setup({ name }: TestProject): Promise<void> {

@@ -1,5 +1,5 @@
-import { installDebianPackage } from '../../../src/local/debian-package.js';
-import { openTerminal } from '../../../src/terminal.js';
+import { installDebianPackage } from '../../../src/node-setup/debian-package.js';
+import { openTerminal } from '../../../src/base/terminal.js';
 import { hasHAProxy } from '../hosts/haproxy.js';
 
 /** Once per run, before any test that needs it: HAProxy, installed as `npm start` installs Tarantool. */

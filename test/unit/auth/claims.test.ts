@@ -1,6 +1,6 @@
 import { array, assert, integer, property, stringMatching } from 'fast-check';
 import { expect, test } from 'vitest';
-import { claimIn, type Claims } from '../../../src/claims.js';
+import { claimIn, type Claims } from '../../../src/base/claims.js';
 
 const name = stringMatching(/^[a-c:/][a-c:/.]{0,5}$/);
 

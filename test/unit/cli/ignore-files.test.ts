@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, matchesGlob } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { init } from '../../../src/cli/init.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 const dataFiles = [
   'backups/monday/backup.json',

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { readOrReport, runCommand } from '../../../src/cli/run-command.js';
-import { ConfigError } from '../../../src/errors.js';
+import { ConfigError } from '../../../src/base/errors.js';
 
 afterEach(() => {
   vi.restoreAllMocks();

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { explainNotWritable, type NodeView, type ReplicaSetView } from '../../../src/replicaset/view.js';
 import type { NodeStatus, ReplicationStream } from '../../../src/tarantool/node-status.js';
-import { plain } from '../../../src/terminal.js';
-import { formatDuration, renderSummaryLine, renderTopology } from '../../../src/cli/topology-text.js';
+import { plain } from '../../../src/base/terminal.js';
+import { formatDuration } from '../../../src/base/format-duration.js';
+import { renderSummaryLine, renderTopology } from '../../../src/cli/topology-text.js';
 import { afterResignation, sick } from '../../support/fakes/node-health.js';
 
 const names = ['instance001', 'instance002', 'instance003'];

@@ -8,8 +8,8 @@ import {
   rateLimitOf,
   webFeaturesOf,
 } from '../../../src/config/access-mode.js';
-import { OperatorError } from '../../../src/errors.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { OperatorError } from '../../../src/base/errors.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
 
 const shipped = join(packageRoot, 'cluster/instances.enabled/employees/config.yaml');

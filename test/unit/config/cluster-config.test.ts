@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { chooseLogin, readClusterConfig } from '../../../src/config/cluster-config.js';
-import { ConfigError } from '../../../src/errors.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { ConfigError } from '../../../src/base/errors.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 let directory: string;
 beforeAll(async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { chooseLogin, readClusterConfig } from '../../../src/config/cluster-config.js';
 import { ConfigWatcher } from '../../../src/config/config-watcher.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { parseSettings } from '../../../src/config/settings.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
 import { groupByShard, withSharding } from '../../../tools/testkit/sharded-nodes.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { readConfiguration } from '../../../src/config/configuration.js';
-import { defaultClusterConfigIn, packageRoot } from '../../../src/package-root.js';
+import { defaultClusterConfigIn, packageRoot } from '../../../src/base/package-root.js';
 
 let directory: string;
 let CLUSTER_CONFIG: string;

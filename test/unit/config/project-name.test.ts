@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readProjectName } from '../../../src/config/project-name.js';
-import { defaultClusterConfigIn, packageRoot } from '../../../src/package-root.js';
+import { defaultClusterConfigIn, packageRoot } from '../../../src/base/package-root.js';
 
 test.each([
   ['{"name": "@acme/shop"}', '@acme/shop'],

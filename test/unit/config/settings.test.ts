@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ConfigError } from '../../../src/errors.js';
+import { ConfigError } from '../../../src/base/errors.js';
 import { checkNames, parseSettings } from '../../../src/config/settings.js';
 
 const directories = { cwd: '/home/user', packageRoot: '/srv/gateway' };

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Address } from '../../../src/address.js';
+import type { Address } from '../../../src/base/address.js';
 import { parseSettings } from '../../../src/config/settings.js';
-import { deprecatedSettings } from '../../../src/deprecated-names.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { deprecatedSettings } from '../../../src/base/deprecated-names.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { variableOf } from '../../support/hosts/deploy.js';
 
 type Value = string | number | boolean | readonly string[] | ReadonlyMap<string, unknown> | Address | null;

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { errorCodes } from '../../../src/graphql/errors/error-codes.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 /** The rows of the table in docs/errors.md: code, and whether the error is retryable. */
 async function documentedCodes(): Promise<Record<string, { retryable: boolean }>> {

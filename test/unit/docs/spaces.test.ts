@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { typeNames } from '../../../src/records/values/field-types.js';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { KeyIndex } from '../../../src/files/import/key-index.js';
+import { KeyIndex } from '../../../src/import-export/import/key-index.js';
 import { findField, findSpace } from '../../../src/records/model/space.js';
 import { declare } from '../../support/spaces.js';
 

@@ -1,6 +1,6 @@
 import { assert, constantFrom, property, string } from 'fast-check';
 import { expect, test } from 'vitest';
-import { escapeText, hiddenMarker, incompleteMarker, unescapeText } from '../../../src/files/markers.js';
+import { escapeText, hiddenMarker, incompleteMarker, unescapeText } from '../../../src/import-export/markers.js';
 
 test.each(['=1+1', '+49 30', '-x', '@SUM(A1)', '\t1', ' =1', '＝1', '#HIDDEN', '#INCOMPLETE x', "'=1"])(
   '%j gets an apostrophe',

@@ -9,7 +9,7 @@ import {
   isHeader,
   withHeader,
   withIds,
-} from '../../../web/console/view/files/pasted-rows.js';
+} from '../../../web/console/view/import-export/pasted-rows.js';
 import { spaces } from '../../support/spaces.js';
 
 const fields = describeSpaces({ spaces, schema: buildGatewaySchema(spaces) }, { has: () => true }).flatMap(

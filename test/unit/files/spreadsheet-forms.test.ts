@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isReformatted } from '../../../src/files/import/spreadsheet-forms.js';
+import { isReformatted } from '../../../src/import-export/import/spreadsheet-forms.js';
 
 test.each([
   ['01581', '1581'],

@@ -1,6 +1,6 @@
 import { afterEach, assert, beforeEach, expect, test, vi } from 'vitest';
 import { allowAll } from '../../../src/auth/identity.js';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { executePrepared } from '../../../src/graphql/execute-prepared.js';
 import { defaultLimits } from '../../../src/graphql/limits/limits.js';
 import { Pipeline } from '../../../src/graphql/pipeline.js';

@@ -2,7 +2,7 @@ import 'reflect-metadata';
 import { GraphQLError } from 'graphql';
 import { AuthorizationError } from 'type-graphql';
 import { describe, expect, test } from 'vitest';
-import { BadInputError } from '../../../src/errors.js';
+import { BadInputError } from '../../../src/base/errors.js';
 import { formatError, internalCauseOf } from '../../../src/graphql/errors/format-error.js';
 import {
   IdempotencyKeyReusedError,

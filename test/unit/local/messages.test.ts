@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { describeDeclarationProblems, renderSummary, type Summary } from '../../../src/local/messages.js';
 import type { NodeView } from '../../../src/replicaset/view.js';
-import { plain } from '../../../src/terminal.js';
+import { plain } from '../../../src/base/terminal.js';
 
 const node = (name: string, port: number): NodeView => ({
   name,

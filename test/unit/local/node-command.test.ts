@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { nodeCommand } from '../../../src/local/node-command.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { nodeCommand } from '../../../src/node-setup/node-command.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 const application = `${packageRoot}cluster/instances.enabled/employees`;
 const tarantool3 = { path: '/opt/tarantool', version: '3.3.0', engine: 'tarantool3' } as const;

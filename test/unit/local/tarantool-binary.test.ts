@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseTarantoolVersion } from '../../../src/local/tarantool-binary.js';
+import { parseTarantoolVersion } from '../../../src/node-setup/tarantool-binary.js';
 
 test.each([
   [

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { validatesWithVshard } from '../../../src/local/vshard.js';
+import { validatesWithVshard } from '../../../src/node-setup/vshard.js';
 
 const nodes = (options: string) =>
   `groups: { all: { replicasets: { one: { ${options} instances: { a: {} } } } } }`;

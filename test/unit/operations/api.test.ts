@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest';
-import { query, t, type Database, type Row } from '../../../src/operations/api.js';
-import { printSpaceTypes, writeSpaceTypes } from '../../../src/operations/space-types.js';
-import { packageRoot } from '../../../src/package-root.js';
+import { query, t, type Database, type Row } from '../../../src/extensions/api.js';
+import { printSpaceTypes, writeSpaceTypes } from '../../../src/extensions/space-types.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 import { exportedNames } from '../../support/exported-names.js';
 import { declare, spaces } from '../../support/spaces.js';
 
@@ -58,7 +58,7 @@ test('in a project, a db can be passed on with fewer spaces, and a condition nee
   const folder = mkdtempSync(join(tmpdir(), 'types-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const name of ['operations', 'node_modules']) mkdirSync(join(folder, name));
-  writeFileSync(join(folder, 'node_modules/employee-gateway.ts'), read('src/operations/api.ts'));
+  writeFileSync(join(folder, 'node_modules/employee-gateway.ts'), read('src/extensions/api.ts'));
   writeFileSync(join(folder, 'operations/a.ts'), checkedFile);
   const fields = [
     { name: 'id', type: 'unsigned' },

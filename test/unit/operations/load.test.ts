@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { buildGatewaySchema, printGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { ImportedFiles } from '../../../src/operations/imported-files.js';
-import { loadProject } from '../../../src/operations/load.js';
-import { writeSpaceTypes } from '../../../src/operations/space-types.js';
+import { ImportedFiles } from '../../../src/extensions/imported-files.js';
+import { loadProject } from '../../../src/extensions/load.js';
+import { writeSpaceTypes } from '../../../src/extensions/space-types.js';
 import { declare, spaces } from '../../support/spaces.js';
 
 // The first test loads the compiler.

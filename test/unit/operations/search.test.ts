@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { checkFilter } from '../../../src/operations/database/inputs.js';
-import { printSpaceTypes } from '../../../src/operations/space-types.js';
+import { checkFilter } from '../../../src/extensions/database/inputs.js';
+import { printSpaceTypes } from '../../../src/extensions/space-types.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
 import { leaderMode } from '../../../src/records/query/read-mode.js';

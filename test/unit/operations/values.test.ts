@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { checkNewRow, checkValues, idOf } from '../../../src/operations/database/inputs.js';
-import { printSpaceTypes } from '../../../src/operations/space-types.js';
-import { fromPlainRow, toPlainRow } from '../../../src/operations/values.js';
+import { checkNewRow, checkValues, idOf } from '../../../src/extensions/database/inputs.js';
+import { printSpaceTypes } from '../../../src/extensions/space-types.js';
+import { fromPlainRow, toPlainRow } from '../../../src/extensions/values.js';
 import { rowClassOf } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import { spaces } from '../../support/library.js';

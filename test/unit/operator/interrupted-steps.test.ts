@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
-import { OperatorError } from '../../../src/errors.js';
-import { NodeSteps, type Evaluate } from '../../../src/operator/node-steps.js';
-import { Release } from '../../../src/release/release.js';
+import { systemClock } from '../../../src/base/clock.js';
+import { OperatorError } from '../../../src/base/errors.js';
+import { NodeSteps, type Evaluate } from '../../../src/admin/node-steps.js';
+import { Release } from '../../../src/admin/release/release.js';
 import { firstShard } from '../../../src/shards/shards.js';
 import { NodeError, type NodeErrorCode } from '../../../src/tarantool/errors.js';
 import { ChangingShards } from '../../support/fakes/changing-shards.js';
@@ -13,7 +13,7 @@ const hash = 'new';
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('hex');
 const reply = (content: object) => `reply_${encode(content)}`;
 
-/** The error of a call, as src/cli/operator.ts wraps it. */
+/** The error of a call, as src/cli/admin-connection.ts wraps it. */
 function failedCall(code: NodeErrorCode): OperatorError {
   const cause = new NodeError(code, { outcome: 'unknown', node: 'instance001', message: code });
   return new OperatorError('Cannot call instance001', [code], { cause });

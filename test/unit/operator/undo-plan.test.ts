@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { valueIn } from '../../../src/operator/history/selection.js';
-import { decideRow } from '../../../src/operator/history/undo-plan.js';
+import { valueIn } from '../../../src/admin/history/selection.js';
+import { decideRow } from '../../../src/admin/history/undo-plan.js';
 import { Row } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import type { PastChange } from '../../../src/records/store/changes/history.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Waits } from '../../../src/operator/waits.js';
+import { Waits } from '../../../src/admin/waits.js';
 
 const node = { text: 'a node', timeoutMs: 10_000 };
 const gateway = { text: 'a gateway', timeoutMs: 10_000 };

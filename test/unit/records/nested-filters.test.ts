@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkFilter } from '../../../src/operations/database/inputs.js';
+import { checkFilter } from '../../../src/extensions/database/inputs.js';
 import { parsePageRequest } from '../../../src/records/api/page.js';
 import { Row } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';

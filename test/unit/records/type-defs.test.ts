@@ -1,7 +1,7 @@
 import { buildSchema, validateSchema } from 'graphql';
 import { expect, test } from 'vitest';
 import { buildGatewaySchema, printGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { printSpaceTypes } from '../../../src/operations/space-types.js';
+import { printSpaceTypes } from '../../../src/extensions/space-types.js';
 import { declare } from '../../support/spaces.js';
 
 const id = { name: 'id', type: 'unsigned' };

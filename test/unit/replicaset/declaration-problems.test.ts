@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import {
   type DeclarationProblem,

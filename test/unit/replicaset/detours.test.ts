@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { openReplicaSet } from '../../../src/replicaset/open-replica-set.js';
 import type { NodeStatus } from '../../../src/tarantool/node-status.js';
 import type { TarantoolNodeOptions } from '../../../src/tarantool/node.js';

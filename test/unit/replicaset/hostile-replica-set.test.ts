@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import type { ReadTarget } from '../../../src/replicaset/replica-set.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';

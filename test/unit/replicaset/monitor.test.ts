@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { Monitor } from '../../../src/replicaset/monitor.js';
 import { ReplicaSetTracker } from '../../../src/replicaset/tracker.js';
 import type { NodeStatus } from '../../../src/tarantool/node-status.js';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/base/clock.js';
 import { FakeCluster } from './fake-cluster.js';
 import { statusReply } from './fake-node.js';
 import { describeEvent, followerOf, leaderOf } from './notation.js';

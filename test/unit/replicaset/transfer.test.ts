@@ -6,7 +6,7 @@ import {
   TransferUnconfirmedError,
   UnknownNodeError,
 } from '../../../src/replicaset/errors.js';
-import { checkTransfer, LeadershipTransfer } from '../../../src/replicaset/transfer.js';
+import { checkTransfer, LeadershipTransfer } from '../../../src/replicaset/leadership-transfer.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/package-root.js';
+import { packageRoot } from '../../../src/base/package-root.js';
 
 /** WCAG 2.2, 1.4.3 and 1.4.11: contrast of 4.5 for text, 3 for the edges of controls. */
 const pairs: readonly (readonly [string, string, number])[] = [

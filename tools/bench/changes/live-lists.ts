@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { WebSocket } from 'ws';
-import type { DisposeStack } from '../../../src/dispose-stack.js';
+import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { waitFor } from '../../testkit/wait-for.js';
 
 export const rowsPerList = 5;

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { WebSocket, WebSocketServer } from 'ws';
-import { asObject } from '../../../src/json.js';
+import { asObject } from '../../../src/base/json.js';
 import { employees } from '../dataset.js';
 
 export interface CompressionResult {

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { alignColumns } from '../../../src/terminal.js';
+import { alignColumns } from '../../../src/base/terminal.js';
 import { percentile } from '../../testkit/percentile.js';
 import { LoadError, startGateway, type BenchTarget, type TargetOptions } from '../bench-targets.js';
 import { isCorrect } from '../check-response.js';

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type Server, type Socket, createConnection, createServer } from 'node:net';
-import type { Address } from '../../../src/address.js';
+import type { Address } from '../../../src/base/address.js';
 import { ProxyStream } from './proxy-stream.js';
 import { type ReplyDrop, ReplyDropper } from './reply-dropper.js';
 import { resetSocket } from './reset-socket.js';

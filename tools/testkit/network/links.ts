@@ -1,4 +1,4 @@
-import type { Address } from '../../../src/address.js';
+import type { Address } from '../../../src/base/address.js';
 import { LinkProxy } from './link-proxy.js';
 
 const keyOf = (from: string, to: string): string => `${from} -> ${to}`;

@@ -1,4 +1,4 @@
-import type { ImportEvent } from '../../../src/files/import/report.js';
+import type { ImportEvent } from '../../../src/import-export/import/report.js';
 import { gatewayUrl } from '../../gateway-url.js';
 import { authorizationHeader } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';

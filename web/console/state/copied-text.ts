@@ -12,7 +12,7 @@ export function wholeText(row: Row, field: FieldDescription): string {
   return shown.endsWith('…') ? (relatedLabel(row, field) ?? String(value)) : shown;
 }
 
-/** What a spreadsheet would run, or an import would take for a marker: as in src/files/markers.ts. */
+/** What a spreadsheet would run, or an import would take for a marker: as in src/import-export/markers.ts. */
 const special = /^'*(?:[\t\r\n]|\s*[-=+@－＝＋＠]|#HIDDEN$|#INCOMPLETE)/;
 
 /** The cell that an import reads as this text. The quotes tell the empty text from null. */

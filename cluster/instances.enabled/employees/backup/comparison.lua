@@ -1,5 +1,5 @@
 -- Compares a backup with the declaration that the restored nodes will have. Changes nothing.
--- src/operator/backup/comparison.ts has the type of the result, and decides whether the restore may go on.
+-- src/admin/backup/comparison.ts has the type of the result, and decides whether the restore may go on.
 local alterations = require('records.schema.alterations')
 local declaration = require('records.declaration.declaration')
 local declarations = require('backup.declarations')

@@ -1,4 +1,4 @@
--- Gives the data of a backup the names, UUIDs and passwords of another replica set: `Target` in src/local/backup/targets.ts.
+-- Gives the data of a backup the names, UUIDs and passwords of another replica set: `Target` in src/admin/backup/targets.ts.
 -- Each host runs this by itself, and all must arrive at the same rows and vclock: the writes depend only on backup and target.
 local context = require('tarantool2.context')
 local credentials = require('tarantool2.credentials')

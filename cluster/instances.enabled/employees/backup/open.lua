@@ -1,4 +1,4 @@
--- Opens a scratch copy of one shard's backup in the working directory, for src/local/backup/scratch-copy.ts. It neither listens nor
+-- Opens a scratch copy of one shard's backup in the working directory, for src/admin/backup/scratch-copy.ts. It neither listens nor
 -- replicates, and runs no role. Reads a request as JSON, and prints {rows, buckets, files, declaration}.
 -- With a `target` it restores: the result then also has `comparison` and `nextIds`.
 local fio = require('fio')

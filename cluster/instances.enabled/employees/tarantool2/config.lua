@@ -71,7 +71,7 @@ local function scope_of(document, wanted)
     error(('No instance is named %s: use a name under `groups` in the configuration'):format(wanted), 0)
 end
 
--- Derived from names, so that all nodes know the UUIDs of all members. Also in src/local/backup/targets.ts.
+-- Derived from names, so that all nodes know the UUIDs of all members. Also in src/admin/backup/targets.ts.
 local function uuid_of(...)
     local hex = digest.md5_hex(table.concat({...}, '/'))
     return ('%s-%s-4%s-a%s-%s'):format(hex:sub(1, 8), hex:sub(9, 12), hex:sub(14, 16), hex:sub(18, 20), hex:sub(21, 32))

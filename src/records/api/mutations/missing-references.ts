@@ -1,4 +1,4 @@
-import { BadInputError, maxInputErrors, type InputError } from '../../../errors.js';
+import { BadInputError, maxInputErrors, type InputError } from '../../../base/errors.js';
 import type { RecordContext } from '../../context.js';
 import { findSpace, type SpaceField } from '../../model/space.js';
 import { parseValue } from '../../model/values.js';

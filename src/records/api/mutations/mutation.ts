@@ -1,6 +1,6 @@
 import type { GraphQLResolveInfo } from 'graphql';
-import { parseBoth } from '../../../errors.js';
-import { asObject } from '../../../json.js';
+import { parseBoth } from '../../../base/errors.js';
+import { asObject } from '../../../base/json.js';
 import type { RecordContext } from '../../context.js';
 import { avoiding, capitalize, Names } from '../../model/names.js';
 import { inSomeRows, writeOf } from '../../model/permissions.js';

@@ -1,4 +1,4 @@
-import { BadInputError, parseBoth } from '../../../errors.js';
+import { BadInputError, parseBoth } from '../../../base/errors.js';
 import type { RecordContext } from '../../context.js';
 import { RejectedMutationError, TransactionAbortedError } from '../../model/errors.js';
 import { tooManyRows } from '../../query/children.js';

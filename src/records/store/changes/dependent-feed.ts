@@ -1,4 +1,4 @@
-import { createGenerator, type ClosableGenerator } from '../../../closable-generator.js';
+import { createGenerator, type ClosableGenerator } from '../../../base/closable-generator.js';
 import { NotAvailableError } from '../../../replicaset/errors.js';
 import { presentSpaceName } from '../../model/former-names.js';
 import type { Row } from '../../model/row.js';
@@ -13,7 +13,7 @@ import {
   type Positions,
 } from '../../query/position.js';
 import { firstRows } from '../../query/read.js';
-import { maxListLength } from '../../values/operators.js';
+import { maxListLength } from '../../values/filter-operators.js';
 import { testRow, type TestScope } from '../row-tests.js';
 import type { ChangeFeed } from './feed.js';
 import { canAffect, linkedRows, parentsIn, rewind, type RelatedChange } from './rewind.js';

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { createGenerator, end, type ClosableGenerator } from '../../../closable-generator.js';
+import { createGenerator, end, type ClosableGenerator } from '../../../base/closable-generator.js';
 import type { Space } from '../../model/space.js';
 import {
   getEnd,

@@ -1,4 +1,4 @@
-import type { ClosableGenerator } from '../../../closable-generator.js';
+import type { ClosableGenerator } from '../../../base/closable-generator.js';
 import type { Entry } from '../../protocol/changes.js';
 import { beginning, type Position, type Positions } from '../../query/position.js';
 

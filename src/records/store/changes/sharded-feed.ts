@@ -1,5 +1,5 @@
-import type { Clock } from '../../../clock.js';
-import { createGenerator, type ClosableGenerator } from '../../../closable-generator.js';
+import type { Clock } from '../../../base/clock.js';
+import { createGenerator, type ClosableGenerator } from '../../../base/closable-generator.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
 import { Scatter } from '../../../shards/scatter.js';
 import type { Shard, Shards } from '../../../shards/shards.js';

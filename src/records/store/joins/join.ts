@@ -10,7 +10,7 @@ import { beginGroups, countBytes, type Operation } from '../operation.js';
 import type { Reach } from './reach.js';
 import { Relation } from './relation.js';
 import { batchRows, Scan, type Batch } from './scan.js';
-import { Search, type Plan, type SearchScope } from './search.js';
+import { Search, type Plan, type SearchScope } from './split-list.js';
 import { withForeignCursor } from './substitution.js';
 
 /** The rows of all spaces that the gateway reads for one list: docs/filters.md#relations-that-the-gateway-tests. */

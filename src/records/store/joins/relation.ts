@@ -5,7 +5,7 @@ import { keyOf, keyOrderOf, ordersBy, type Key } from '../../query/order.js';
 import type { ReadMode } from '../../query/read-mode.js';
 import { firstRows, type Read, type Selection } from '../../query/read.js';
 import { firstSpellings } from '../../values/collation.js';
-import { maxListLength } from '../../values/operators.js';
+import { maxListLength } from '../../values/filter-operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import { linkOf } from '../row-tests.js';
 import type { Link } from './reach.js';

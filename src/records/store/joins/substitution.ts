@@ -12,7 +12,7 @@ import {
   type RowFilter,
 } from '../../query/filter.js';
 import type { Read } from '../../query/read.js';
-import { maxListLength } from '../../values/operators.js';
+import { maxListLength } from '../../values/filter-operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
 
 /* Turns a filter with relations into one that a node can test. */

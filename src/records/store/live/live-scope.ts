@@ -1,4 +1,4 @@
-import type { Clock } from '../../../clock.js';
+import type { Clock } from '../../../base/clock.js';
 import type { Space } from '../../model/space.js';
 import type { Reader } from '../reader.js';
 import { FollowedSpace, type AttachSources, type Listener } from './followed-space.js';

@@ -1,5 +1,5 @@
 import { setImmediate, setTimeout as delay } from 'node:timers/promises';
-import type { Clock } from '../../../clock.js';
+import type { Clock } from '../../../base/clock.js';
 
 export interface Job {
   /** Those of one owner wait for each other, and owners take turns. */

@@ -1,5 +1,5 @@
-import { timeoutSignal } from '../../../clock.js';
-import { BadInputError } from '../../../errors.js';
+import { timeoutSignal } from '../../../base/clock.js';
+import { BadInputError } from '../../../base/errors.js';
 import { keyOfId } from '../../model/ids.js';
 import { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';

@@ -2,7 +2,7 @@ import { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
 import type { RowFilter } from '../../query/filter.js';
 import { fieldTypeOf, type TypeName } from '../../values/field-types.js';
-import { maxListLength } from '../../values/operators.js';
+import { maxListLength } from '../../values/filter-operators.js';
 import { searchableOf, wordsOf } from '../../values/words.js';
 import type { Change, Span, Watch } from './watch.js';
 

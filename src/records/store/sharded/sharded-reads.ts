@@ -1,5 +1,5 @@
-import type { Clock } from '../../../clock.js';
-import { BadInputError } from '../../../errors.js';
+import type { Clock } from '../../../base/clock.js';
+import { BadInputError } from '../../../base/errors.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
 import { BucketSet } from '../../../shards/bucket-set.js';
 import { Scatter, type Answer, type Question } from '../../../shards/scatter.js';

@@ -3,7 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import { auditServer } from 'graphql-http';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pino } from 'pino';
-import { systemClock } from '../../../../src/clock.js';
+import { systemClock } from '../../../../src/base/clock.js';
 import { createHttpServer } from '../../../../src/http/server.js';
 import { unsharded } from '../../../support/fakes/fake-replica-set.js';
 import { spaces } from '../../../support/spaces.js';

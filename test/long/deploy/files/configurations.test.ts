@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
-import { packageRoot } from '../../../../src/package-root.js';
+import { packageRoot } from '../../../../src/base/package-root.js';
 import { deployed, readDeployed } from '../../../support/hosts/deploy.js';
 
 /* The configurations of the replica set for several hosts are copies of the shipped one: what differs is meant to. */

@@ -1,10 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { checkVersion } from '../../../../src/cli/checks/cluster-checks.js';
+import { checkVersion } from '../../../../src/admin/checks/cluster-checks.js';
 import { parseCommandLine } from '../../../../src/cli/command-line.js';
 import { parseSettings } from '../../../../src/config/settings.js';
-import { packageRoot } from '../../../../src/package-root.js';
+import { packageRoot } from '../../../../src/base/package-root.js';
 import { readDeployed, settingNames } from '../../../support/hosts/deploy.js';
 
 interface Stage {

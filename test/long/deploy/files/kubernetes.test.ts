@@ -5,7 +5,7 @@ import { accessModeOf } from '../../../../src/config/access-mode.js';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
 import { parseSettings } from '../../../../src/config/settings.js';
 import { healthPaths } from '../../../../src/http/health.js';
-import { packageRoot } from '../../../../src/package-root.js';
+import { packageRoot } from '../../../../src/base/package-root.js';
 import {
   deployed,
   readDeployed,

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../../../src/cli/command-line.js';
 import { accessModeOf } from '../../../../src/config/access-mode.js';
 import { parseSettings } from '../../../../src/config/settings.js';
-import { packageRoot } from '../../../../src/package-root.js';
+import { packageRoot } from '../../../../src/base/package-root.js';
 import { readDeployed, readEnvironment, readUnit, settingNames } from '../../../support/hosts/deploy.js';
 
 const gateway = (await readUnit('systemd/employee-gateway.service')).get('Service');

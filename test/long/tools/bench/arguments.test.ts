@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ConfigError } from '../../../../src/errors.js';
+import { ConfigError } from '../../../../src/base/errors.js';
 import { parseArguments } from '../../../../tools/bench/arguments.js';
 
 function problemsOf(...args: readonly string[]): readonly string[] {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { plain } from '../../../../src/terminal.js';
+import { plain } from '../../../../src/base/terminal.js';
 import { directName } from '../../../../tools/bench/bench-targets.js';
 import { renderResults, renderSummary } from '../../../../tools/bench/report.js';
 import type { Results } from '../../../../tools/bench/results.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ConfigError } from '../../../../src/errors.js';
+import { ConfigError } from '../../../../src/base/errors.js';
 import { parseArguments, usage } from '../../../../tools/chaos/arguments.js';
 import { faultKinds } from '../../../../tools/chaos/schedule.js';
 

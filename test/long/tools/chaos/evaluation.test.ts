@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { plain } from '../../../../src/terminal.js';
+import { plain } from '../../../../src/base/terminal.js';
 import { evaluate } from '../../../../tools/chaos/evaluation.js';
 import { renderSummary } from '../../../../tools/chaos/report.js';
 import { summarize } from '../../../../tools/chaos/results.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Paint, plain } from '../../../../src/terminal.js';
+import { type Paint, plain } from '../../../../src/base/terminal.js';
 import { findEvents, renderTimeline } from '../../../../tools/chaos/timeline.js';
 import { createRun, injected } from './run-fixture.js';
 

@@ -8,18 +8,18 @@ import type {
   ConnectionFailure,
   NodeFacts,
   NodeReply,
-} from '../../../../src/cli/checks/cluster-facts.js';
-import { clusterChecks } from '../../../../src/cli/checks/cluster-checks.js';
-import { runChecks } from '../../../../src/cli/checks/findings.js';
-import { healthChecks } from '../../../../src/cli/checks/health-checks.js';
-import { optionChecks } from '../../../../src/cli/checks/option-checks.js';
-import { releaseChecks } from '../../../../src/cli/checks/release-checks.js';
-import { shardingChecks } from '../../../../src/cli/checks/sharding-checks.js';
-import { storageChecks } from '../../../../src/cli/checks/storage-checks.js';
-import { timingChecks } from '../../../../src/cli/checks/timing-checks.js';
-import { calledFunctions, nodeConfigChecks } from '../../../../src/cli/checks/node-config-checks.js';
+} from '../../../../src/admin/checks/cluster-facts.js';
+import { clusterChecks } from '../../../../src/admin/checks/cluster-checks.js';
+import { runChecks } from '../../../../src/admin/checks/findings.js';
+import { healthChecks } from '../../../../src/admin/checks/health-checks.js';
+import { optionChecks } from '../../../../src/admin/checks/option-checks.js';
+import { releaseChecks } from '../../../../src/admin/checks/release-checks.js';
+import { shardingChecks } from '../../../../src/admin/checks/sharding-checks.js';
+import { storageChecks } from '../../../../src/admin/checks/storage-checks.js';
+import { timingChecks } from '../../../../src/admin/checks/timing-checks.js';
+import { calledFunctions, nodeConfigChecks } from '../../../../src/admin/checks/node-config-checks.js';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
-import { packageRoot } from '../../../../src/package-root.js';
+import { packageRoot } from '../../../../src/base/package-root.js';
 import { parseSettings } from '../../../../src/config/settings.js';
 import { NodeError, type NodeErrorCode } from '../../../../src/tarantool/errors.js';
 import type { NodeDiagnosis } from '../../../../src/tarantool/node-diagnosis.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { error, ok, toJson } from '../../../../src/cli/checks/findings.js';
+import { error, ok, toJson } from '../../../../src/admin/checks/findings.js';
 
 test('check --json has the names of version 0.1.0 beside those of today', () => {
   const good = { item: 'leader', ...ok('a leads') };

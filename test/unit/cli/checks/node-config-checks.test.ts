@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { excessPrivileges } from '../../../../src/cli/checks/node-config-checks.js';
+import { excessPrivileges } from '../../../../src/admin/checks/node-config-checks.js';
 
 const execute = (name: string) => ({ object: 'function', name, privileges: 'execute' });
 

@@ -2,11 +2,11 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { renderFindings, runChecks, summarize } from '../../../../src/cli/checks/findings.js';
-import { gatherSettingsFacts, settingsChecks } from '../../../../src/cli/checks/settings-checks.js';
+import { renderFindings, runChecks, summarize } from '../../../../src/admin/checks/findings.js';
+import { gatherSettingsFacts, settingsChecks } from '../../../../src/admin/checks/settings-checks.js';
 import { readConfiguration } from '../../../../src/config/configuration.js';
-import { packageRoot } from '../../../../src/package-root.js';
-import { plain } from '../../../../src/terminal.js';
+import { packageRoot } from '../../../../src/base/package-root.js';
+import { plain } from '../../../../src/base/terminal.js';
 
 let directory: string;
 let own: string;

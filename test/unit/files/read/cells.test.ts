@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
-import { withParameters } from '../../../../src/files/import/options.js';
-import { parseReadOptions } from '../../../../src/files/read/options.js';
+import { withParameters } from '../../../../src/import-export/import/options.js';
+import { parseReadOptions } from '../../../../src/import-export/read/options.js';
 import { spaceWith } from '../../records/declared.js';
 import { read, type Options } from './reading.js';
 

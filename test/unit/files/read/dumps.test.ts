@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { withParameters } from '../../../../src/files/import/options.js';
+import { withParameters } from '../../../../src/import-export/import/options.js';
 import { spaceWith } from '../../records/declared.js';
 import { read, type Options } from './reading.js';
 

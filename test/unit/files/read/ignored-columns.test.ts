@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseReadOptions } from '../../../../src/files/read/options.js';
+import { parseReadOptions } from '../../../../src/import-export/read/options.js';
 import { spaceWith } from '../../records/declared.js';
 import { read } from './reading.js';
 

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test, vi } from 'vitest';
-import { maxRowLength } from '../../../../src/files/read/row-file.js';
+import { maxRowLength } from '../../../../src/import-export/read/row-file.js';
 import { findSpace } from '../../../../src/records/model/space.js';
 import { declare } from '../../../support/spaces.js';
 import { spaceWith } from '../../records/declared.js';

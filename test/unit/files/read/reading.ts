@@ -1,12 +1,12 @@
 import { Readable } from 'node:stream';
-import { openFile } from '../../../../src/files/read/open-file.js';
+import { openFile } from '../../../../src/import-export/read/open-file.js';
 import {
   UnreadableFileError,
   type FileRow,
   type Problem,
   type ReadOptions,
-} from '../../../../src/files/read/row-file.js';
-import type { Format } from '../../../../src/files/transfer.js';
+} from '../../../../src/import-export/read/row-file.js';
+import type { Format } from '../../../../src/import-export/file-job.js';
 import type { Space } from '../../../../src/records/model/space.js';
 
 export type Options = ReadOptions & { readonly format?: Format; readonly chunkSize?: number };

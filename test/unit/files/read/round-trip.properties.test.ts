@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { encoders } from '../../../../src/files/export/encoders.js';
-import type { Format } from '../../../../src/files/transfer.js';
+import { encoders } from '../../../../src/import-export/export/encoders.js';
+import type { Format } from '../../../../src/import-export/file-job.js';
 import type { SpaceField } from '../../../../src/records/model/space.js';
 import { parseValue } from '../../../../src/records/model/values.js';
 import { fieldTypeOf } from '../../../../src/records/values/field-types.js';

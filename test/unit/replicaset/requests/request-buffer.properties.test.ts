@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../../../../src/clock.js';
+import { systemClock } from '../../../../src/base/clock.js';
 import { RequestBuffer, type WaitResult } from '../../../../src/replicaset/request-buffer.js';
 
 beforeEach(() => {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../../../../src/clock.js';
+import { systemClock } from '../../../../src/base/clock.js';
 import { OverloadedError, StoppingError } from '../../../../src/replicaset/errors.js';
 import type { ReadTarget } from '../../../../src/replicaset/replica-set.js';
 import {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../../../../src/clock.js';
+import { systemClock } from '../../../../src/base/clock.js';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../../src/replicaset/errors.js';
 import type { Reply } from '../../../../src/tarantool/reply.js';
 import { FakeCluster } from '../fake-cluster.js';

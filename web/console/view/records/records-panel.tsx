@@ -6,7 +6,7 @@ import { type Address, formatAddress, newList, toAddress, ungrouped } from '../.
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
-import { FileActions } from '../files/file-actions.js';
+import { FileActions } from '../import-export/file-actions.js';
 import { lazy } from '../lazy.js';
 import { closeDialog, navigate } from '../navigation.js';
 import { Tabs } from '../tabs.js';

@@ -1,7 +1,7 @@
 -- A tree index compares a hint of its first part before the values. Tarantool's hint of a time overflows in 1970, so
 -- the times from 1969-12-31T23:59:59.000000256Z to the end of that second are misplaced: they come last. Vinyl always
 -- has hints, and the indexes of other programs are not ours to change. So such an index (catalog/indexes.lua) is read
--- in spans, each of which is in order. src/plain/time-hints.ts does the same.
+-- in spans, each of which is in order. src/select-only/time-hints.ts does the same.
 local validation = require('records.values.validation')
 local has_datetime, datetime = pcall(require, 'datetime')
 

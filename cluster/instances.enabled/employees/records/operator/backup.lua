@@ -1,4 +1,4 @@
--- The steps of `employee-gateway backup` (src/operator/backup) on a leader. Each takes the `id` of the backup.
+-- The steps of `employee-gateway backup` (src/admin/backup) on a leader. Each takes the `id` of the backup.
 -- Buckets and files are held by a lease, so a command that crashes leaves nothing behind.
 local digest = require('digest')
 local ffi = require('ffi')

@@ -1,4 +1,4 @@
--- The steps of `employee-gateway expel` (src/operator/nodes/expel.ts).
+-- The steps of `employee-gateway expel` (src/admin/nodes/expel.ts).
 local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
 local on_leader = require('records.operator.steps').on_leader

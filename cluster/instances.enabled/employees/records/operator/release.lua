@@ -1,4 +1,4 @@
--- The steps of `employee-gateway plan` and `release` (src/release), and of a save under `start`.
+-- The steps of `employee-gateway plan` and `release` (src/admin/release), and of a save under `start`.
 local agreement = require('records.schema.agreement')
 local alterations = require('records.schema.alterations')
 local binding = require('records.catalog.binding')

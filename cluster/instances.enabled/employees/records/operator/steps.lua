@@ -1,4 +1,4 @@
--- Runs a step of a command for src/operator/node-steps.ts. Only an operator can call it: it is no stored function.
+-- Runs a step of a command for src/admin/node-steps.ts. Only an operator can call it: it is no stored function.
 local fiber = require('fiber')
 local json = require('json')
 local leadership = require('replicaset.leadership')

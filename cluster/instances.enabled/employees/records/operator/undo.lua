@@ -1,4 +1,4 @@
--- The step of `employee-gateway undo`, which src/operator/history/undo-plan.ts has planned: gives rows the values that they had
+-- The step of `employee-gateway undo`, which src/admin/history/undo-plan.ts has planned: gives rows the values that they had
 -- before an entry of the log. A removed row returns byte for byte, also with fields that are not declared.
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')

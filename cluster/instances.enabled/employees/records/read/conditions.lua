@@ -87,7 +87,7 @@ local function has_part(text, part)
     return false
 end
 
--- The filter operators. A new one is an entry here, and one in src/records/values/operators.ts for the gateway.
+-- The filter operators. A new one is an entry here, and one in src/records/values/filter-operators.ts for the gateway.
 --
 --   group                          the types with this group have the operator (values/types.lua); without one, all types do
 --   parse(field, operand)          converts the operand; the default is one value of the field

@@ -1,5 +1,5 @@
 -- The spellings of a text that a filter finds (values/collation.lua), and an index keeps apart. Each "i" can double
--- their number, so only those are followed that the index has. src/plain/spellings.ts does the same without the role.
+-- their number, so only those are followed that the index has. src/select-only/spellings.ts does the same without the role.
 --
 -- A place is {index, column, prefixes}. The prefixes (read/iterators.lua) are nil if they are not known.
 local binary = require('records.values.binary')

@@ -1,0 +1,159 @@
+/**
+ * Transfers leadership: calls the leader and watches the view until the named node leads.
+ *
+ * | state | meaning | next |
+ * | --- | --- | --- |
+ * | checking | checks the current view, synchronously before the call | done, refused, or calling |
+ * | calling | the leader transfers; requests are queued meanwhile | waiting; refused; done as soon as the view shows the new leader |
+ * | waiting | the leader has confirmed the election, or its reply is missing | done; refused if another node is elected; failed at the deadline |
+ *
+ * The view decides, not the call: if the connection to the old leader breaks, the new one can lead all the same.
+ */
+import type { Clock } from '../base/clock.js';
+import { NodeError } from '../tarantool/errors.js';
+import type { TarantoolNode } from '../tarantool/node.js';
+import type { Reply } from '../tarantool/reply.js';
+import {
+  ClusterUnavailableError,
+  NodeOutdatedError,
+  NotAvailableError,
+  StoppingError,
+  TransferRefusedError,
+  TransferUnconfirmedError,
+  UnknownNodeError,
+  isTransferRefusal,
+  type TransferRefusal,
+} from './errors.js';
+import { waitForView, type ReplicaSetObserver, type ReplicaSetAdmin } from './replica-set.js';
+import { isSetUp, type ReplicaSetView } from './view.js';
+
+interface TransferDeps {
+  readonly clock: Clock;
+  readonly observer: ReplicaSetObserver;
+  /** The connections for requests, by name of the node. */
+  readonly nodes: ReadonlyMap<string, Pick<TarantoolNode, 'call'>>;
+  /** Polls every node immediately. */
+  readonly probeAll: () => void;
+}
+
+type TransferCheck =
+  | { readonly kind: 'done' }
+  | { readonly kind: 'refuse'; readonly reason: TransferRefusal }
+  | { readonly kind: 'call'; readonly leader: string; readonly term: number };
+
+/** Checks what the view can tell. The leader checks how far the node is behind, because the view is some milliseconds old. */
+export function checkTransfer(view: ReplicaSetView, to: string): TransferCheck {
+  const { leader, term } = view;
+  if (leader === to) return { kind: 'done' };
+  if (leader === null) return { kind: 'refuse', reason: 'NO_LEADER' };
+  const reach = view.nodes.find(({ name }) => name === to)?.reach;
+  return reach === 'reachable' ? { kind: 'call', leader, term } : { kind: 'refuse', reason: 'UNREACHABLE' };
+}
+
+export class LeadershipTransfer implements ReplicaSetAdmin {
+  readonly #deps: TransferDeps;
+  readonly #stopping = new AbortController();
+
+  constructor(deps: TransferDeps) {
+    this.#deps = deps;
+  }
+
+  async transferLeadership(to: string, { deadlineAt }: { deadlineAt: number }): Promise<void> {
+    const { nodes, observer } = this.#deps;
+    if (!nodes.has(to)) throw new UnknownNodeError(to, [...nodes.keys()]);
+    const check = checkTransfer(observer.view, to);
+    switch (check.kind) {
+      case 'done':
+        return;
+      case 'refuse':
+        throw this.#refused(to, check.reason);
+      case 'call':
+        return this.#transfer(to, { ...check, deadlineAt });
+      default:
+        return check satisfies never;
+    }
+  }
+
+  /** Rejects current and later transfers with StoppingError. */
+  stop(): void {
+    this.#stopping.abort(new StoppingError('The gateway is stopping'));
+  }
+
+  async #transfer(
+    to: string,
+    { leader, term, deadlineAt }: { leader: string; term: number; deadlineAt: number },
+  ): Promise<void> {
+    const { clock, observer } = this.#deps;
+    const expiry = new AbortController();
+    const timer = setTimeout(() => expiry.abort(), Math.max(0, deadlineAt - clock.now()));
+    const isDecided = (view: ReplicaSetView): boolean =>
+      view.leader === to || (view.leader !== null && view.term > term);
+    const decided = waitForView(observer, isDecided, AbortSignal.any([expiry.signal, this.#stopping.signal]));
+    let lastKnown = `${leader} has not replied`;
+    try {
+      // After the call, only the view can tell the result.
+      const called = this.#callLeader(leader, { to, deadlineAt }).then((result) => {
+        lastKnown = `${result} at ${clock.date().toISOString()}`;
+        return decided;
+      });
+      const view = await Promise.race([decided, called]);
+      if (view.leader !== to) throw this.#refused(to, 'NOT_ELECTED');
+    } catch (error) {
+      throw expiry.signal.aborted && error === expiry.signal.reason
+        ? new TransferUnconfirmedError(to, { cause: new Error(lastKnown) })
+        : error;
+    } finally {
+      clearTimeout(timer);
+      expiry.abort();
+    }
+  }
+
+  /** Resolves, to a text for the log, if the leader has transferred or the outcome of the call is unknown. */
+  async #callLeader(leader: string, { to, deadlineAt }: { to: string; deadlineAt: number }): Promise<string> {
+    const { clock, nodes, observer, probeAll } = this.#deps;
+    const timeout = Math.max(0, deadlineAt - clock.now()) / 1000;
+    try {
+      const reply = await nodes
+        .get(leader)
+        ?.call('replicaset.transfer_leadership', [{ to, timeout }], deadlineAt);
+      if (reply?.['code'] === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
+      if (reply?.status === 'rejected') throw this.#refusedBy(reply, to);
+      return `${leader} confirmed the transfer`;
+    } catch (error) {
+      if (!(error instanceof NodeError)) throw error;
+      if (error.code === 'READ_ONLY') throw this.#refused(to, 'NO_LEADER');
+      if (error.code === 'NOT_READY' && isSetUp(observer.view.nodes.find(({ name }) => name === leader)))
+        throw new NodeOutdatedError(leader, { cause: error });
+      if (error.outcome === 'not-applied') throw this.#unavailable(error);
+      return `${leader} failed with ${error.code} (${error.message})`;
+    } finally {
+      probeAll();
+    }
+  }
+
+  #refused(to: string, reason: TransferRefusal): TransferRefusedError {
+    return new TransferRefusedError({ reason, to, leader: this.#deps.observer.view.leader });
+  }
+
+  #refusedBy({ reason, rows_behind: rowsBehind }: Reply, to: string): TransferRefusedError {
+    return new TransferRefusedError({
+      // Newer nodes can have other reasons.
+      reason: isTransferRefusal(reason) ? reason : 'NOT_ELECTED',
+      to,
+      leader: this.#deps.observer.view.leader,
+      ...(typeof rowsBehind === 'number' && { rowsBehind }),
+    });
+  }
+
+  #unavailable(cause: NodeError): ClusterUnavailableError {
+    const { term, leader, previousLeader } = this.#deps.observer.view;
+    const summary = 'The call to the leader failed';
+    return new ClusterUnavailableError({
+      summary,
+      term,
+      lastLeader: leader ?? previousLeader,
+      waitedMs: 0,
+      cause,
+    });
+  }
+}
