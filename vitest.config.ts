@@ -68,8 +68,8 @@ export default defineConfig({
         globalSetup: [tarantool, build, browser],
       }),
       // Only in `npm run test:all`.
-      project('long', { ...long, stage: 'long', exclude: ['test/long/serial/**'] }),
-      project('long-serial', { ...long, stage: 'serial', folder: 'long/serial' }),
+      project('long', { ...long, stage: 'long' }),
+      project('long-serial', { ...long, stage: 'serial', folder: 'serial' }),
     ],
   },
 });

@@ -3,19 +3,9 @@ import { basename, join } from 'node:path';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { OperatorError } from '../../base/errors.js';
 import { describeBackup } from './backup-text.js';
-import {
-  type Comparison,
-  type Consent,
-  findRefusedLosses,
-  mergeComparisons,
-} from './comparison.js';
+import { type Comparison, type Consent, findRefusedLosses, mergeComparisons } from './comparison.js';
 import { type Manifest, measureFile, readManifest } from './manifest.js';
-import {
-  describeComparison,
-  describeNextIds,
-  explainLoss,
-  type NextId,
-} from './restore-text.js';
+import { describeComparison, describeNextIds, explainLoss, type NextId } from './restore-text.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { matchSpaces } from '../release/access/matches.js';
 import { findWidenings } from '../release/access/widenings.js';

@@ -12,7 +12,7 @@ import { isExactNumber } from '../../../src/records/values/exact-number.js';
 import type { TypeName } from '../../../src/records/values/field-types.js';
 import { normalText } from '../../../src/records/values/texts.js';
 import { findTestTarantool } from '../../support/tarantool.js';
-import { fieldWith } from '../../unit/records/declared.js';
+import { fieldWith } from '../../unit/spaces/declared.js';
 
 /* The gateway and values/types.lua, with generated values: what goes in comes out equal. */
 

@@ -3,7 +3,7 @@ import { groupByShard, withSharding } from '../../../tools/testkit/sharded-nodes
 import { withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { bucketCount, useShardedCluster } from '../../support/sharded-cluster.js';
-import { useShop } from '../history/shop.js';
+import { useShop } from '../changes/history/shop.js';
 
 /* Fields that are added later are stored behind the bucket, which the rows of a stored result lack. */
 

@@ -8,7 +8,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startGateway } from '../../support/gateway.js';
 import { bucketCount, useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 import { addTwins, readPages, twinSpaces } from '../../support/twin-spaces.js';
-import { fieldWith } from '../../unit/records/declared.js';
+import { fieldWith } from '../../unit/spaces/declared.js';
 
 const notes = {
   sharding_key: ['id'],

@@ -5,7 +5,7 @@ import { follow } from '../../support/changes.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
 import { findTestTarantool } from '../../support/tarantool.js';
-import { fieldWith } from '../../unit/records/declared.js';
+import { fieldWith } from '../../unit/spaces/declared.js';
 
 /* The same operations with every type of field, through a gateway. */
 

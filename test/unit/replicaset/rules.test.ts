@@ -6,7 +6,7 @@ import { Play } from './play.js';
 /*
  * The rules of leader tracking, one by one; the scenarios show them at work together. T4, that a leader whom no majority
  * is seen to follow is not trusted with reads, is the nodes' part here: a LEADER read is answered by a writable leader
- * only, which a majority has let lead (test/long/faults/stale-leader.test.ts).
+ * only, which a majority has let lead (test/long/replicaset/faults/stale-leader.test.ts).
  */
 
 /** The state after each step. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { findSpace } from '../../../src/records/model/space.js';
 import { copiedCell } from '../../../web/console/state/copied-text.js';
-import { read } from '../files/read/reading.js';
+import { read } from '../import-export/read/reading.js';
 import { personSpace, spaces } from './console-spaces.js';
 
 const { fields } = personSpace();

@@ -1,5 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { ImportProblem, ImportProgress, ImportSummary } from '../../../../src/import-export/import/report.js';
+import type {
+  ImportProblem,
+  ImportProgress,
+  ImportSummary,
+} from '../../../../src/import-export/import/report.js';
 import { upload } from '../../api/files.js';
 import { newIdempotencyKey } from '../../api/mutate.js';
 import { ApiError } from '../../graphql/response.js';

@@ -1,0 +1,79 @@
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { TestCluster, useCluster, withSettings } from '../../support/cluster.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { countOutcomes, write, writeRequest } from '../../support/writes.js';
+
+/** Replaces the default of ten minutes. */
+const keepForSeconds = 2;
+const addition = (index: number, deadline: number) =>
+  writeRequest('add', { rows: [[null, `Worker ${index}`, 'Worker', 1]] }, { deadline });
+
+describe('idempotency records', () => {
+  const cluster = useCluster({ adjust: withSettings({ idempotency_ttl: keepForSeconds }) });
+  const kept = async (node: string) => Number(await cluster().evaluate(node, countOutcomes));
+
+  test('are kept until they expire, and are then removed from every node', async () => {
+    const leader = await cluster().waitForLeader();
+    const deadline = Date.now() + 1_000 * keepForSeconds;
+    const short = Array.from({ length: 110 }, (_, index) => addition(index, deadline));
+    const long = addition(110, Date.now() + 60_000);
+    // Records expire in order, so `long` keeps the last one. Sent together, all have the same age.
+    const requests = [...short, long, addition(111, deadline)];
+    const replies = await Promise.all(requests.map((one) => write(cluster(), leader, one)));
+    expect(await kept(leader)).toBe(requests.length);
+
+    // The record of a request whose deadline has not passed is kept.
+    await waitFor('the others are removed', async () => (await kept(leader)) <= 2);
+    expect(await write(cluster(), leader, long)).toEqual(replies.at(-2));
+    for (const name of cluster().names) {
+      await waitFor(`${name} has removed them`, async () => (await kept(name)) === 2);
+    }
+  });
+
+  test('the role rejects unknown settings', async () => {
+    // The gateway, which reads the file first, rejects them, too.
+    const validate = `return select(2, pcall(require('roles.records').validate, {keep_outcomes = 5}))`;
+    expect(await cluster().evaluate('instance001', validate)).toContain(
+      'keep_outcomes: is unknown; use changes, idempotency_max_records, idempotency_ttl, isolation, spaces',
+    );
+  });
+});
+
+test('a record keeps its age through a restart, and expires although no other follows', async () => {
+  const name = 'instance001';
+  const cluster = await TestCluster.start({ names: [name] });
+  onTestFinished(() => cluster.stop());
+  /** Resolves to the number of records. The jump ends the lease on 2.6; the second pass sees what the first has stored. */
+  const after = (seconds: number) =>
+    cluster.evaluate(
+      name,
+      `local clock, outcomes, seconds = require('clock'), require('records.storage.outcomes'), ...
+       local monotonic = clock.monotonic
+       clock.monotonic = function() return monotonic() + seconds end
+       while not require('replicaset.leadership').may_write() do require('fiber').sleep(0.01) end
+       outcomes.sweep() outcomes.sweep()
+       ${countOutcomes}`,
+      seconds,
+    );
+  await write(cluster, name, addition(1, Date.now() + 10_000));
+  expect([await after(10), await after(400)]).toEqual([1, 1]);
+  await cluster.kill(name);
+  await cluster.restart(name);
+  await cluster.waitForLeader();
+  expect([await after(0), await after(100), await after(110)]).toEqual([1, 1, 0]);
+});
+
+test('the role rejects invalid settings', async () => {
+  const cluster = await TestCluster.prepare({
+    names: ['instance001'],
+    adjust: withSettings({ idempotency_ttl: 0 }),
+  });
+  try {
+    await cluster.restart('instance001');
+    expect(await cluster.process('instance001').exited).toMatchObject({ code: 1 });
+    const logs = await cluster.readLogs();
+    expect(logs).toContain('idempotency_ttl: must be an integer from 1 on, not 0');
+  } finally {
+    await cluster.stop();
+  }
+});

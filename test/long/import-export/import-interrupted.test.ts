@@ -1,0 +1,104 @@
+import { existsSync } from 'node:fs';
+import { readFile, truncate, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { maxFileBytes } from '../../../src/import-export/import/options.js';
+import { packageRoot } from '../../../src/base/package-root.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
+import { Launched } from '../../support/processes/launched.js';
+import { csvOf, holdReplies } from '../../cluster/import-export/imports.js';
+
+const space = { fields: fieldsOf('id:unsigned text:string') };
+const cluster = useCluster({
+  adjust: withSettings({ spaces: { notes: space, memos: space, posts: space } }),
+});
+
+const launch = (...args: readonly string[]) =>
+  new Launched([process.execPath, `${packageRoot}dist/bundled/employee-gateway.js`, 'import', ...args], {
+    CLUSTER_CONFIG: cluster().definition.path,
+    REQUEST_TIMEOUT_MS: '30000',
+  });
+
+async function run(...args: readonly string[]) {
+  const command = launch(...args);
+  return { code: await command.exit(), output: command.output };
+}
+
+/** Its rows have no id, so nothing but the import keeps them from being doubled. */
+async function prepare(name: string, count: number) {
+  const [path, leader] = [join(cluster().directory, `${name}.csv`), await cluster().waitForLeader()];
+  await waitFor('the spaces exist', () =>
+    cluster().evaluate(leader, `return require('records.schema.schema').is_ensured()`),
+  );
+  await writeFile(path, csvOf('text', count, String));
+  return { path, leader, texts: Array.from({ length: count }, (_, at) => at + 1).join() };
+}
+
+const textsIn = async (name: string) =>
+  cluster().evaluate(
+    await cluster().waitForLeader(),
+    `return table.concat(box.space[...]:pairs():map(function(row) return row.text end):totable(), ',')`,
+    name,
+  );
+
+test('after Ctrl-C the same command goes on, and once it is complete it adds nothing', async () => {
+  const { path, leader, texts } = await prepare('notes', 5_000);
+  const gate = await holdReplies(cluster(), leader, 0);
+  const command = launch('notes', path);
+  await gate.isHolding();
+  command.signal('SIGINT');
+  await gate.allow(100);
+  expect(await command.exit()).toBe(1);
+  expect(command.output).toMatch(/Interrupted.*the same command goes on/);
+  expect(await run('notes', path)).toMatchObject({ code: 0, output: expect.stringContaining('5,000 added') });
+  expect(await run('notes', path)).toMatchObject({
+    code: 0,
+    output: expect.stringContaining('imported already'),
+  });
+  expect(await textsIn('notes')).toBe(texts);
+});
+
+test('after a kill it goes on too, but asks about a batch that the nodes can have forgotten', async () => {
+  const { path, leader, texts } = await prepare('memos', 1_600);
+  const state = `${path}.memos.import`;
+  for (const replies of [1, 1]) {
+    const gate = await holdReplies(cluster(), leader, replies);
+    const command = launch('memos', path);
+    await gate.isHolding();
+    command.signal('SIGKILL');
+    await command.exit();
+    await gate.allow(100);
+  }
+  expect((await run('memos', path, '--decimal', 'comma')).output).toContain(
+    'other contents, options or nodes',
+  );
+  await writeFile(state, (await readFile(state, 'utf8')).replaceAll(/"at":\d+/g, '"at":0'));
+  expect((await run('memos', path)).output).toContain(
+    'no longer know whether lines 1002 to 1501 were written',
+  );
+  expect((await run('memos', path, '--resume-at', '1502')).code).toBe(0);
+  expect(await textsIn('memos')).toBe(texts);
+});
+
+test('problems are printed by line and column, and a file that is too large is not read', async () => {
+  const path = join(cluster().directory, 'bad.csv');
+  await writeFile(path, 'id,text\n9001,\n');
+  const { code, output } = await run('posts', path);
+  expect(code).toBe(1);
+  expect(output).toContain(`${path}:2: text: A value is required\nNothing was written: 1 problem\n`);
+  expect(existsSync(`${path}.posts.import`)).toBe(false);
+  await truncate(path, maxFileBytes + 1);
+  expect((await run('posts', path)).output).toContain('256 MiB at most');
+});
+
+test('a leader that is killed before its reply doubles nothing', async () => {
+  const { path, leader, texts } = await prepare('posts', 1_600);
+  const gate = await holdReplies(cluster(), leader, 1);
+  const command = launch('posts', path);
+  await gate.isHolding();
+  await cluster().kill(leader);
+  expect(await command.exit(), command.output).toBe(0);
+  expect(await textsIn('posts')).toBe(texts);
+});

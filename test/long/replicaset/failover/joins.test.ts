@@ -1,0 +1,73 @@
+import { describe, expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { useCluster } from '../../../support/cluster.js';
+import { countLogLines, isTarantool3 } from '../../../support/health.js';
+import { Load } from '../../../support/load/load.js';
+import { expectNothingLost, waitForLinks, waitForReplication } from '../../../support/replication.js';
+
+const restartLine = 'Restarting to join again';
+
+const createSpace = "box.schema.space.create('visits', {is_sync = true}):create_index('id')";
+
+/** A follower then confirms one row at a time, so the rows behind a registration are still unconfirmed when that commits. */
+const confirmSlowly = "box.space.visits:on_replace(function() require('fiber').sleep(0.1) end)";
+
+/** Keeps five synchronous writes in flight. */
+const startForeignWriters = `
+  local fiber = require('fiber')
+  rawset(_G, 'is_writing', true)
+  for id = 1, 5 do
+      fiber.create(function()
+          while is_writing do
+              box.space.visits:replace({id, fiber.time()})
+          end
+      end)
+  end`;
+
+describe.runIf(isTarantool3)('A node without data', () => {
+  const cluster = useCluster();
+
+  async function replaceFollower(): Promise<{ leader: string; follower: string }> {
+    const leader = await cluster().waitForLeader();
+    const follower = cluster().names.find((name) => name !== leader) ?? '';
+    await cluster().kill(follower);
+    await cluster().wipe(follower);
+    await cluster().restart(follower);
+    return { leader, follower };
+  }
+
+  test('joins at its first attempt while clients write, and has the rows of the leader', async () => {
+    const load = Load.start(cluster(), { writers: 32 });
+    for (let round = 0; round < 3; round += 1) {
+      await load.waitForProgress(200);
+      await replaceFollower();
+      await waitForLinks(cluster());
+      expect(await countLogLines(cluster(), restartLine)).toBe(0);
+    }
+    await load.stop();
+    await expectNothingLost(cluster(), load.ledger);
+  });
+
+  test('starts over if other programs disturb its join, which the leader reports', async () => {
+    const writer = await cluster().waitForLeader();
+    await cluster().evaluate(writer, createSpace);
+    for (const name of cluster().names.filter((each) => each !== writer)) {
+      await waitFor(`${name} has the space`, () =>
+        cluster().evaluate(name, 'return box.space.visits ~= nil'),
+      );
+      await cluster().evaluate(name, confirmSlowly);
+    }
+    await cluster().evaluate(writer, startForeignWriters);
+    const { leader, follower } = await replaceFollower();
+    const hasStartedOver = async () => (await countLogLines(cluster(), restartLine)) > 0;
+    await waitFor('the node starts over', hasStartedOver, { timeoutMs: 30_000 });
+    expect((await cluster().status(leader)).disturbedJoins).toEqual([
+      { node: follower, attempts: expect.any(Number) },
+    ]);
+
+    await cluster().evaluate(leader, 'is_writing = false');
+    await waitForReplication(cluster());
+    expect((await cluster().status(leader)).disturbedJoins).toBeUndefined();
+    expect(cluster().deaths).toEqual([]);
+  });
+});

@@ -1,0 +1,234 @@
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { savePicture, useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
+import { badRequest } from '../../../support/browser/console-page.js';
+import { useCluster } from '../../../support/cluster.js';
+import { type TestGateway, startGateway } from '../../../support/gateway.js';
+
+/* The search, the picker, the page of a row, and forms with children, in a shop. */
+
+const id = { name: 'id', type: 'unsigned' };
+const text = (name: string, more = {}) => ({ name, type: 'string', ...more });
+const optional = (name: string) => text(name, { is_nullable: true });
+const long = 'Wolfeschlegelsteinhausenbergerdorff & Daughters, Purveyors of Fine Recordings since 1897';
+const shop = {
+  customers: {
+    fields: [
+      id,
+      ...['first_name', 'last_name', 'city'].map((name) => text(name)),
+      optional('company'),
+      text('note', { is_nullable: true, multiline: true, max: 2000 }),
+      text('status', { values: ['new', 'in-progress'], default: 'in-progress' }),
+      ...['street', 'state', 'country', 'postal_code', 'phone', 'fax', 'email'].map(optional),
+      { name: 'born_on', type: 'date', is_nullable: true },
+    ],
+    rows: [
+      [1, 'Maria', 'Example', 'Berlin', long, `${long}. ${long}.\nThe end`],
+      [2, 'Maria', 'McDonald', 'Köln'],
+      [3, 'Tom', 'Example', 'Paris'],
+    ],
+  },
+  tracks: {
+    label: ['title'],
+    fields: [id, text('name', { unique: true }), text('title')],
+    rows: [
+      [1, 'a', '21'],
+      [2, 'b', 'Hello'],
+      [21, 'c', 'Rolling'],
+    ],
+  },
+  invoices: {
+    fields: [id, { name: 'customer_id', type: 'unsigned', references: 'customers' }, text('billing_street')],
+    rows: [
+      [7, 1, 'Main Street'],
+      [8, 2, 'Side Street'],
+    ],
+  },
+  lines: {
+    fields: [
+      id,
+      { name: 'invoice_id', type: 'unsigned', references: 'invoices' },
+      { name: 'track_id', type: 'unsigned', references: 'tracks' },
+      { name: 'quantity', type: 'unsigned', min: 1 },
+    ],
+  },
+};
+const cluster = useCluster({
+  names: ['instance001'],
+  adjust: (config) => void Object.assign(Object(config).roles_cfg['roles.records'].spaces, shop),
+});
+let gateway: TestGateway;
+beforeAll(async () => {
+  gateway = await startGateway(cluster());
+});
+afterAll(() => gateway.stop());
+const visit = useBrowser();
+
+const open = async (address: string, options?: VisitOptions) =>
+  (await visit(`${gateway.url}/#space=${address}`, options)).page;
+const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
+const eventually = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 30_000 });
+const options = (page: Page) => eventually(() => page.locator('[role=option] > span').allTextContents());
+const child = (page: Page, name: string) => page.getByRole('group', { name, exact: true });
+const looks = [
+  { width: 1280, colorScheme: 'light' },
+  { width: 390, colorScheme: 'dark' },
+] as const;
+
+test('the search finds words in any field and any case, and ids', async () => {
+  const page = await open('customers');
+  for (const [words, names] of [
+    ['maria example', ['Maria Example']],
+    ['KOLN', ['Maria McDonald']],
+    ['3', ['Tom Example']],
+    ['example 1', ['Maria Example']],
+  ] as const) {
+    await page.getByLabel('Search').fill(words);
+    await eventually(() => page.getByRole('button', { name: /^Edit / }).allTextContents()).toEqual(
+      names.map((name) => `Edit ${name}`),
+    );
+  }
+});
+
+test('a text that is the id of one row and the label of another must be chosen', async () => {
+  const page = await open('lines&invoiceId-eq=8&edit=new');
+  const form = page.locator('dialog');
+  await form.getByText('8 · invoice 8').waitFor();
+  await form.getByLabel('Quantity').fill('1');
+  await form.getByLabel('Track').fill('21');
+  await options(page).toEqual(['21 · Rolling', '1 · 21']);
+  await page.keyboard.press('Escape');
+  await page.keyboard.press('Enter');
+  await form.getByText('Several tracks have this id or name').waitFor();
+  await options(page).toHaveLength(2);
+  await savePicture(page, 'forms-choose');
+  await page.getByRole('option', { name: '1 · 21' }).click();
+  await form.getByText('Several tracks have this id or name').waitFor({ state: 'detached' });
+  await press(page, 'Save');
+  await form.waitFor({ state: 'detached' });
+  expect(await gateway.ask('{ invoice(id: 8) { lines { nodes { trackId } } } }')).toMatchObject({
+    invoice: { lines: { nodes: [{ trackId: '1' }] } },
+  });
+  await page.getByRole('link', { name: 'was added' }).click();
+  expect(page.url()).toMatch(/&row=\d/);
+});
+
+test('a unique text stands for its row, and Tab takes the only suggestion', async () => {
+  const page = await open('lines&edit=new');
+  const track = page.locator('dialog [name=trackId]');
+  await track.fill('c');
+  await page.locator('.chosen-row', { hasText: '21 · Rolling' }).waitFor();
+  await track.fill('hel');
+  await options(page).toEqual(['2 · Hello']);
+  await page.keyboard.press('Tab');
+  expect(await track.inputValue()).toBe('2 · Hello');
+});
+
+test('a search without a result offers to filter by the related row', async () => {
+  const page = await open('invoices&search=McDonald');
+  await page.getByText('not in related rows').waitFor();
+  await savePicture(page, 'forms-related');
+  await press(page, 'Customer › Last name');
+  await page.getByText('Side Street').waitFor();
+});
+
+test('an invalid choice in the address is reported, and is no option of a new row', async () => {
+  const page = await open('customers&status-eq=IN_PROGRESS&edit=new');
+  await page.getByText('Must be one of new, in-progress.').waitFor();
+  await eventually(() => page.locator('dialog [name=status] option').allTextContents()).toEqual([
+    '(default: in-progress)',
+    'new',
+    'in-progress',
+  ]);
+});
+
+test.each(looks)('an invoice with three lines is saved once, by keyboard ($width px)', async (look) => {
+  const page = await open('invoices&edit=new', { ...look, forgives: badRequest, intercepts: true });
+  const { keyboard } = page;
+  const keys = async (...all: readonly string[]) => {
+    for (const key of all) await keyboard.press(key);
+  };
+  const street = `Street ${look.width}`;
+  await page.locator('[name=customerId]:focus').waitFor();
+  await keyboard.type('example');
+  await options(page).toEqual(['1 · Maria Example', '3 · Tom Example']);
+  await keys('ArrowDown', 'ArrowDown');
+  await savePicture(page, `forms-picker-${look.width}`);
+  await keys('Enter', 'Tab');
+  await keyboard.type(street);
+  await keys('Tab');
+  for (const [at, line] of ['hello\t1', '2\t0', 'Rolling\tmany'].entries()) {
+    await keys('Enter');
+    await child(page, `Line ${at + 1}`)
+      .locator('[role=combobox]:focus')
+      .waitFor();
+    for (const typed of line.split('\t')) {
+      await keyboard.type(typed);
+      await keys('Tab');
+    }
+    await keys('Tab');
+  }
+  await keys('Tab', 'Tab', 'Enter');
+  await child(page, 'Line 2').locator('[name$=quantity][aria-invalid=true]:focus').waitFor();
+  await child(page, 'Line 3').getByText('Must be an integer.').waitFor();
+  await savePicture(page, `forms-children-${look.width}`);
+  await child(page, 'Line 2').getByLabel('Quantity').fill('2');
+  await child(page, 'Line 3').getByLabel('Quantity').fill('3');
+
+  // The first response is lost.
+  let isLost = false;
+  await page.route('**/graphql', async (route) => {
+    if (isLost || route.request().postDataJSON().operationName !== 'AddInvoice') return route.continue();
+    isLost = true;
+    await route.fetch();
+    return route.fulfill({ body: '' });
+  });
+  await keys('Enter');
+  await page.locator('dialog').waitFor({ state: 'detached' });
+  const saved = `{ invoices(filter: { billingStreet: { eq: "${street}" } }) { nodes { customerId lines { nodes { trackId quantity } } } } }`;
+  const nodes = ['2', '2', '21'].map((trackId, at) => ({ trackId, quantity: at + 1 }));
+  expect(await gateway.ask(saved)).toMatchObject({
+    invoices: { nodes: [{ customerId: '3', lines: { nodes } }] },
+  });
+});
+
+test('the page of a row adds children to it, and follows their count', async () => {
+  const page = await open('invoices&row=7');
+  await page.getByRole('heading', { name: 'Lines 0' }).waitFor();
+  await press(page, 'Edit');
+  await press(page, 'Add line');
+  await child(page, 'Line 1').getByLabel('Quantity').fill('4');
+  await child(page, 'Line 1').getByLabel('Track').fill('999');
+  await page.keyboard.press('Enter');
+  await child(page, 'Line 1').locator('[role=combobox][aria-invalid=true]').fill('Hello');
+  await page.keyboard.press('Enter');
+  await page.getByRole('heading', { name: 'Lines 1' }).waitFor();
+  await gateway.ask('mutation { addLine(input: { invoiceId: 7, trackId: 21, quantity: 5 }) { bookmark } }');
+  await page.getByRole('heading', { name: 'Lines 2' }).getByRole('link').click();
+  await page.getByTestId('count').getByText('2 lines').waitFor();
+});
+
+test('the page of a row follows its history, also beyond its removal', async () => {
+  await gateway.ask('mutation { addTrack(input: { id: 30, name: "n", title: "Take 0" }) { bookmark } }');
+  for (let take = 1; take <= 20; take += 1)
+    await gateway.ask(`mutation { updateTrack(input: { id: 30, title: "Take ${take}" }) { bookmark } }`);
+  const page = await open('tracks&row=30');
+  const history = page.getByRole('region', { name: 'History' });
+  await history.getByText('Title Take 19 → Take 20').waitFor();
+  await gateway.ask('mutation { removeTrack(input: { id: 30 }) { bookmark } }');
+  await history.getByText('Removed by 127.0.0.1 removeTrack').waitFor();
+  await press(page, 'Show older changes');
+  await history.getByText('Added by').waitFor();
+  expect(await history.locator('ol > li').count()).toBe(22);
+});
+
+test.each(looks)('a row with 15 fields shows whole texts within the page ($width px)', async (look) => {
+  const page = await open('customers&row=1', look);
+  await page.getByRole('heading', { name: 'Maria Example' }).waitFor();
+  await page.locator('dl').getByText('The end').waitFor();
+  await page.locator('dl').getByText('in-progress', { exact: true }).waitFor();
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(look.width);
+  await savePicture(page, `forms-page-${look.width}`);
+  await press(page, 'Edit');
+  expect(await page.locator('dialog [name=status] option:checked').textContent()).toBe('in-progress');
+});

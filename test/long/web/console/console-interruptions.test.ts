@@ -1,0 +1,39 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { startGateway as startOnFakeNodes } from '../../../contract/http/gateway-under-test.js';
+import { useBrowser } from '../../../support/browser/browser.js';
+import { untilFeed } from '../../../support/browser/console-page.js';
+import { useCluster, withSettings } from '../../../support/cluster.js';
+import { startGateway } from '../../../support/gateway.js';
+
+const cluster = useCluster({ adjust: withSettings({ changes: false }) });
+const open = useBrowser();
+
+test('with "changes: false", the list says so, and is polled', async () => {
+  const gateway = await startGateway(cluster());
+  onTestFinished(() => gateway.stop());
+  const { page } = await open(gateway.url, { height: 1150, colorScheme: 'dark' });
+  await untilFeed(page, 'Not live: changes are not recorded');
+  await gateway.ask('mutation { updateEmployee(input: {id: 1, name: "Polled"}) { bookmark } }');
+  await page.getByRole('rowheader', { name: 'Polled' }).waitFor();
+});
+
+test('while its live query ends with an error, the list says so', async () => {
+  const code = 'NODE_OUTDATED';
+  const gateway = await startOnFakeNodes();
+  onTestFinished(() => gateway.stop());
+  const { page } = await open(gateway.url);
+  let isFailing = true;
+  await page.routeWebSocket('**/graphql', (socket) => {
+    const server = socket.connectToServer();
+    socket.onMessage((message) => {
+      if (!isFailing || !message.includes('@live')) return server.send(message);
+      const { id } = JSON.parse(String(message));
+      socket.send(JSON.stringify({ id, type: 'error', payload: [{ message: code, extensions: { code } }] }));
+    });
+  });
+  await page.reload();
+  await untilFeed(page, 'Not live: a node is outdated');
+  expect(await page.getByTestId('employees').getAttribute('aria-busy')).toBe('false');
+  isFailing = false;
+  await untilFeed(page, 'Live');
+});

@@ -1,0 +1,77 @@
+import { afterEach, expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { type GatewayUnderTest, startGateway } from '../../../contract/http/gateway-under-test.js';
+import { useBrowser } from '../../../support/browser/browser.js';
+import { employeeRows, untilLoaded } from '../../../support/browser/console-page.js';
+import { withPermissions } from '../../../support/fakes/identities.js';
+
+let gateway: GatewayUnderTest;
+afterEach(() => gateway.stop());
+// After the gateway: hooks run in reverse order, and an open page without its gateway logs errors.
+const open = useBrowser();
+
+async function openFor(...permissions: readonly string[]) {
+  const rows = [
+    [1, 'John Doe', 'Manager', 5000],
+    [2, 'Jane Smith', 'Developer', 4000],
+  ] as const;
+  gateway = await startGateway({ rows, authenticator: withPermissions(...permissions) });
+  // Browsers log responses with status 403.
+  const { page } = await open(gateway.url, { forgives: /\b403\b/ });
+  return page;
+}
+
+test('without salaries:read, salaries are hidden and employees can be edited', async () => {
+  const page = await openFor('employees:read', 'employees:write', 'cluster:read');
+  await untilLoaded(page);
+  expect(await employeeRows(page)).toEqual([
+    '1 | John Doe | Manager | hidden',
+    '2 | Jane Smith | Developer | hidden',
+  ]);
+  expect(await page.getByRole('button', { name: 'Salary' }).count()).toBe(0);
+  await page.getByRole('button', { name: 'Add filter' }).click();
+  expect(await page.getByLabel('Field').locator('option').allTextContents()).toEqual([
+    'Id',
+    'Name',
+    'Position',
+  ]);
+
+  await page.getByRole('button', { name: 'Edit John Doe' }).click();
+  expect(await page.locator('dialog [name=salary]').inputValue()).toBe('');
+  await page.locator('dialog [name=position]').fill('Director');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.locator('[role=status]', { hasText: 'John Doe was changed' }).waitFor();
+  expect(gateway.replicaSet.employees.rows.get(1)).toEqual([1, 'John Doe', 'Director', 5000]);
+  await waitFor('the list shows the change', async () =>
+    (await employeeRows(page)).includes('1 | John Doe | Director | hidden'),
+  );
+
+  await page.getByRole('button', { name: 'Add employee' }).click();
+  for (const [field, text] of [
+    ['name', 'Ada Lovelace'],
+    ['position', 'Engineer'],
+    ['salary', '6000'],
+  ]) {
+    await page.locator(`dialog [name=${field}]`).fill(text ?? '');
+  }
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.locator('[role=status]', { hasText: 'Ada Lovelace was added' }).waitFor();
+  expect([...gateway.replicaSet.employees.rows.values()].at(-1)?.[3]).toBe(6000);
+});
+
+test('without cluster:read, the console shows only the employees', async () => {
+  const page = await openFor('employees:read', 'salaries:read');
+  await page
+    .locator('[data-testid=cluster-status]', { hasText: 'Your access is to rows, not to the cluster' })
+    .waitFor();
+  await untilLoaded(page);
+  expect(await employeeRows(page)).toHaveLength(2);
+  await page.getByRole('button', { name: 'Salary' }).click();
+  await page.locator('th[aria-sort=ascending]', { hasText: 'Salary' }).waitFor();
+  expect(await page.locator('[data-testid=lost]').count()).toBe(0);
+
+  await page.goto(`${gateway.url}/#space=employees&edit=1`);
+  await page.getByText('Read-only', { exact: true }).waitFor();
+  expect(await page.getByRole('button', { name: /^(Add employee|Edit|Remove)/ }).count()).toBe(0);
+  expect(await page.locator('dialog').count()).toBe(0);
+});

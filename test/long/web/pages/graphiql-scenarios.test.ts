@@ -1,0 +1,84 @@
+import type { Route } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { findFreePorts } from '../../../../tools/testkit/free-ports.js';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
+import { watchLeaderDie } from '../../../support/browser/editor-scenario.js';
+import { asGraphiql } from '../../../support/browser/graphiql.js';
+import { useCluster } from '../../../support/cluster.js';
+import { startGateway, type TestGateway } from '../../../support/gateway.js';
+
+/* The bundled GraphiQL. useBrowser checks for script errors and requests to other origins. */
+
+const cluster = useCluster();
+const visit = useBrowser();
+let gateway: TestGateway;
+beforeAll(async () => {
+  gateway = await startGateway(cluster());
+});
+afterAll(() => gateway?.stop());
+
+const openGraphiql = async (url = gateway.url, options: VisitOptions = {}) =>
+  asGraphiql(await visit(`${url}/graphiql`, options));
+
+test('GraphiQL offers its tabs and its run button only when they work', async () => {
+  const { page, choose, run, seesResult } = await openGraphiql();
+  const held: Route[] = [];
+  await page.route('**/monaco-editor-*.js', (route) => held.push(route), { times: 1 });
+  await page.reload({ waitUntil: 'commit' });
+  const download = await waitFor('the editor is requested', async () => held[0] ?? null);
+  await page.locator('.graphiql-container').waitFor();
+  expect(await page.locator('.graphiql-execute-button:visible, [role=tab]:visible').count()).toBe(0);
+  await download.continue();
+  await choose('Watch the leader');
+  await run();
+  await seesResult(/"kind": "CURRENT"/);
+});
+
+test('a GraphiQL subscription receives a failover', async () => {
+  const graphiql = await openGraphiql();
+  await watchLeaderDie(graphiql, { cluster: cluster(), name: 'graphiql' });
+  expect(graphiql.socketProtocols).toEqual(['graphql-transport-ws']);
+});
+
+test('GraphiQL shows that the gateway is unreachable, and resumes subscriptions after a restart', async () => {
+  const [port] = await findFreePorts(1);
+  const environment = { PORT: String(port) };
+  const first = await startGateway(cluster(), environment);
+  const { page, choose, run, seesResult } = await openGraphiql(first.url, {
+    forgives: /ERR_CONNECTION_REFUSED/,
+  });
+  const leader = await cluster().waitForLeader();
+  await choose('Watch the leader');
+  await run();
+  await seesResult(/"kind": "CURRENT"/);
+  const link = page.locator('#link');
+  expect(await link.textContent()).toBe('');
+  // The editor loads its parts one after another, and logs an error if the gateway is already stopped. Last, it replaces its JSON worker.
+  const isLoaded = () => {
+    const urls = page.workers().map((worker) => worker.url());
+    const placeOf = (name: string) => urls.findIndex((url) => url.includes(name));
+    return placeOf('graphql.worker') >= 0 && placeOf('json.worker') > placeOf('graphql.worker');
+  };
+  await waitFor('the editor has loaded all its parts', isLoaded, { timeoutMs: 10_000 });
+
+  await first.stop();
+  await link.filter({ hasText: 'Gateway unreachable' }).waitFor();
+  await cluster().kill(leader);
+  const successor = await cluster().waitForLeader({ not: leader });
+  const second = await startGateway(cluster(), environment);
+  try {
+    await seesResult(new RegExp(`"name": "${successor}"`));
+    expect(await link.textContent()).toBe('');
+    await cluster().restart(leader);
+  } finally {
+    await second.stop();
+  }
+});
+
+test('GraphiQL links to the schema', async () => {
+  const { page } = await openGraphiql();
+  const download = page.waitForEvent('download');
+  await page.getByRole('link', { name: 'schema.graphql' }).click();
+  expect((await download).suggestedFilename()).toBe('schema.graphql');
+});

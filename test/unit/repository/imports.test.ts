@@ -1,0 +1,129 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { posix } from 'node:path';
+import { expect, test } from 'vitest';
+import { packageRoot } from '../../../src/base/package-root.js';
+
+/** From the top down: each imports only what stands below it. A file belongs to the longest entry that it begins with. */
+const order = [
+  'web/console',
+  'web/console/view',
+  'web/console/api',
+  'web/console/state',
+  'web/console/graphql',
+  'web/graphiql',
+  'web/playground',
+  'web',
+  'src/testing',
+  'src/cli',
+  'src/local',
+  'src/gateway.ts',
+  'src/admin',
+  'src/node-setup',
+  'src/config',
+  'src/http',
+  'src/import-export',
+  'src/graphql',
+  'src/extensions',
+  'src/auth',
+  'src/select-only',
+  'src/records',
+  'src/records/api',
+  'src/records/context.ts',
+  'src/records/store',
+  'src/records/protocol',
+  'src/records/declaration',
+  'src/records/query',
+  'src/records/model',
+  'src/records/values',
+  'src/leadership',
+  'src/shards',
+  'src/replicaset',
+  'src/tarantool',
+  'src/observability',
+  'src/base',
+];
+
+/** Where a library may be used; its types may be imported anywhere. */
+const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])[] = [
+  [/^(tarantool-driver|msgpackr)$/, ['src/tarantool']],
+  [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
+  [/^@apollo\//, ['src/graphql', 'src/http']],
+  [/^csv-(parse|stringify)\b/, ['src/import-export']],
+  [/^jiti$/, ['src/extensions']],
+  [/^jose$/, ['src/auth']],
+  [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],
+  [/^(pino|prom-client|@opentelemetry\/.*)$/, ['src/observability', 'src/gateway.ts']],
+  [/^(vite|rolldown)$/, ['web/console/vite.config.ts']],
+];
+
+const importStatement = /(?:import|export)( type)?\s[^;']*?from '([^']+)'|import\(?\s*'([^']+)'/g;
+
+const filesIn = (folder: string): readonly string[] =>
+  readdirSync(packageRoot + folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => /\.tsx?$/.test(name))
+    .map((name) => `${folder}/${name}`);
+
+const texts = new Map(
+  ['src', 'web'].flatMap(filesIn).map((file) => [file, readFileSync(packageRoot + file, 'utf8')]),
+);
+
+/** `target` is a file, or a library. */
+const imports = [...texts].flatMap(([file, text]) =>
+  Array.from(text.matchAll(importStatement), ([, type, from, bare]) => {
+    const name = from ?? bare ?? '';
+    const path = posix.join(posix.dirname(file), name).replace(/\.js$/, '.ts');
+    const target = name.startsWith('.') ? (texts.has(`${path}x`) ? `${path}x` : path) : name;
+    return { file, target, isType: type !== undefined };
+  }),
+);
+
+const isIn = (path: string, part: string): boolean => path === part || path.startsWith(`${part}/`);
+
+const levelOf = (file: string): number =>
+  order.indexOf(order.filter((part) => isIn(file, part)).toSorted((a, b) => b.length - a.length)[0] ?? '');
+
+test('imports follow the order of the folders', () => {
+  const own = imports.filter(({ target }) => /^(src|web|tools|test)\/.*\.tsx?$/.test(target));
+  expect(own.filter(({ file, target }) => levelOf(target) < levelOf(file))).toEqual([]);
+});
+
+test('no files import each other, not even their types', () => {
+  // What remains after removing the files that import nothing, again and again, is a cycle and the files above it.
+  let left = imports;
+  for (let before = Infinity; left.length < before;) {
+    const importing = new Set(left.map(({ file }) => file));
+    [before, left] = [left.length, left.filter(({ target }) => importing.has(target))];
+  }
+  expect(left).toEqual([]);
+});
+
+test('each library is known only to its folders', () => {
+  const isForbidden = ({ file, target, isType }: (typeof imports)[number]): boolean =>
+    !isType &&
+    libraries.some(([library, parts]) => library.test(target) && !parts.some((part) => isIn(file, part)));
+  expect(imports.filter(isForbidden)).toEqual([]);
+});
+
+test('resolvers, own operations and files reach rows only through a Store', () => {
+  const resolvers = imports.filter(({ file }) =>
+    /^src\/(extensions\/|import-export\/|records\/(api\/|[^/]+$))/.test(file),
+  );
+  const below = /^src\/(records\/(store|protocol)|shards|tarantool|replicaset(?!\/errors))\//;
+  expect(resolvers.filter(({ target, isType }) => below.test(target) && !isType)).toEqual([]);
+  const callers = [...texts].filter(([, text]) => /\.(read|write)\(\s*(fn|'records\.)/.test(text));
+  const allowed = /^src\/(records\/(store|protocol)|shards|replicaset)\//;
+  expect(callers.map(([file]) => file).filter((file) => !allowed.test(file))).toEqual([]);
+});
+
+test('no source casts a value with Object()', () => {
+  const sources = ['src', 'web', 'tools'].flatMap(filesIn);
+  expect(
+    sources.filter((file) => /(?<![\w.])Object\(/.test(readFileSync(packageRoot + file, 'utf8'))),
+  ).toEqual([]);
+});
+
+test('no folder has more than about 20 files', () => {
+  const folders = ['src', 'web', 'tools', 'test'].flatMap(filesIn).map((file) => posix.dirname(file));
+  const crowded = new Set(folders.filter((folder) => folders.filter((each) => each === folder).length > 22));
+  expect([...crowded]).toEqual([]);
+});
