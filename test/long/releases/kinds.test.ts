@@ -74,6 +74,9 @@ test.for(kinds)('%s', async ([kind, changes, shown, ofSpace]) => {
     slowestMs = Math.max(slowestMs, performance.now() - startedAt);
   };
   const clients = Array.from({ length: 4 }, () => repeatUntilAborted(stopped.signal, 20, write));
+  // The first requests of a gateway are slow without any release.
+  if (isFullSize) await waitFor('the gateway is warm', () => count > 200);
+  slowestMs = 0;
   Object.assign(fields, changes);
   Object.assign(space, ofSpace);
   await cluster().reconfigure();
