@@ -82,11 +82,11 @@ describe.each([
   });
   afterAll(() => rm(root, { recursive: true }));
 
-  test('installs the package and the 13 that it includes, without warnings', async () => {
+  test('installs the package and the 13 that it includes, without other warnings than the usual ones of npm', async () => {
     const warnings = (await run(install)).match(/^npm warn .*/gim) ?? [];
-    // What npm says about every git URL, and its `prepare`.
-    const isAboutGit = (line: string) => install === fromGit && /integrity|install-scripts/.test(line);
-    expect(warnings.filter((line) => !isAboutGit(line))).toEqual([]);
+    // npm lists the script `prepare` also for a tarball, which does not run it. A git URL has no integrity.
+    const expected = install === fromGit ? /install-scripts|integrity/ : /install-scripts/;
+    expect(warnings.filter((line) => !expected.test(line))).toEqual([]);
     const lock = await read('package-lock.json');
     expect(lock.match(/"node_modules\//g)).toHaveLength(14);
     expect(lock).not.toContain('hasInstallScript');

@@ -97,6 +97,10 @@ test('It asks Yarn to unpack it, since Tarantool cannot read its Lua files from 
   expect(JSON.parse(await packed.read('package.json')).preferUnplugged).toBe(true);
 });
 
+test('Its package.json is that of the repository', async () => {
+  expect(await packed.read('package.json')).toBe(await readFile(join(packageRoot, 'package.json'), 'utf8'));
+});
+
 test('Its lock is the one that the tests ran with', async () => {
   expect(await packed.read('npm-shrinkwrap.json')).toBe(
     await readFile(join(packageRoot, 'package-lock.json'), 'utf8'),

@@ -9,7 +9,6 @@ export async function setup({ name }: TestProject): Promise<void> {
   const pages = name.startsWith('long') ? [] : ['console'];
   const built = pages[0] ?? 'yes';
   if ([built, 'yes'].includes(process.env['IS_BUILT_FOR_TESTS'] ?? '')) return;
-  // `pages` compiles first.
   for (const script of [['pages', '--', ...pages], ['bundle']]) {
     await promisify(execFile)('npm', ['run', ...script], { cwd: packageRoot });
   }
