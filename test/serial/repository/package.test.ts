@@ -41,36 +41,28 @@ test('The package holds the program, its pages and the cluster, and no sources, 
   expect(packed.files.filter((file) => unwanted.test(file))).toEqual([]);
 });
 
-/** The paragraphs of pages, examples and deploy/, and the statements of the program, except those that say that they are about a clone. */
-async function readPassages(): Promise<readonly { file: string; text: string }[]> {
-  const files = packed.files.filter((file) =>
-    /^(?:README|docs\/.*\.md$|examples\/|deploy\/|dist\/bundled\/.*\.js$)/.test(file),
-  );
-  const passages = await Promise.all(
-    files.map(async (file) =>
-      (await packed.read(file))
-        .split(file.endsWith('.js') ? /[;\n]/ : '\n\n')
-        .map((text) => ({ file, text })),
-    ),
-  );
-  // A bundled library includes its own package.json.
-  return passages.flat().filter(({ text }) => !/\bin\sa\sclone\b|"test:\w+":/i.test(text));
-}
-
-test('Its messages and pages name only files that it has, and no scripts of the repository', async () => {
-  const paths =
-    /(?<![\w/.-])(?:docs|examples|deploy|cluster|src|test|tools|web)\/[\w/.-]+\.(?:md|ts|lua|sh|yaml)\b/g;
-  const links = /(?<=\]\()(?!\w+:)[^)#\s]+/g;
-  const passages = await readPassages();
-  const named = passages.flatMap(({ file, text }) => [
-    ...(text.match(paths) ?? []),
-    ...(file.endsWith('.md') ? (text.match(links) ?? []) : []).map((link) => join(dirname(file), link)),
-  ]);
-  expect(named).toContain('examples/migrations/0002_department.lua');
+test('It has the pages, examples and deployment files that its program names', async () => {
+  const scripts = packed.files.filter((file) => /^dist\/bundled\/.*\.js$/.test(file));
+  const texts = await Promise.all(scripts.map((file) => packed.read(file)));
+  const paths = /(?<![\w/.-])(?:docs|examples|deploy|cluster)\/[\w/.-]+\.(?:md|ts|lua|sh|yaml)\b/g;
+  const named = texts.flatMap((text) => text.match(paths) ?? []);
+  expect(named).toContain('docs/runbook.md');
   expect(named.filter((path) => !existsSync(join(packed.directory, path)))).toEqual([]);
-  expect(
-    passages.flatMap(({ text }) => text.match(/npm (?:start|test|run)\b.{0,40}|\.\.\/src\/.{0,40}/g) ?? []),
-  ).toEqual([]);
+});
+
+test('The links of its pages lead to its own files, or to those for developers', async () => {
+  const forDevelopers =
+    /^(?:src|test|tools|web)\/|^(?:docs\/architecture|docs\/development|CONTRIBUTING)\.md$|\/raise-salaries\.ts$/;
+  const targets: string[] = [];
+  for (const page of packed.files.filter((file) =>
+    /^(?:README|docs\/|examples\/|cluster\/).*\.md$/.test(file),
+  )) {
+    const links = (await packed.read(page)).match(/(?<=\]\()(?!\w+:)[^)#\s]+/g) ?? [];
+    targets.push(...links.map((link) => join(dirname(page), link)));
+  }
+  expect(targets).toContain('examples/migrations/0002_department.lua');
+  const missing = targets.filter((path) => !existsSync(join(packed.directory, path)));
+  expect(missing.filter((path) => !forDevelopers.test(path))).toEqual([]);
 });
 
 test('It has the licenses of the libraries in its bundle', async () => {

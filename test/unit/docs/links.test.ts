@@ -12,7 +12,9 @@ const files = [
   ),
 ];
 
-const pages = files.filter((path) => /^(?:README|CHANGELOG|docs\/.+)\.md$/.test(path));
+const pages = files.filter((path) =>
+  /^(?:README|CHANGELOG|CONTRIBUTING|SECURITY|cluster\/README|docs\/.+)\.md$/.test(path),
+);
 
 /** Without code blocks, which can contain anything. */
 const readPage = (path: string): string =>

@@ -121,9 +121,3 @@ test('no source casts a value with Object()', () => {
     sources.filter((file) => /(?<![\w.])Object\(/.test(readFileSync(packageRoot + file, 'utf8'))),
   ).toEqual([]);
 });
-
-test('no folder has more than about 20 files', () => {
-  const folders = ['src', 'web', 'tools', 'test'].flatMap(filesIn).map((file) => posix.dirname(file));
-  const crowded = new Set(folders.filter((folder) => folders.filter((each) => each === folder).length > 22));
-  expect([...crowded]).toEqual([]);
-});

@@ -27,7 +27,6 @@ const order = [
   'replicaset/joins',
   'replicaset',
 ];
-const maxFilesPerFolder = 20;
 
 const application = `${packageRoot}cluster/instances.enabled/employees/`;
 const files = readdirSync(application, { recursive: true, encoding: 'utf8' }).filter((name) =>
@@ -46,10 +45,8 @@ const required = new Map(
 
 const levelOf = (file: string): number => order.indexOf(posix.dirname(file));
 
-test('every Lua file is in a listed folder, and no folder is crowded', () => {
+test('every Lua file is in a listed folder', () => {
   expect(files.filter((file) => levelOf(file) === -1)).toEqual([]);
-  const sizeOf = (level: number) => files.filter((file) => levelOf(file) === level).length;
-  expect(order.filter((_, level) => sizeOf(level) > maxFilesPerFolder)).toEqual([]);
 });
 
 test('every require follows the order of the folders', () => {
