@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { seed } from '../../support/setup/seed.js';
 import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/api/page.js';
 import { compareValues, FakeRecords, type Row } from '../../support/fakes/fake-records.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
@@ -103,46 +104,49 @@ function readerOf(all: readonly Row[], examinedPerCall = 500) {
 
 const pageSize = fc.integer({ min: 1, max: 7 });
 
-test('all pages forwards, and all pages backwards, are the sorted list', async () => {
-  const world = fc.record({
-    all: rows,
-    list: fc.record({ filter: filters, orderBy: orders }),
-    size: pageSize,
-    examinedPerCall: fc.integer({ min: 1, max: 9 }),
-  });
-  let withRows = 0;
-  await fc.assert(
-    fc.asyncProperty(world, async ({ all, list, size: first, examinedPerCall }) => {
-      const read = readerOf(all, examinedPerCall);
-      const expected = expectedIds(all, list);
-      if (expected.length > 1) withRows += 1;
+test.each([0, 1, 2, 3])(
+  'all pages forwards, and all pages backwards, are the sorted list: %i',
+  async (part) => {
+    const world = fc.record({
+      all: rows,
+      list: fc.record({ filter: filters, orderBy: orders }),
+      size: pageSize,
+      examinedPerCall: fc.integer({ min: 1, max: 9 }),
+    });
+    let withRows = 0;
+    await fc.assert(
+      fc.asyncProperty(world, async ({ all, list, size: first, examinedPerCall }) => {
+        const read = readerOf(all, examinedPerCall);
+        const expected = expectedIds(all, list);
+        if (expected.length > 1) withRows += 1;
 
-      const forwards: number[] = [];
-      for (let after: string | null = null, hasNext = true; hasNext;) {
-        const page: Awaited<ReturnType<typeof read>> = await read({ ...list, first, after });
-        expect(await page.pageInfo.hasPreviousPage()).toBe(forwards.length > 0);
-        expect(await page.totalCount()).toBe(expected.length);
-        forwards.push(...page.nodes.map(({ id }) => Number(id)));
-        hasNext = await page.pageInfo.hasNextPage();
-        expect(hasNext).toBe(forwards.length < expected.length);
-        after = page.pageInfo.endCursor;
-      }
-      expect(forwards).toEqual(expected);
+        const forwards: number[] = [];
+        for (let after: string | null = null, hasNext = true; hasNext;) {
+          const page: Awaited<ReturnType<typeof read>> = await read({ ...list, first, after });
+          expect(await page.pageInfo.hasPreviousPage()).toBe(forwards.length > 0);
+          expect(await page.totalCount()).toBe(expected.length);
+          forwards.push(...page.nodes.map(({ id }) => Number(id)));
+          hasNext = await page.pageInfo.hasNextPage();
+          expect(hasNext).toBe(forwards.length < expected.length);
+          after = page.pageInfo.endCursor;
+        }
+        expect(forwards).toEqual(expected);
 
-      const backwards: number[] = [];
-      for (let before: string | null = null, hasPrevious = true; hasPrevious;) {
-        const page: Awaited<ReturnType<typeof read>> = await read({ ...list, last: first, before });
-        expect(await page.pageInfo.hasNextPage()).toBe(backwards.length > 0);
-        backwards.unshift(...page.nodes.map(({ id }) => Number(id)));
-        hasPrevious = await page.pageInfo.hasPreviousPage();
-        before = page.pageInfo.startCursor;
-      }
-      expect(backwards).toEqual(expected);
-    }),
-    { numRuns: 300 },
-  );
-  expect(withRows).toBeGreaterThan(100);
-});
+        const backwards: number[] = [];
+        for (let before: string | null = null, hasPrevious = true; hasPrevious;) {
+          const page: Awaited<ReturnType<typeof read>> = await read({ ...list, last: first, before });
+          expect(await page.pageInfo.hasNextPage()).toBe(backwards.length > 0);
+          backwards.unshift(...page.nodes.map(({ id }) => Number(id)));
+          hasPrevious = await page.pageInfo.hasPreviousPage();
+          before = page.pageInfo.startCursor;
+        }
+        expect(backwards).toEqual(expected);
+      }),
+      { numRuns: 75, seed: seed + part },
+    );
+    expect(withRows).toBeGreaterThan(25);
+  },
+);
 
 test('a page between any two cursors is the slice between them', async () => {
   const world = fc.record({ all: rows, orderBy: orders, size: pageSize, cut: fc.tuple(fc.nat(), fc.nat()) });

@@ -1,0 +1,54 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { join, relative } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { packageRoot } from '../../../src/base/package-root.js';
+import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { run } from '../../support/adopted.js';
+import { TestCluster, withSettings } from '../../support/cluster.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
+import { waitForLinks } from '../../support/replication.js';
+
+/* Releases while two nodes still have version 0.5.0, which must be in the Git history. The second test continues the first. */
+
+const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
+const upgraded = 'instance001';
+const declare = (fields: string) =>
+  withSettings({ spaces: { books: { fields: fieldsOf(fields, { shelf: { index: true } }) } } });
+
+describe.runIf(archive.status === 0)('a release reaches nodes of version 0.5.0', () => {
+  let cluster: TestCluster;
+  const command = (...words: string[]) => run(words, { CLUSTER_CONFIG: cluster.definition.path });
+
+  beforeAll(async () => {
+    cluster = await TestCluster.prepare({ adjust: declare('id:unsigned') });
+    execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
+    cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
+    await cluster.restart(...cluster.names);
+    await waitForLinks(cluster);
+    const leader = await cluster.waitForLeader();
+    await waitFor('the space exists', () =>
+      cluster.evaluate(leader, `return require('records.schema.schema').is_ensured()`),
+    );
+    cluster.setApplication(ownApplication);
+    await cluster.kill(upgraded, 'SIGTERM');
+    await cluster.restart(upgraded);
+    await waitForLinks(cluster);
+  });
+  afterAll(() => cluster.stop());
+
+  test.each([
+    ['an upgraded', upgraded, 'id:unsigned shelf:string?'],
+    ['an older', 'instance002', 'id:unsigned shelf:string? pages:unsigned?'],
+  ])('under %s leader', async (_, leader, fields) => {
+    const transfer = await command('transfer', leader);
+    expect(transfer.code, transfer.output).toBe(0);
+    await cluster.reconfigure(declare(fields));
+    const release = await command('release');
+    expect(release.code, release.output).toBe(0);
+    await waitForLinks(cluster);
+    const describeBooks = 'return {#box.space.books:format(), box.space.books.index.shelf ~= nil}';
+    for (const name of cluster.names)
+      expect(await cluster.evaluate(name, describeBooks)).toEqual([fields.split(' ').length, true]);
+  });
+});
