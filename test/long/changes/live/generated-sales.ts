@@ -1,6 +1,6 @@
 import type { Column, Random } from '../../reads/sales.js';
 
-/* Random requests for the spaces of queries/sales.ts. Each uses few fields, so that most writes must not concern it. */
+/* Random requests for the spaces of reads/sales.ts. Each uses few fields, so that most writes must not concern it. */
 
 const enumOf = ({ name }: Column) => name.replace(/[A-Z]/g, '_$&').toUpperCase();
 
