@@ -1,3 +1,4 @@
+import { binarySearch } from '../../base/binary-search.js';
 import { isDate } from '../../records/values/date.js';
 import type { Offsets } from '../../records/values/periods.js';
 import type { Choice } from './row-file.js';
@@ -105,14 +106,11 @@ const secondsPerDay = 86_400;
 
 /** The offsets in seconds with which clocks of a zone show this time: none if they skip it, two if they repeat it. */
 export function offsetsAt(localSeconds: number, zone: Offsets): readonly number[] {
-  // Bisects to the offset of the day before. Offsets stand at even places, and the times of their ends behind them.
-  let [low, high] = [0, (zone.length - 1) / 2];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((zone[2 * middle + 1] ?? Infinity) < localSeconds - secondsPerDay) low = middle + 1;
-    else high = middle;
-  }
-  const [before = 0, changeAt = Infinity, after = 0] = zone.slice(2 * low, 2 * low + 3);
+  // Offsets stand at even positions, each followed by the time of its end. The search finds the offset of the day before.
+  const dayBefore = localSeconds - secondsPerDay;
+  const changeCount = (zone.length - 1) / 2;
+  const change = binarySearch(0, changeCount, (index) => (zone[2 * index + 1] ?? Infinity) >= dayBefore);
+  const [before = 0, changeAt = Infinity, after = 0] = zone.slice(2 * change, 2 * change + 3);
   const found = localSeconds - before < changeAt ? [before] : [];
   if (localSeconds - after >= changeAt) found.push(after);
   return found;

@@ -1,3 +1,4 @@
+import { binarySearch } from '../../base/binary-search.js';
 import type { TextSearch } from './stored-value.js';
 
 /*
@@ -116,15 +117,14 @@ export const collatedSearch: TextSearch = {
 export function firstSpellings(): (text: string) => string {
   const sorted: string[] = [];
   return (text) => {
-    let [low, high] = [0, sorted.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      const known = sorted[middle] ?? '';
-      const difference = compareCollated(text, known);
-      if (difference === 0) return known;
-      [low, high] = difference < 0 ? [low, middle] : [middle + 1, high];
-    }
-    sorted.splice(low, 0, text);
+    const position = binarySearch(
+      0,
+      sorted.length,
+      (index) => compareCollated(text, sorted[index] ?? '') <= 0,
+    );
+    const known = sorted[position];
+    if (known !== undefined && compareCollated(text, known) === 0) return known;
+    sorted.splice(position, 0, text);
     return text;
   };
 }

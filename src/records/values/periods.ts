@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
+import { binarySearch } from '../../base/binary-search.js';
 
 /* The day, month or year of a date or a time, as a number: 20260131, 202601 or 2026. values/periods.lua does the same. */
 
@@ -77,10 +78,7 @@ async function findOffsets(offsetAt: (seconds: number) => number): Promise<Offse
     while (time < Date.UTC(year + 1) / 1000) {
       let next = time + probeSeconds;
       if (offsetAt(next) !== offsets.at(-1)) {
-        while (next - time > 1) {
-          const middle = Math.floor((time + next) / 2);
-          [time, next] = offsetAt(middle) === offsets.at(-1) ? [middle, next] : [time, middle];
-        }
+        next = binarySearch(time + 1, next, (seconds) => offsetAt(seconds) !== offsets.at(-1));
         offsets.push(next, offsetAt(next));
       }
       time = next;
