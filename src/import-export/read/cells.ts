@@ -1,5 +1,6 @@
 import { BadInputError, messageOf } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
+import { parseLocalizedNumber, toHalfWidth } from '../../base/localized-numbers.js';
 import { hasDefault, type SpaceField } from '../../records/model/space.js';
 import { parseValue } from '../../records/model/values.js';
 import { dateTime } from '../../records/values/date-time.js';
@@ -14,7 +15,6 @@ import type { StoredValue } from '../../records/values/stored-value.js';
 import { Convention, type Doubts } from './convention.js';
 import { inCentury, isTime, offsetsAt, readDay, splitMoment } from './dates.js';
 import { isTooDeep, tooDeepReason } from './json-text.js';
-import { readNumber } from './numbers.js';
 import { idAdvice, Mistake, readChoices, type ReadOptions } from './row-file.js';
 
 /* From the text of a cell to the value of a field. */
@@ -44,7 +44,7 @@ function numberReader(
   return (text) => {
     if (/^-?\d+$/.test(text)) return convert(text);
     const usual = hasPoints && text.includes('.') ? 'point' : undefined;
-    const number = convention.decide((choice) => readNumber(text, choice), usual);
+    const number = convention.decide((choice) => parseLocalizedNumber(text, choice), usual);
     if (typeof number === 'string') return convert(number);
     return number ?? invalid;
   };
@@ -237,10 +237,6 @@ export function toValue(input: unknown, field: SpaceField): StoredValue | Mistak
 /** What databases and statistics programs write for no value. In a text field, these are texts. */
 const nothing = /^(null|none|n\/?a|\\N|)$/i;
 
-/** The full-width digits and signs of East Asian keyboards. */
-const toAscii = (text: string): string =>
-  /^[ -~]*$/.test(text) ? text : text.replace(/[\uFF01-\uFF5E]+/g, (wide) => wide.normalize('NFKC'));
-
 /** True if a new row can do without a value for this field. */
 export const isOptional = (field: SpaceField): boolean =>
   field.isNullable || field.isKey || hasDefault(field) || field.preset !== null;
@@ -282,7 +278,7 @@ export function cellReader(
   return (cell) => {
     if (cell === '') return empty;
     const text = cell.trim();
-    const input = text === '' ? null : read(readers[type] === json ? text : toAscii(text));
+    const input = text === '' ? null : read(readers[type] === json ? text : toHalfWidth(text));
     const value = isFinal && typeof input === 'string' ? input : toValue(input, field);
     return value instanceof Mistake ? explain(text, value, field) : value;
   };

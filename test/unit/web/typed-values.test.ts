@@ -68,16 +68,14 @@ test.each([
   '',
   ' ',
   'abc',
-  '5,',
-  '1,00,000',
   '50 00',
   '1.2.3',
   '5,00,00',
   '5²',
-  '5-',
+  '5.-',
+  '5,–',
   '--5',
   '0x10',
-  '5 €',
   '1/2',
 ])('%j is no number', (typed) => {
   for (const input of numberInputs) expect(parseValue(typed, { input })).toBeNull();

@@ -14,6 +14,7 @@ beforeEach(async () => {
   packageRoot = await mkdtemp(join(tmpdir(), 'package-'));
   pagesDirectory = join(packageRoot, 'dist/pages');
   await write('package-lock.json', '{}');
+  await write('src/base/localized-numbers.ts', '');
   await write('web/one/index.html', '<!doctype html><script type="module" src="./main.ts"></script>');
   await write('web/one/main.ts', 'import { value } from "../shared.js"; console.log(value);');
   await write('web/two/index.html', '<!doctype html>');
@@ -49,11 +50,14 @@ test('only the page whose sources have changed is stale', async () => {
   expect(await findStalePages(directories())).toEqual([]);
 });
 
-test.each(['package-lock.json', 'web/shared.ts'])('every page is stale if %s has changed', async (path) => {
-  await buildAll();
-  await write(path, '{"changed": true}');
-  expect(await findStalePages(directories())).toEqual(['one', 'two']);
-});
+test.each(['package-lock.json', 'web/shared.ts', 'src/base/localized-numbers.ts'])(
+  'every page is stale if %s has changed',
+  async (path) => {
+    await buildAll();
+    await write(path, '{"changed": true}');
+    expect(await findStalePages(directories())).toEqual(['one', 'two']);
+  },
+);
 
 test('a failed build reports the problem and keeps the old page', async () => {
   await buildAll();
