@@ -1,6 +1,7 @@
 /* Chooses the ranges of indexes that have all rows of a filter. */
 import type { Space, SpaceField } from '../records/model/space.js';
 import type { RowFilter } from '../records/query/filter.js';
+import { findUsedOperators } from '../records/values/filter-operators.js';
 import { narrownessOf, type Range, rangesOf } from './ranges.js';
 import type { Table } from './table.js';
 
@@ -18,7 +19,7 @@ export function unindexedFieldsOf({ space, indexes }: Table, filter: RowFilter):
   return partsOf(filter).flatMap((part) =>
     space.fields.filter(
       ({ name, index }) =>
-        !indexed.has(index) && Object.keys(part[name] ?? {}).some((operator) => operator !== 'contains'),
+        !indexed.has(index) && findUsedOperators(part[name]).some(({ scansText }) => !scansText),
     ),
   );
 }
@@ -26,7 +27,9 @@ export function unindexedFieldsOf({ space, indexes }: Table, filter: RowFilter):
 /** True if it looks inside texts, which no index does. */
 export const searchesTexts = ({ fields }: Space, filter: RowFilter): boolean =>
   partsOf(filter).some(
-    (part) => '$search' in part || fields.some(({ name }) => part[name]?.['contains'] !== undefined),
+    (part) =>
+      '$search' in part ||
+      fields.some(({ name }) => findUsedOperators(part[name]).some(({ scansText }) => scansText)),
   );
 
 const narrowestFirst = (a: Ranges, b: Ranges): number => narrownessOf(b) - narrownessOf(a);

@@ -1,7 +1,7 @@
 import type { Space, SpaceField } from '../records/model/space.js';
 import type { RowFilter } from '../records/query/filter.js';
 import { endOfPrefix } from '../records/values/collation.js';
-import { maxListLength } from '../records/values/filter-operators.js';
+import { findUsedOperators, maxListLength } from '../records/values/filter-operators.js';
 import { encodeValue, nil } from '../tarantool/msgpack.js';
 import type { StoredIndex } from './catalog.js';
 import { compareFields, isBinary, type Part } from './order.js';
@@ -82,7 +82,7 @@ function boundsOf({ part, field, given }: Conditions): Pick<Range, 'low' | 'high
     return value && { value, isExclusive: name === 'gt' || name === 'lt' };
   };
   const notNull =
-    part.isNullable && Object.keys(given).some((name) => name !== 'ne')
+    part.isNullable && findUsedOperators(given).some(({ isNegation }) => !isNegation)
       ? { value: nil, isExclusive: true }
       : undefined;
   return { low: bound('gt') ?? bound('gte') ?? notNull, high: bound('lt') ?? bound('lte') };

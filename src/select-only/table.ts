@@ -1,5 +1,5 @@
 import type { Space, SpaceField } from '../records/model/space.js';
-import { fieldTypes } from '../records/values/field-types.js';
+import { isTypeName, fieldTypes } from '../records/values/field-types.js';
 import { readStoredSpace, type StoredField, type StoredIndex, type StoredSpace } from './catalog.js';
 import { isUnicodeCi, type Part } from './order.js';
 import { PrivilegeMissing, type Session } from './session.js';
@@ -54,17 +54,16 @@ type Column = Pick<StoredField, 'name' | 'type'>;
 export const unhashableIn = ({ kind, parts }: StoredIndex, fields: readonly Column[]): Column | undefined =>
   parts
     .flatMap(({ field }) => fields[field] ?? [])
-    .find(({ type }) => kind === 'hash' && (type === 'datetime' || type === 'decimal'));
+    .find(({ type }) => kind === 'hash' && isTypeName(type) && fieldTypes[type].isUnhashable);
 
 export const hashProblem = (space: string, { name, type }: Column): string =>
   `a hash index misses equal values of the ${type} ${name}; run box.space['${space}'].index[0]:alter({type = 'tree'})`;
 
-/** The types of parts whose equal values have equal bytes. */
-const withOneForm = new Set(['unsigned', 'integer', 'string', 'boolean', 'uuid']);
-
 /** The iterator type that finds all rows with a key. In vinyl, EQ asks bloom filters, which hash the bytes; REQ does not. */
 export const equalIteratorOf = ({ stored }: Table, { parts }: StoredIndex): 'EQ' | 'REQ' =>
-  stored.engine !== 'vinyl' || parts.every(({ type }) => withOneForm.has(type)) ? 'EQ' : 'REQ';
+  stored.engine !== 'vinyl' || parts.every(({ type }) => isTypeName(type) && fieldTypes[type].hasOneEncoding)
+    ? 'EQ'
+    : 'REQ';
 
 /** From narrow to wide. */
 const numbers = ['unsigned', 'integer', 'number'];

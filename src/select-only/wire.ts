@@ -2,8 +2,7 @@
 import { parseJson } from '../base/json.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { keyOfValue } from '../records/model/values.js';
-import { fieldTypes, type TypeName } from '../records/values/field-types.js';
-import { isFloat } from '../records/values/number-types.js';
+import { isFloat, fieldTypes, type TypeName } from '../records/values/field-types.js';
 import { encodeExtension, Extension } from '../tarantool/extensions.js';
 import {
   decodeValue,
@@ -67,8 +66,28 @@ export function toKeyPart(value: unknown, field: SpaceField): Buffer | undefined
   }
   if (isFloat(type)) return typeof value === 'number' ? encodeDouble(value) : undefined;
   if (!fieldTypes[type].accepts(value)) return undefined;
-  if (type === 'decimal') return encodeExtension(type, keyOfValue(text, field));
-  if (type === 'uuid' || type === 'datetime') return encodeExtension(type, text);
-  if (type === 'varbinary') return encodeValue(Buffer.from(text, 'base64'));
-  return encodeValue(type === 'scalar' ? parseJson(text) : value);
+  return keyEncoders[type](value, text, field);
 }
+
+/** Encodes a valid value as MessagePack. `text` is the value itself if that is a string, and otherwise its JSON. */
+type KeyEncoder = (value: unknown, text: string, field: SpaceField) => Buffer;
+
+const encodeUnchanged: KeyEncoder = (value) => encodeValue(value);
+
+const keyEncoders: Readonly<Record<TypeName, KeyEncoder>> = {
+  unsigned: encodeUnchanged,
+  integer: encodeUnchanged,
+  number: encodeUnchanged,
+  double: encodeUnchanged,
+  string: encodeUnchanged,
+  boolean: encodeUnchanged,
+  date: encodeUnchanged,
+  map: encodeUnchanged,
+  array: encodeUnchanged,
+  any: encodeUnchanged,
+  decimal: (_, text, field) => encodeExtension('decimal', keyOfValue(text, field)),
+  uuid: (_, text) => encodeExtension('uuid', text),
+  datetime: (_, text) => encodeExtension('datetime', text),
+  varbinary: (_, text) => encodeValue(Buffer.from(text, 'base64')),
+  scalar: (_, text) => encodeValue(parseJson(text)),
+};

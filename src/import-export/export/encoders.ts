@@ -1,7 +1,7 @@
 import { stringify } from 'csv-stringify/sync';
 import { BadInputError } from '../../base/errors.js';
 import type { SpaceField } from '../../records/model/space.js';
-import { fieldTypeOf, type TypeName } from '../../records/values/field-types.js';
+import { fieldTypes, fieldTypeOf } from '../../records/values/field-types.js';
 import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
 import type { Format, Transfer } from '../file-job.js';
 import type { Column } from './request.js';
@@ -21,7 +21,6 @@ type CreateEncoder = (columns: readonly Column[], parameters: Transfer['paramete
 
 const delimiters = { comma: ',', semicolon: ';', tab: '\t' };
 const decimalSigns = { point: '.', comma: ',' };
-const numberTypes: readonly TypeName[] = ['unsigned', 'integer', 'number', 'double', 'decimal'];
 
 const csv: CreateEncoder = (columns, parameters) => {
   const delimiter = choose('delimiter', parameters.get('delimiter') || 'comma', delimiters);
@@ -46,7 +45,7 @@ const csv: CreateEncoder = (columns, parameters) => {
 
 function cellWriterOf(field: SpaceField, decimalSign: string): (value: unknown) => string {
   if (fieldTypeOf(field).input === 'json') return (value) => escapeText(JSON.stringify(value));
-  if (!numberTypes.includes(field.type)) return (value) => escapeText(String(value));
+  if (fieldTypes[field.type].numberKind === undefined) return (value) => escapeText(String(value));
   return (value) => String(value).replace('.', decimalSign);
 }
 

@@ -22,8 +22,7 @@ import {
   type TotalKind,
 } from '../query/grouping.js';
 import { rowById } from '../query/read.js';
-import { fieldTypeOf } from '../values/field-types.js';
-import { isFloat } from '../values/number-types.js';
+import { isFloat, fieldTypeOf } from '../values/field-types.js';
 import { formatPeriod, type Period } from '../values/periods.js';
 import { bigIntScalar, decimalScalar } from '../values/scalars.js';
 import { historyOf, membersOf, type Addition, type Api, type Member } from './feature.js';

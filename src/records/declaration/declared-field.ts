@@ -213,7 +213,7 @@ function deprecationOf({ deprecated }: FieldKeys): string | null {
   return deprecated === true ? 'It will be removed.' : null;
 }
 
-const hasNow = (type: unknown): boolean => type === 'datetime' || type === 'date';
+const hasNow = (type: unknown): boolean => isTypeName(type) && fieldTypes[type].periods !== undefined;
 
 const actionsOf = ({
   type,

@@ -1,4 +1,5 @@
 import type { Fields, Space, SpaceField } from '../model/space.js';
+import { fieldTypes, typeNames } from '../values/field-types.js';
 import type { Report } from './declared-entries.js';
 
 /* The `sharding_key` of a space. See declaration.ts. */
@@ -7,7 +8,7 @@ import type { Report } from './declared-entries.js';
 export const bucketFieldName = 'bucket_id';
 
 /** A bucket is the hash of a text, so equal values must have one text. */
-const hashedTypes = ['unsigned', 'integer', 'number', 'string', 'uuid'];
+const hashedTypes = typeNames.filter((name) => fieldTypes[name].isShardable);
 /** vshard ignores an index of any other type. */
 export const bucketTypes = ['unsigned', 'integer', 'number'];
 

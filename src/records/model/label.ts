@@ -1,3 +1,4 @@
+import { isIntegerType } from '../values/field-types.js';
 import { snakeCase } from './names.js';
 import type { Space, SpaceField } from './space.js';
 
@@ -16,7 +17,7 @@ const addressPart =
   /(^|_)(address|street|house|city|town|state|region|country|zip|postal|postcode|phone|fax)(\d|_|$)/;
 
 const isText = ({ type, values }: SpaceField): boolean => type === 'string' && values === null;
-const isInteger = ({ type }: SpaceField): boolean => type === 'unsigned' || type === 'integer';
+const isInteger = ({ type }: SpaceField): boolean => isIntegerType(type);
 
 /** The fields that name a row for a client: the declared ones that it can read, or a guess. Empty if the id must do. */
 export function labelOf(space: Space, canRead: (field: SpaceField) => boolean): readonly SpaceField[] {

@@ -1,4 +1,4 @@
-import { fieldTypes, type TypeName } from '../values/field-types.js';
+import { isIntegerType, fieldTypes, type TypeName } from '../values/field-types.js';
 import type { Limits, StoredValue } from '../values/stored-value.js';
 import { avoiding, snakeCase, type SpaceNames } from './names.js';
 import type { Rule } from './rule.js';
@@ -189,7 +189,7 @@ export const uniqueKeysOf = ({ fields, key, unique }: Space): readonly Fields[] 
 /** True if a new row can omit this key field. Only the nodes know whether an existing space has a sequence. */
 export function canBeGenerated({ key, shardingKey }: Space, field: SpaceField): boolean {
   if (!field.isKey || key.length > 1 || field.references !== null) return false;
-  const isInteger = field.type === 'unsigned' || field.type === 'integer';
+  const isInteger = isIntegerType(field.type);
   // The sequences of two shards would give the same ids.
   return field.isSerial || field.type === 'uuid' || (field.isExisting && isInteger && shardingKey === null);
 }

@@ -3,7 +3,7 @@ import { fits, Row } from '../model/row.js';
 import { findField, type Space, type SpaceField } from '../model/space.js';
 import { toStored } from '../model/values.js';
 import type { Grouping } from '../query/grouping.js';
-import { isFloat } from '../values/number-types.js';
+import { isFloat } from '../values/field-types.js';
 import { periodOf, type Offsets, type Period } from '../values/periods.js';
 
 /* The key `groups` of a count, and of its reply: read/groups.lua. */

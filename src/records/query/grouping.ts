@@ -49,16 +49,11 @@ export interface NamedKey extends GroupKey {
   readonly graphqlName: string;
 }
 
-const periodsByType: Partial<Record<string, readonly Period[]>> = {
-  datetime: ['day', 'month', 'year'],
-  date: ['month', 'year'],
-};
-
 /** Long texts, bytes and JSON are neither keys nor totals. */
 const isShort = (field: SpaceField): boolean =>
   !isId(field) &&
   !field.isMultiline &&
-  field.type !== 'varbinary' &&
+  !fieldTypes[field.type].isBinary &&
   fieldTypes[field.type].operators.length > 0;
 
 export const nameKey = ({ field, period }: GroupKey): NamedKey => ({
@@ -75,7 +70,7 @@ export function groupKeysOf(space: Space): readonly NamedKey[] {
   const relations = fields.flatMap((field) => (field.references === null ? [] : relationNameOf(field)));
   const names = new Names([...plain.flatMap(({ name, graphqlName }) => [name, graphqlName]), ...relations]);
   const periods = fields.flatMap((field) =>
-    (periodsByType[field.type] ?? []).map((period) => {
+    (fieldTypes[field.type].periods ?? []).map((period) => {
       const { name, graphqlName } = nameKey({ field, period });
       return { field, period, name: names.allocate(name), graphqlName: names.allocate(graphqlName) };
     }),

@@ -3,8 +3,7 @@ import { formatId, toIdPart } from '../model/ids.js';
 import { Row } from '../model/row.js';
 import { hasDefault, orderNameOf, type Space, type SpaceField } from '../model/space.js';
 import { hasType, toStored } from '../model/values.js';
-import { idTypeOf } from '../values/field-types.js';
-import { isFloat } from '../values/number-types.js';
+import { isFloat, idTypeOf } from '../values/field-types.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { everyRow, noRow, type RowFilter } from './filter.js';
 

@@ -3,7 +3,7 @@ import { claimIn, type Claims } from '../../base/claims.js';
 import { decideRule, type Permissions, type Rule } from '../model/rule.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
 import { parseOperand, toNormal } from '../model/values.js';
-import { fieldTypeOf } from '../values/field-types.js';
+import { isIntegerType, fieldTypeOf } from '../values/field-types.js';
 import { sameSymbols } from '../values/filter-operators.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { allOf, anyOf, combined, everyRow, noRow, notOf, type Conditions, type RowFilter } from './filter.js';
@@ -84,7 +84,7 @@ function inputOf(given: unknown, field: SpaceField): unknown {
   const { scalar } = fieldTypeOf(field);
   if (!isStoredValue(given) || given === null) return null;
   if (field.values !== null) return field.values.find((value) => value === given) ?? null;
-  const isInteger = field.type === 'unsigned' || field.type === 'integer';
+  const isInteger = isIntegerType(field.type);
   const isWhole =
     typeof given === 'number' ? Number.isSafeInteger(given) : /^(0|-?[1-9]\d*)$/.test(String(given));
   if (isInteger ? !isWhole : field.type === 'string' && typeof given !== 'string') return null;

@@ -21,7 +21,7 @@ import {
   parseExact,
   type Exact,
 } from '../values/exact-sum.js';
-import { isFloat } from '../values/number-types.js';
+import { isFloat } from '../values/field-types.js';
 import type { GroupBudget } from './group-budget.js';
 import { eachReply, type Part } from './lists.js';
 

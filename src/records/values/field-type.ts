@@ -1,5 +1,6 @@
 import type { GraphQLLeafType } from 'graphql';
 import type { OperatorGroup } from './filter-operators.js';
+import type { Period } from './periods.js';
 import type { Comparison, Limits, StoredValue } from './stored-value.js';
 
 /* What a field type consists of. field-types.ts lists them. */
@@ -56,6 +57,22 @@ export interface FieldType extends Comparison {
   readonly key?: (text: string) => string;
   /** Replaces this entry for fields whose limits exceed those of `Int`. */
   readonly wide?: FieldType;
+}
+
+/** An entry of `fieldTypes`: a type that config.yaml can name, with the facts that do not depend on the options of a field. */
+export interface DeclarableType extends FieldType {
+  /** How numbers of this type are added and written. Absent if the values are not numbers. */
+  readonly numberKind?: 'integer' | 'float' | 'decimal';
+  /** The periods by which rows can be grouped. Only dates and times have periods, and only they can have the default `now`. */
+  readonly periods?: readonly Period[];
+  /** True if the values are arbitrary bytes, by which rows are not grouped. */
+  readonly isBinary?: true;
+  /** True if a sharding key can have this type. */
+  readonly isShardable?: true;
+  /** True if equal values always have the same bytes in MessagePack. */
+  readonly hasOneEncoding?: true;
+  /** True if a hash index misses equal values, because it hashes their scale or time zone too. */
+  readonly isUnhashable?: true;
 }
 
 interface LimitRules {

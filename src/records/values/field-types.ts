@@ -4,7 +4,7 @@ import { parseJson } from '../../base/json.js';
 import { compareTimes, dateTime, isNodeTime } from './date-time.js';
 import { dateScalar, isDate } from './date.js';
 import { enumTypeOf, type EnumField } from './enum-type.js';
-import { compareUnordered, type FieldType, type Value } from './field-type.js';
+import { compareUnordered, type DeclarableType, type FieldType, type Value } from './field-type.js';
 import { jsonScalar } from './json.js';
 import { decimal, fitsInt, float, integer, number, serialId, unsigned } from './number-types.js';
 import { base64Scalar, isAcceptedBy, isBase64 } from './scalars.js';
@@ -34,22 +34,24 @@ function jsonType(noun: string, example: string, has: (value: unknown) => boolea
 const normalTime = (value: Value): string => dateTime.parseValue(value).toISOString();
 
 /** Infers the names of the types. */
-const table = <Name extends string>(types: Record<Name, FieldType>): Readonly<Record<Name, FieldType>> =>
-  types;
+const table = <Name extends string>(
+  types: Record<Name, DeclarableType>,
+): Readonly<Record<Name, DeclarableType>> => types;
 
 /** By their names in config.yaml, which are those of Tarantool unless they have `storedAs`. */
 export const fieldTypes = table({
-  string: textType,
-  unsigned,
-  integer: { ...integer, alias: 'int' },
-  number,
-  double: { ...float, alias: 'float' },
+  string: { ...textType, isShardable: true, hasOneEncoding: true },
+  unsigned: { ...unsigned, numberKind: 'integer', isShardable: true, hasOneEncoding: true },
+  integer: { ...integer, alias: 'int', numberKind: 'integer', isShardable: true, hasOneEncoding: true },
+  number: { ...number, numberKind: 'float', isShardable: true },
+  double: { ...float, alias: 'float', numberKind: 'float' },
   boolean: {
     scalar: GraphQLBoolean,
     operators: ['equality'],
     compare: compareUnordered,
     input: 'boolean',
     alias: 'bool',
+    hasOneEncoding: true,
     accepts: (value) => typeof value === 'boolean',
     parseId: (text) => [true, false].find((value) => String(value) === text) ?? null,
   },
@@ -63,8 +65,10 @@ export const fieldTypes = table({
     // The scalar also accepts braces, which the nodes do not.
     accepts: (value) => typeof value === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value),
     normalize: (value) => String(value).toLowerCase(),
+    isShardable: true,
+    hasOneEncoding: true,
   },
-  decimal,
+  decimal: { ...decimal, numberKind: 'decimal', isUnhashable: true },
   datetime: {
     scalar: dateTime,
     operators: ['equality', 'list', 'range'],
@@ -76,6 +80,8 @@ export const fieldTypes = table({
     // A project's own operations give texts.
     write: (value) => (isNodeTime(value) ? value : normalTime(value)),
     normalize: normalTime,
+    periods: ['day', 'month', 'year'],
+    isUnhashable: true,
   },
   date: {
     scalar: dateScalar,
@@ -85,6 +91,7 @@ export const fieldTypes = table({
     input: 'day',
     example: '2026-01-31',
     accepts: isDate,
+    periods: ['month', 'year'],
   },
   varbinary: {
     scalar: base64Scalar,
@@ -93,6 +100,7 @@ export const fieldTypes = table({
     input: 'code',
     example: 'aGk=',
     accepts: isBase64,
+    isBinary: true,
   },
   map: jsonType('an object', '{}', (value) => typeof value === 'object' && !Array.isArray(value)),
   array: jsonType('a list', '[]', Array.isArray),
@@ -110,6 +118,11 @@ export const isTypeName = (name: unknown): name is TypeName =>
   typeof name === 'string' && Object.hasOwn(fieldTypes, name);
 
 export const typeNames = Object.keys(fieldTypes).filter(isTypeName).toSorted();
+
+/** True for the types whose stored values can be infinite, or NaN. */
+export const isFloat = (type: TypeName): boolean => fieldTypes[type].numberKind === 'float';
+
+export const isIntegerType = (type: TypeName): boolean => fieldTypes[type].numberKind === 'integer';
 
 /** A type as `ID`, whose values are texts. */
 function asId(name: TypeName): FieldType {

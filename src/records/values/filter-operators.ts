@@ -1,4 +1,4 @@
-import { exactSearch, removePortableLetters } from './collation.js';
+import { collatedSearch, exactSearch, removePortableLetters } from './collation.js';
 import type { Comparison, TextSearch } from './stored-value.js';
 import { formsOfPart } from './texts.js';
 
@@ -14,6 +14,10 @@ export interface Operator {
   /** One value of the field, a list of them, or a boolean. */
   readonly operand: 'flag' | 'list' | 'value';
   readonly description: string;
+  /** True if the operator looks inside strings, where no index helps. */
+  readonly scansText?: true;
+  /** True if every matching string contains the operand. Live queries use this to skip unrelated changes. */
+  readonly matchesSubstring?: true;
   /** True if it matches rows without a value, and those with a value of another type. */
   readonly isNegation?: true;
   /** Makes the test of a value, which is null only for the group `null`. Lists are filtered by the nodes, changes by this. */
@@ -37,9 +41,10 @@ const byOrder =
     holds(compare(value, operand));
 
 const byPart =
-  (kind: keyof TextSearch): Operator['test'] =>
-  (operand, { forms, search = exactSearch }) => {
-    const tests = (forms ? formsOfPart(String(operand)) : [String(operand)]).map(search[kind]);
+  (searches: Record<'exact' | 'collated', TextSearch['contains']>): Operator['test'] =>
+  (operand, { forms, isCollated }) => {
+    const search = isCollated ? searches.collated : searches.exact;
+    const tests = (forms ? formsOfPart(String(operand)) : [String(operand)]).map(search);
     return (value) => tests.some((holds) => holds(String(value)));
   };
 
@@ -89,14 +94,17 @@ export const operators: readonly Operator[] = [
     group: 'text',
     operand: 'value',
     description: 'Starts with this text.',
-    test: byPart('startsWith'),
+    matchesSubstring: true,
+    test: byPart({ exact: exactSearch.startsWith, collated: collatedSearch.startsWith }),
   },
   {
     name: 'contains',
     group: 'text',
     operand: 'value',
     description: 'Contains this text. Uses no index.',
-    test: byPart('contains'),
+    matchesSubstring: true,
+    scansText: true,
+    test: byPart({ exact: exactSearch.contains, collated: collatedSearch.contains }),
   },
   {
     name: 'is_null',
@@ -117,6 +125,10 @@ export const operators: readonly Operator[] = [
     },
   },
 ];
+
+/** Returns the operators that occur in the conditions on one field, which have the form `{ operatorName: operand }`. */
+export const findUsedOperators = (conditions: Readonly<Record<string, unknown>> = {}): readonly Operator[] =>
+  operators.filter(({ name }) => conditions[name] !== undefined);
 
 /**
  * Not for clients or nodes. Without the role, no node can confirm that a text equals a claim, and the ICU of the gateway can take more

@@ -71,9 +71,6 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
   };
 }
 
-/** True for the types whose stored values can be infinite, or NaN. */
-export const isFloat = (type: string): boolean => type === 'number' || type === 'double';
-
 export const float: FieldType = {
   scalar: GraphQLFloat,
   operators: ['equality', 'list', 'range'],

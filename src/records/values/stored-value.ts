@@ -27,6 +27,6 @@ export interface Comparison {
   readonly isEqual?: (a: unknown, b: unknown) => boolean;
   /** The stored values that count as equal to a value of a filter. */
   readonly forms?: (value: unknown) => readonly unknown[];
-  /** For texts. The default is the exact one. */
-  readonly search?: TextSearch;
+  /** True if strings are compared by a collation, and not byte by byte. */
+  readonly isCollated?: boolean;
 }

@@ -1,5 +1,5 @@
 import { GraphQLString } from 'graphql';
-import { collatedSearch, compareBytes, compareCollated, isEqualCollated } from './collation.js';
+import { compareBytes, compareCollated, isEqualCollated } from './collation.js';
 import { checkNatural, type FieldType } from './field-type.js';
 import {
   formsOfPart,
@@ -54,7 +54,7 @@ const collated = (type: FieldType): FieldType => ({
   ...type,
   compare: (a, b) => compareCollated(String(a), String(b)),
   isEqual: (a, b) => isEqualCollated(String(a), String(b)),
-  search: collatedSearch,
+  isCollated: true,
 });
 const [collatedText, collatedUntrimmed, collatedVerbatimText] = [
   collated(textType),

@@ -194,7 +194,7 @@ const declarations: readonly Story[] = [
       'spaces.carts.fields[2].name: is reserved in a sharded space',
       'spaces.desks.fields[2].unique: must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
       'spaces.desks.unique[1]: must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
-      'spaces.fines.sharding_key: sum must have one of the types unsigned, integer, number, string, uuid',
+      'spaces.fines.sharding_key: sum must have one of the types integer, number, string, unsigned, uuid',
       'spaces.logs.sharding_key: city cannot be nullable, or have a collation or a default',
       'spaces.logs.fields: must have the number of the bucket, named bucket_id',
       'spaces.maps.sharding_key: bucket_id is computed from this key, and cannot be a part of it',

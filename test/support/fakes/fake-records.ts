@@ -3,7 +3,8 @@ import { parseRows } from '../../../src/records/model/row.js';
 import { uniqueKeysOf, type Space, type SpaceField } from '../../../src/records/model/space.js';
 import { partialGroupMakerOf, type GroupsRequest } from '../../../src/records/protocol/groups.js';
 import type { Conditions, RowFilter } from '../../../src/records/query/filter.js';
-import { collatedSearch, compareCollated, exactSearch } from '../../../src/records/values/collation.js';
+import { compareCollated } from '../../../src/records/values/collation.js';
+import { operators } from '../../../src/records/values/filter-operators.js';
 import { searchableOf, searchFor } from '../../../src/records/values/words.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeChangeLog } from './fake-change-log.js';
@@ -63,28 +64,14 @@ export function compareValues(a: Value, b: Value, field?: SpaceField): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(String(b)));
 }
 
-const searchOf = ({ collation }: SpaceField) => (collation === null ? exactSearch : collatedSearch);
+const isValue = (value: unknown): value is Value => typeof value !== 'object' || value === null;
 
-/** A test of a value that is not null. */
-const predicates: Readonly<Record<string, (value: Value, wanted: Value, field: SpaceField) => boolean>> = {
-  eq: (value, wanted, field) => compareValues(value, wanted, field) === 0,
-  starts_with: (value, wanted, field) => searchOf(field).startsWith(String(wanted))(String(value)),
-  contains: (value, wanted, field) => searchOf(field).contains(String(wanted))(String(value)),
-  gt: (value, wanted, field) => compareValues(value, wanted, field) > 0,
-  gte: (value, wanted, field) => compareValues(value, wanted, field) >= 0,
-  lt: (value, wanted, field) => compareValues(value, wanted, field) < 0,
-  lte: (value, wanted, field) => compareValues(value, wanted, field) <= 0,
-};
-
-function passes(value: Value, test: string, wanted: Value | readonly Value[], field: SpaceField): boolean {
-  if (test === 'is_null') return (value === null) === wanted;
-  if (test === 'ne') return !passes(value, 'eq', wanted, field);
-  if (value === null) return false;
-  if (typeof wanted === 'object' && wanted !== null)
-    return wanted.some((each) => passes(value, 'eq', each, field));
-  const predicate = predicates[test];
-  if (predicate === undefined) throw new Error(`No test is named ${test}`);
-  return predicate(value, wanted, field);
+function passes(value: Value, name: string, operand: Value | readonly Value[], field: SpaceField): boolean {
+  const operator = operators.find((each) => each.name === name);
+  if (operator === undefined) throw new Error(`No operator is named ${name}`);
+  if (value === null && operator.group !== 'null') return operator.isNegation ?? false;
+  const compare = (a: unknown, b: unknown) => (isValue(a) && isValue(b) ? compareValues(a, b, field) : NaN);
+  return operator.test(operand, { compare, isCollated: field.collation !== null })(value);
 }
 
 const valueOf = (row: readonly Value[], field: SpaceField): Value => row[field.index] ?? field.default;

@@ -1,4 +1,4 @@
-import { titleOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
+import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import { type Condition, conditionKey } from './address.js';
 import { inputOf } from './inputs.js';
 import { fieldTitle, parseValue, problemOf } from './values.js';
@@ -35,6 +35,19 @@ export interface FilterField {
   readonly operators: readonly Operator[];
 }
 
+/** The operators of the API that are not offered by their own name: the form has no input for a list, and two entries for `isNull`. */
+const omittedOperators = ['in', 'isNull'];
+
+/** Returns the operators that the console offers for a field. An operator without a label above is called by the words of its name. */
+function listOperators(field: FieldDescription): readonly Operator[] {
+  const labeled = operators.filter(({ name, isNull }) =>
+    field.operators.includes(isNull === undefined ? name : 'isNull'),
+  );
+  const handledNames = new Set([...omittedOperators, ...labeled.map(({ name }) => name)]);
+  const otherNames = field.operators.filter((name) => !handledNames.has(name));
+  return [...labeled, ...otherNames.map((name) => ({ name, label: wordsOf(name) }))];
+}
+
 function ownFieldsOf({ fields }: SpaceDescription): readonly FilterField[] {
   return fields
     .filter((field) => field.operators.length > 0)
@@ -42,9 +55,7 @@ function ownFieldsOf({ fields }: SpaceDescription): readonly FilterField[] {
       path: field.name,
       title: fieldTitle(field),
       field,
-      operators: operators.filter(({ name, isNull }) =>
-        field.operators.includes(isNull === undefined ? name : 'isNull'),
-      ),
+      operators: listOperators(field),
     }));
 }
 

@@ -2,7 +2,7 @@ import { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
 import type { RowFilter } from '../../query/filter.js';
 import { fieldTypeOf, type TypeName } from '../../values/field-types.js';
-import { maxListLength } from '../../values/filter-operators.js';
+import { findUsedOperators, maxListLength } from '../../values/filter-operators.js';
 import { searchableOf, wordsOf } from '../../values/words.js';
 import type { Change, Span, Watch } from './watch.js';
 
@@ -24,7 +24,7 @@ function codeOfNumber(value: number): string {
 const ofNumber = (value: unknown) => codeOfNumber(Number(value));
 const ofText = (value: unknown) => String(value).slice(0, maxCodeLength);
 
-const codesByType: Partial<Record<TypeName, (value: unknown) => string>> = {
+const codesByType: Record<TypeName, ((value: unknown) => string) | null> = {
   unsigned: ofNumber,
   integer: ofNumber,
   number: ofNumber,
@@ -35,6 +35,11 @@ const codesByType: Partial<Record<TypeName, (value: unknown) => string>> = {
   date: ofText,
   boolean: ofText,
   uuid: (value) => ofText(value).toLowerCase(),
+  varbinary: null,
+  map: null,
+  array: null,
+  any: null,
+  scalar: null,
 };
 
 /** Each of these characters is one letter in every version of ICU; others, such as ß, can equal several. */
@@ -109,7 +114,11 @@ function placesOf(space: Space, filter: RowFilter, span: Span | null): readonly 
   for (const field of space.fields) {
     const conditions = filter[field.name];
     if (conditions === undefined) continue;
-    const { eq, in: list, gt, gte, lt, lte, starts_with: prefix, contains: part = prefix } = conditions;
+    const { eq, in: list, gt, gte, lt, lte } = conditions;
+    const substringOperator = findUsedOperators(conditions).findLast(
+      ({ matchesSubstring }) => matchesSubstring,
+    );
+    const part = substringOperator && conditions[substringOperator.name];
     const { forms = (value) => [value] } = fieldTypeOf(field);
     const codes = [eq ?? list ?? []]
       .flat()

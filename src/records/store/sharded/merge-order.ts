@@ -3,8 +3,7 @@ import type { SpaceField } from '../../model/space.js';
 import { hasType } from '../../model/values.js';
 import type { Read } from '../../query/read.js';
 import { compareBytes } from '../../values/collation.js';
-import { fieldTypes } from '../../values/field-types.js';
-import { isFloat } from '../../values/number-types.js';
+import { isFloat, fieldTypes } from '../../values/field-types.js';
 
 type SortKey = readonly unknown[];
 

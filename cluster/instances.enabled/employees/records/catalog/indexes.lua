@@ -10,6 +10,7 @@ local ffi = require('ffi')
 local fiber = require('fiber')
 local key_def = require('key_def')
 local time_hints = require('records.catalog.time_hints')
+local types = require('records.values.types')
 
 local indexes = {
     -- Follows the name of a field with a collation, in the name of an index of this project.
@@ -22,10 +23,6 @@ local indexes = {
 local WIDER = {unsigned = 'integer', integer = 'number', double = 'number', decimal = 'number', scalar = 'any', map = 'any', array = 'any'}
 -- In formats of old versions of Tarantool.
 local ALIASES = {num = 'unsigned', uint = 'unsigned', int = 'integer', str = 'string', ['*'] = 'any'}
--- A time has a zone, and a decimal has a scale, so equal values can have different bytes. A hash index hashes the bytes.
-local IS_UNHASHABLE = {datetime = true, decimal = true}
--- The types of parts whose equal values have equal bytes.
-local HAS_ONE_FORM = {unsigned = true, integer = true, string = true, boolean = true, uuid = true}
 -- Rows skipped between two yields.
 local CHUNK = 1000
 
@@ -64,13 +61,15 @@ end
 
 -- False for a hash index that misses equal values of this field.
 function indexes.can_find(handle, field)
-    return handle.type ~= 'HASH' or not IS_UNHASHABLE[indexes.stored_type(field)]
+    local stored_type = types[indexes.stored_type(field)] or {}
+    return handle.type ~= 'HASH' or not stored_type.is_unhashable
 end
 
 -- The iterator type that finds all rows with a key. In vinyl, EQ asks bloom filters, which hash the bytes; REQ does not.
 function indexes.equal_of(handle)
     for i = 1, box.space[handle.space_id].engine == 'vinyl' and #handle.parts or 0 do
-        if not HAS_ONE_FORM[normal(handle.parts[i].type)] then
+        local part_type = types[normal(handle.parts[i].type)] or {}
+        if not part_type.has_one_encoding then
             return 'REQ'
         end
     end

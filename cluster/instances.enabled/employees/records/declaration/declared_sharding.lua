@@ -1,11 +1,17 @@
 -- The `sharding_key` of a space in a declaration, as in src/records/declaration/declared-sharding.ts.
+local types = require('records.values.types')
 local validation = require('records.values.validation')
 
 local declared_sharding = {}
 
 local BUCKET_FIELD = 'bucket_id'
--- A bucket is the hash of a text, so equal values must have one text.
-local HASHED_TYPES = {'unsigned', 'integer', 'number', 'string', 'uuid'}
+local HASHED_TYPES = {}
+for name, field_type in pairs(types) do
+    if field_type.is_shardable then
+        table.insert(HASHED_TYPES, name)
+    end
+end
+table.sort(HASHED_TYPES)
 local IS_HASHED = validation.set(HASHED_TYPES)
 local IS_BUCKET_TYPE = validation.set({'unsigned', 'integer', 'number'})
 

@@ -95,17 +95,20 @@ end
 --   matches_null(operand)          the default is false
 --   matches_other(operand)         for NaN and a value of another type; the default is false
 --   narrow(bounds, operand)        lets an index serve the condition: sets `values`, `prefixes`, `low` or `high`; optional
+--   is_interval                    true if all values between two matches in one range of narrow() match too
 local OPERATORS = {
     eq = {
         group = 'equality',
         parse = parse_single,
         matches = is_in_set,
+        is_interval = true,
         narrow = function(bounds, set) bounds.values = set end,
     },
     ['in'] = {
         group = 'list',
         parse = parse_set,
         matches = is_in_set,
+        is_interval = true,
         narrow = function(bounds, set) bounds.values = set end,
     },
     ne = {
@@ -118,27 +121,32 @@ local OPERATORS = {
     gt = {
         group = 'range',
         matches = function(value, low, field) return field.type.less(low, value) end,
+        is_interval = true,
         narrow = function(bounds, low) bounds.low = {value = low, is_exclusive = true} end,
     },
     gte = {
         group = 'range',
         matches = function(value, low, field) return not field.type.less(value, low) end,
+        is_interval = true,
         narrow = function(bounds, low) bounds.low = bounds.low or {value = low} end,
     },
     lt = {
         group = 'range',
         matches = function(value, high, field) return field.type.less(value, high) end,
+        is_interval = true,
         narrow = function(bounds, high) bounds.high = {value = high, is_exclusive = true} end,
     },
     lte = {
         group = 'range',
         matches = function(value, high, field) return not field.type.less(high, value) end,
+        is_interval = true,
         narrow = function(bounds, high) bounds.high = bounds.high or {value = high} end,
     },
     starts_with = {
         group = 'text',
         parse = parse_part(function(prefix) return function(text) return text:sub(1, #prefix) == prefix end end, collation.starting_with),
         matches = has_part,
+        is_interval = true,
         narrow = function(bounds, part) bounds.prefixes = part.forms end,
     },
     contains = {
@@ -151,9 +159,11 @@ local OPERATORS = {
         matches = function(_, is_null) return not is_null end,
         matches_null = function(is_null) return is_null end,
         matches_other = function(is_null) return not is_null end,
+        is_interval = true,
         narrow = function(bounds, is_null) bounds.values = is_null and {box.NULL} or bounds.values end,
     },
 }
+conditions.OPERATORS = OPERATORS
 
 -- Replaces a bound that this Tarantool lacks by its nearest value, which the range then includes or excludes.
 local function restate(field, name, operand)

@@ -18,7 +18,7 @@ local groups = {}
 
 local REQUEST = validation.set({'by', 'sum', 'min', 'max', 'offsets'})
 local BY = validation.set({'field', 'period'})
-local ADD = {unsigned = sums.add, integer = sums.add, decimal = sums.add, number = sums.add_float, double = sums.add_float}
+local ADD = {integer = sums.add, decimal = sums.add, float = sums.add_float}
 local MAX_KEYS = 3
 -- Decoding and comparing a decimal takes as long as reading this many rows.
 local COMPARISON = 4
@@ -33,7 +33,7 @@ local NULL, MISFIT = {}, {}
 
 local function field_of(space, name, what)
     local field = space.by_name[name]
-    if field == nil or field.type.is_unordered or (what == 'a sum of' and ADD[field.type_name] == nil) then
+    if field == nil or field.type.is_unordered or (what == 'a sum of' and field.type.number_kind == nil) then
         validation.refuse('%s %s', what, tostring(name))
     end
     return field
@@ -123,7 +123,7 @@ end
 -- The next two take the group of each row, and return a result by group. One field at a time keeps their loops simple.
 
 local function sum_by_group(space, field, rows, group_at, results)
-    local add, convert = ADD[field.type_name], field.type.convert
+    local add, convert = ADD[field.type.number_kind], field.type.convert
     for i, group in ipairs(group_at) do
         local sum = results[group]
         if sum == nil then

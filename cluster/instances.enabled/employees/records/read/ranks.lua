@@ -5,20 +5,18 @@
 -- A rank is slow after a large transaction (storage/row_versions.lua), so all loops end with the `slice` of the scan. A scan for which
 -- ranks have been too slow gets `is_slowed`.
 local binary = require('records.values.binary')
+local conditions = require('records.read.conditions')
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
 local iterators = require('records.read.iterators')
 local plans = require('records.read.plans')
 local row_versions = require('records.storage.row_versions')
-local validation = require('records.values.validation')
 local wire = require('records.values.wire')
 
 local ranks = {}
 
 -- Of one call. Each normally takes about 10 microseconds.
 local MAX_SPANS = 500
--- If two rows match these operators, so do all between them.
-local IS_INTERVAL = validation.set({'eq', 'in', 'gt', 'gte', 'lt', 'lte', 'starts_with', 'is_null'})
 
 local function row_at(index, rank)
     return index.handle:select({}, {iterator = 'GE', offset = rank, limit = 1, fullscan = true})[1]
@@ -46,7 +44,7 @@ end
 local function is_exact(plan, one, position)
     local field, part = one.field, plan.index.handle.parts[position]
     for name in pairs(one.operands) do
-        if not IS_INTERVAL[name] then
+        if not conditions.OPERATORS[name].is_interval then
             return false
         end
     end

@@ -32,6 +32,7 @@ end
 
 local native = {
     scalars = {'DateTime'},
+    is_unhashable = true,
     operators = ORDERED,
     parse = function(value)
         local year, rest, zone = split(value)

@@ -23,6 +23,10 @@
 --   as_text             its variant for a database that was created by a Tarantool without the type
 --   stored_as           its type in Tarantool, if that has another name
 --   is_unordered        Tarantool has no index for it
+--   number_kind         'integer', 'float' or 'decimal', if the values are numbers
+--   is_shardable        a sharding key can have the type. A bucket is the hash of a text, so equal values must have one text
+--   has_one_encoding    equal values have equal bytes
+--   is_unhashable       a hash index misses equal values, because it also hashes their scale or time zone
 --   lowest              an index rejects keys below it
 --   alias, example      for messages: its name in other programs, and a value
 --   unavailable         why this Tarantool lacks the type
@@ -93,6 +97,8 @@ end
 
 types.string = {
     scalars = {'String'},
+    is_shardable = true,
+    has_one_encoding = true,
     operators = {equality = true, list = true, range = true, text = true},
     parse = function(value) return is_text(value) and value or nil end,
     has = is_text,
@@ -164,6 +170,9 @@ end
 
 types.unsigned = {
     scalars = {'Int', 'BigInt', 'ID'},
+    number_kind = 'integer',
+    is_shardable = true,
+    has_one_encoding = true,
     operators = ORDERED,
     parse = function(value)
         value = parse_integer(value)
@@ -180,6 +189,9 @@ types.unsigned = {
 
 types.integer = {
     scalars = {'Int', 'BigInt'},
+    number_kind = 'integer',
+    is_shardable = true,
+    has_one_encoding = true,
     operators = ORDERED,
     parse = parse_integer,
     has = is_integer,
@@ -208,6 +220,8 @@ end
 
 types.number = {
     scalars = {'Float'},
+    number_kind = 'float',
+    is_shardable = true,
     operators = ORDERED,
     -- Returns cdata: Tarantool 2.6 encodes whole Lua numbers as integers, which a double field rejects, and 1e20 overflows.
     parse = function(value)
@@ -235,10 +249,11 @@ types.number.verbatim = setmetatable({
     end,
 }, {__index = types.number})
 
-types.double = setmetatable({alias = 'float', verbatim = false}, {__index = types.number})
+types.double = setmetatable({alias = 'float', verbatim = false, is_shardable = false}, {__index = types.number})
 
 types.boolean = {
     scalars = {'Boolean'},
+    has_one_encoding = true,
     operators = UNORDERED,
     parse = function(value) if type(value) == 'boolean' then return value end end,
     has = function(value) return type(value) == 'boolean' end,
@@ -249,6 +264,8 @@ types.boolean = {
 
 types.uuid = {
     scalars = {'UUID'},
+    is_shardable = true,
+    has_one_encoding = true,
     operators = UNORDERED,
     parse = function(value) return type(value) == 'string' and uuid.fromstr(value) or nil end,
     lacks = function(value)
@@ -301,6 +318,8 @@ end
 
 types.decimal = {
     scalars = {'Decimal'},
+    number_kind = 'decimal',
+    is_unhashable = true,
     operators = ORDERED,
     parse = parse_decimal,
     lacks = function(value)
