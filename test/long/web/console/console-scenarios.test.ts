@@ -103,16 +103,21 @@ describe('when the leader is lost', () => {
     const frozen = await cluster().waitForLeader();
     await page.getByRole('button', { name: 'Add employee' }).click();
     await fillIn(page, { name: 'Constance', position: 'Waiter', salary: '4000' });
+    // While a follower is frozen too, no election can end the wait before the test has seen it.
+    const follower = cluster().names.find((name) => name !== frozen) ?? '';
     await cluster().freeze(frozen);
+    await cluster().freeze(follower);
     try {
       await page.keyboard.press('Enter');
       const pending = page.locator('dialog [data-testid=pending]');
       await pending.filter({ hasText: /Saving…|The request is queued/ }).waitFor();
       expect(await dialog(page).getByRole('button', { name: 'Stop waiting' }).count()).toBe(1);
+      cluster().thaw(follower);
       await dialog(page).waitFor({ state: 'detached' });
       await page.locator('[role=status]', { hasText: 'Constance was added' }).waitFor();
       await untilLeader(page, { not: frozen });
     } finally {
+      cluster().thaw(follower);
       cluster().thaw(frozen);
     }
     expect(await countOf('Constance')).toBe(1);
