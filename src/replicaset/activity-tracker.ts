@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.js';
 
-/** The default REQUEST_TIMEOUT_MS: nodes are polled at the full rate while a request can be in flight. */
+/** For how long a request counts as activity: as long as it can be in flight with the default REQUEST_TIMEOUT_MS. */
 const activeAfterRequestMs = 10_000;
 
 interface ActivityTrackerOptions {
@@ -9,36 +9,42 @@ interface ActivityTrackerOptions {
   readonly onBegin: () => void;
 }
 
-/** Tracks whether node changes must be detected immediately: while clients send requests or listen for changes. */
+/**
+ * Tracks whether the gateway is active: clients send requests, or listen for changes of the nodes. An active gateway polls the nodes
+ * at the full rate, and an idle gateway less often.
+ */
 export class ActivityTracker {
   readonly #options: ActivityTrackerOptions;
-  #listeners = 0;
-  #requestedAt = -Infinity;
+  #listenerCount = 0;
+  #lastRequestAt = -Infinity;
 
   constructor(options: ActivityTrackerOptions) {
     this.#options = options;
   }
 
   get isActive(): boolean {
-    return this.#listeners > 0 || this.#options.clock.now() - this.#requestedAt < activeAfterRequestMs;
+    if (this.#listenerCount > 0) return true;
+    const msSinceRequest = this.#options.clock.now() - this.#lastRequestAt;
+    return msSinceRequest < activeAfterRequestMs;
   }
 
   /** Must be called for each request. */
-  request(): void {
+  recordRequest(): void {
     const wasActive = this.isActive;
-    this.#requestedAt = this.#options.clock.now();
+    this.#lastRequestAt = this.#options.clock.now();
     if (!wasActive) this.#options.onBegin();
   }
 
   /** Counts a listener until the returned function is called, which also calls `unsubscribe`. */
-  listen(unsubscribe: () => void): () => void {
+  trackListener(unsubscribe: () => void): () => void {
     if (!this.isActive) this.#options.onBegin();
-    this.#listeners += 1;
-    let isOver = false;
+    this.#listenerCount += 1;
+
+    let isRemoved = false;
     return () => {
-      if (isOver) return;
-      isOver = true;
-      this.#listeners -= 1;
+      if (isRemoved) return;
+      isRemoved = true;
+      this.#listenerCount -= 1;
       unsubscribe();
     };
   }

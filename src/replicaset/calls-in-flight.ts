@@ -3,51 +3,58 @@ import type { Reply } from '../tarantool/reply.js';
 import { SwapRemoveSet, type Indexed } from '../tarantool/swap-remove-set.js';
 import type { ReplicaSetView } from './view.js';
 
-interface Call {
+interface CallDestination {
   readonly node: string;
   /** True if the node was chosen because it led. */
   readonly toLeader: boolean;
 }
 
-interface Entry extends Indexed {
-  readonly call: Call;
-  /** Does nothing once the call has settled. */
+interface PendingCall extends Indexed {
+  readonly destination: CallDestination;
+  /** Rejects the call. Does nothing once the call has settled. */
   readonly abort: (reason: string) => void;
 }
 
 /**
- * The calls in flight. A frozen node keeps its connection open and does not reply, so calls to a leader are aborted as soon as
- * another node leads, and retried there: the result of a read could be as old as the freeze, and the idempotency key of a write
- * tells the new leader whether it was applied. A reply to an aborted call is ignored.
+ * Tracks the calls that await a reply, and aborts the calls to a leader as soon as another node leads. The caller then retries
+ * them on the new leader. A reply to an aborted call is ignored.
+ *
+ * A frozen leader keeps its connection open without replying, and its late reply to a read could be as old as the freeze.
+ * Retrying a write is safe: its idempotency key tells the new leader whether the write was applied.
  */
 export class CallsInFlight {
-  readonly #calls = new SwapRemoveSet<Entry>();
+  readonly #calls = new SwapRemoveSet<PendingCall>();
   #leader: string | null = null;
 
   /** Settles as `send()` does; rejects with a NodeError of unknown outcome if the call is aborted. */
-  run(call: Call, send: () => Promise<Reply>): Promise<Reply> {
+  run(destination: CallDestination, send: () => Promise<Reply>): Promise<Reply> {
     return new Promise((resolve, reject) => {
       const abort = (message: string): void =>
-        reject(new NodeError('CONNECTION_LOST', { outcome: 'unknown', node: call.node, message }));
-      const entry: Entry = { call, abort, index: -1 };
-      this.#calls.add(entry);
-      const end =
-        <T>(settle: (value: T) => void) =>
-        (value: T): void => {
-          this.#calls.delete(entry);
-          settle(value);
-        };
-      send().then(end(resolve), end<unknown>(reject));
+        reject(new NodeError('CONNECTION_LOST', { outcome: 'unknown', node: destination.node, message }));
+      // The set assigns `index`.
+      const call: PendingCall = { destination, abort, index: -1 };
+      this.#calls.add(call);
+
+      const onReply = (reply: Reply): void => {
+        this.#calls.delete(call);
+        resolve(reply);
+      };
+      const onFailure = (error: unknown): void => {
+        this.#calls.delete(call);
+        reject(error);
+      };
+      send().then(onReply, onFailure);
     });
   }
 
-  /** Must be called with each new view. */
+  /** Aborts the calls to former leaders if there is a new leader. Must be called with each new view of the replica set. */
   abortStaleCalls({ leader }: ReplicaSetView): void {
     if (leader === this.#leader) return;
     this.#leader = leader;
     if (leader === null) return;
-    for (const { call, abort } of this.#calls.all()) {
-      if (call.toLeader && call.node !== leader) abort(`${leader} leads now`);
+
+    for (const { destination, abort } of this.#calls.all()) {
+      if (destination.toLeader && destination.node !== leader) abort(`${leader} leads now`);
     }
   }
 }

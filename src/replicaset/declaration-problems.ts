@@ -1,44 +1,56 @@
+/** A declaration problem is a part of a space's declaration in config.yaml that the nodes cannot apply. */
 import {
   type DeclarationProblem,
   listDeclarationProblems,
   type NodeStatus,
 } from '../tarantool/node-status.js';
 
-type Problems = readonly DeclarationProblem[] | undefined;
+/** A list of declaration problems, with undefined in place of an empty list. */
+type ProblemList = readonly DeclarationProblem[] | undefined;
 
 /**
- * A new leader looks for rows that contradict the declaration, and reports only a part of the problems until then. As long as `npm start`
- * waits for new spaces.
+ * The time that a new leader gets to look for rows that contradict the declaration. Until then, its list of problems can be
+ * incomplete. `npm start` waits equally long for new spaces.
  */
-const comparisonMs = 5_000;
+const rowCheckMs = 5_000;
 
 /**
- * The problems after an observation: those that the leader reports. Those that were known before stay while there is no leader, and until
- * a new one has looked at the rows; so a failover changes nothing. An unchanged list stays the same object.
+ * Returns the problems that the leader reports. The known problems are kept while there is no leader, and until a new leader has
+ * checked the rows, so a failover does not change the list. Returns `known` itself if nothing has changed.
  */
 export function reduceDeclarationProblems(
-  known: Problems,
+  known: ProblemList,
   leader: Pick<NodeStatus, 'declarationProblems'> | null,
   leadsForMs: number,
-): Problems {
+): ProblemList {
   if (leader === null) return known;
-  const { declarationProblems: reported = [] } = leader;
-  const kept = leadsForMs < comparisonMs ? (known ?? []) : [];
-  const isReported = ({ path }: DeclarationProblem): boolean => reported.some((other) => other.path === path);
-  const next = listDeclarationProblems([...reported, ...kept.filter((problem) => !isReported(problem))]);
-  return JSON.stringify(next) === JSON.stringify(known) ? known : next;
+
+  const problems = [...(leader.declarationProblems ?? [])];
+  if (known !== undefined && leadsForMs < rowCheckMs) {
+    const reportedPaths = new Set(problems.map(({ path }) => path));
+    const notYetReported = known.filter(({ path }) => !reportedPaths.has(path));
+    problems.push(...notYetReported);
+  }
+
+  const sortedProblems = listDeclarationProblems(problems);
+  const isUnchanged = JSON.stringify(sortedProblems) === JSON.stringify(known);
+  return isUnchanged ? known : sortedProblems;
 }
 
-/** Those that concern a request with these arguments. */
-export const problemsOfRequest = (
-  problems: Problems,
+/** Returns the problems of the spaces that the arguments of a request name. */
+export function problemsOfRequest(
+  problems: ProblemList,
   args: readonly unknown[],
-): readonly DeclarationProblem[] => (problems ?? []).filter(({ space }) => hasSpace(args, space));
+): readonly DeclarationProblem[] {
+  if (problems === undefined) return [];
+  return problems.filter(({ space }) => mentionsSpace(args, space));
+}
 
-/** True if a key `space` has this value anywhere: a write can have several, a read is a list of pages. */
-function hasSpace(value: unknown, name: string): boolean {
+/** True if `value` has the property `space: name` at any depth. One request can hold several reads or writes, each with a space. */
+function mentionsSpace(value: unknown, name: string): boolean {
   if (typeof value !== 'object' || value === null) return false;
-  return Object.entries(value).some(([key, inner]) =>
-    key === 'space' ? inner === name : hasSpace(inner, name),
-  );
+  return Object.entries(value).some(([key, child]) => {
+    if (key === 'space') return child === name;
+    return mentionsSpace(child, name);
+  });
 }

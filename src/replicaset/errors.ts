@@ -1,8 +1,9 @@
+/** The errors with which a request to a replica set, or a transfer of its leadership, can fail. */
 import { GraphQLError } from 'graphql';
 import type { NodeError } from '../tarantool/errors.js';
 import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 
-/** The cluster lacks something, such as an index or a right. The message of the reply says what to add. Nothing was applied. */
+/** The cluster lacks something, such as an index or a privilege. The message of the reply says what to add. Nothing was applied. */
 export class NotAvailableError extends GraphQLError {
   constructor({ message }: Readonly<Record<string, unknown>>) {
     super(String(message), { extensions: { code: 'NOT_AVAILABLE' } });
@@ -12,7 +13,7 @@ export class NotAvailableError extends GraphQLError {
 /** There was no leader until the deadline, or the named node did not reply. Nothing was applied, and nothing will be. */
 export class ClusterUnavailableError extends Error {
   override readonly name = 'ClusterUnavailableError';
-  /** Highest term known. */
+  /** The highest known election term. */
   readonly term: number;
   readonly lastLeader: string | null;
   readonly waitedMs: number;
@@ -29,8 +30,9 @@ export class ClusterUnavailableError extends Error {
     cause?: unknown;
   }) {
     const { summary, term, lastLeader } = options;
-    const since = lastLeader === null ? 'no leader seen yet' : `last leader ${lastLeader}`;
-    super(`${summary} (term ${term}, ${since})`, options.cause === undefined ? {} : { cause: options.cause });
+    const leaderNote = lastLeader === null ? 'no leader seen yet' : `last leader ${lastLeader}`;
+    const errorOptions = options.cause === undefined ? {} : { cause: options.cause };
+    super(`${summary} (term ${term}, ${leaderNote})`, errorOptions);
     this.term = term;
     this.lastLeader = lastLeader;
     this.waitedMs = options.waitedMs;
@@ -41,9 +43,9 @@ export class ClusterUnavailableError extends Error {
 /** Consecutive attempts of a write that failed in the same way on the same node. */
 export interface FailedAttempts extends Pick<NodeError, 'node' | 'code' | 'outcome' | 'message'> {
   readonly count: number;
-  /** Of the first one. */
+  /** When the first attempt was sent. */
   readonly sentAt: Date;
-  /** Of the last one. */
+  /** When the last attempt failed. */
   readonly failedAt: Date;
 }
 
@@ -65,7 +67,7 @@ export class OutcomeUnknownError extends Error {
   }
 }
 
-/** Null if none of the attempts can have been applied. */
+/** Returns an OutcomeUnknownError if one of the attempts may have been applied; else null. */
 export function unknownOutcomeOf(
   attempts: readonly FailedAttempts[],
   cause: unknown,
@@ -108,7 +110,8 @@ export class TransferRefusedError extends Error {
   readonly leader: string | null;
 
   constructor(options: { reason: TransferRefusal; to: string; leader: string | null; rowsBehind?: number }) {
-    super(transferMessages[options.reason](options));
+    const formatMessage = transferMessages[options.reason];
+    super(formatMessage(options));
     this.reason = options.reason;
     this.to = options.to;
     this.leader = options.leader;
@@ -134,7 +137,7 @@ export class NodeOutdatedError extends Error {
   override readonly name = 'NodeOutdatedError';
   readonly node: string;
 
-  /** `problems`: those that the node reports about the space of the request. */
+  /** `problems` lists the parts of the requested space's declaration that the node cannot apply. */
   constructor(
     node: string,
     { problems = [], ...options }: { problems?: readonly DeclarationProblem[]; cause?: unknown } = {},
@@ -148,6 +151,7 @@ export class NodeOutdatedError extends Error {
   }
 }
 
+/** A request names a node that is not a member of the replica set. */
 export class UnknownNodeError extends Error {
   override readonly name = 'UnknownNodeError';
   readonly node: string;
@@ -166,39 +170,39 @@ interface RefusedTransfer {
   readonly rowsBehind?: number;
 }
 
-const leaderOf = ({ leader }: RefusedTransfer): string =>
+const describeLeader = ({ leader }: RefusedTransfer): string =>
   leader === null ? 'there is no leader' : `${leader} leads`;
 
-/** Clients get these messages, so they contain only names and numbers. */
+/** The message for each reason to refuse a transfer. Clients get these messages, so they contain only names and numbers. */
 const transferMessages = {
-  /** The leader can also have been deposed by the transfer request. */
+  /** No node leads, or the supposed leader has rejected the transfer request as read-only. */
   NO_LEADER: ({ to }: RefusedTransfer) => `There is no leader, so leadership cannot be transferred to ${to}`,
   /** The node has exited or is frozen, or its connection to the leader is broken. */
-  UNREACHABLE: (transfer: RefusedTransfer) => `${transfer.to} is unreachable; ${leaderOf(transfer)}`,
+  UNREACHABLE: (transfer: RefusedTransfer) => `${transfer.to} is unreachable; ${describeLeader(transfer)}`,
   /** The node does not replicate from the leader, or has not caught up within an election timeout. */
   LAGGING: (transfer: RefusedTransfer) => {
     const { to, rowsBehind } = transfer;
-    const by = rowsBehind === undefined || rowsBehind === 0 ? '' : ` by ${rowsBehind} rows`;
-    return `${to} is behind the leader${by} and does not catch up; ${leaderOf(transfer)}`;
+    const distance = rowsBehind === undefined || rowsBehind === 0 ? '' : ` by ${rowsBehind} rows`;
+    return `${to} is behind the leader${distance} and does not catch up; ${describeLeader(transfer)}`;
   },
   /** Only an operator can make the node replicate again. */
   DIVERGED: (transfer: RefusedTransfer) =>
-    `Replication has stopped on ${transfer.to}, which needs an operator; ${leaderOf(transfer)}`,
-  /** Tarantool calls the node an orphan: it would be read-only as the leader. Or it has resigned, and is still sick. */
+    `Replication has stopped on ${transfer.to}, which needs an operator; ${describeLeader(transfer)}`,
+  /** The node is still syncing (an orphan), and would be read-only as the leader. Or it has resigned as too slow, and is still slow. */
   NOT_READY: (transfer: RefusedTransfer) =>
-    `${transfer.to} has started but is not in sync with the other nodes yet, or is sick; ${leaderOf(transfer)}`,
+    `${transfer.to} has started but is not in sync with the other nodes yet, or is sick; ${describeLeader(transfer)}`,
   /** No majority has confirmed the last writes of the leader, so a transfer could lose them. */
   NO_QUORUM: (transfer: RefusedTransfer) =>
-    `No majority confirms the leader's last writes; ${leaderOf(transfer)}`,
+    `No majority confirms the leader's last writes; ${describeLeader(transfer)}`,
   IN_PROGRESS: (transfer: RefusedTransfer) =>
-    `Another transfer of leadership is in progress; ${leaderOf(transfer)}`,
+    `Another transfer of leadership is in progress; ${describeLeader(transfer)}`,
   /** The node lost the election or exited during it. */
-  NOT_ELECTED: (transfer: RefusedTransfer) => `${transfer.to} was not elected; ${leaderOf(transfer)}`,
+  NOT_ELECTED: (transfer: RefusedTransfer) => `${transfer.to} was not elected; ${describeLeader(transfer)}`,
 } as const satisfies Record<string, (transfer: RefusedTransfer) => string>;
 
 export type TransferRefusal = keyof typeof transferMessages;
 
-/** False for the reasons of newer nodes. */
+/** True if this gateway knows the reason. Newer nodes can send other reasons. */
 export function isTransferRefusal(reason: unknown): reason is TransferRefusal {
   return typeof reason === 'string' && Object.hasOwn(transferMessages, reason);
 }

@@ -1,5 +1,6 @@
 /**
- * Transfers leadership: calls the leader and watches the view until the named node leads.
+ * Transfers leadership: calls the leader and watches the view until the named node leads. The view is what the gateway knows
+ * about the nodes from polling their status.
  *
  * | state | meaning | next |
  * | --- | --- | --- |
@@ -41,13 +42,18 @@ type TransferCheck =
   | { readonly kind: 'refuse'; readonly reason: TransferRefusal }
   | { readonly kind: 'call'; readonly leader: string; readonly term: number };
 
-/** Checks what the view can tell. The leader checks how far the node is behind, because the view is some milliseconds old. */
+/**
+ * Decides whether a transfer to the node `to` is unnecessary, impossible, or worth a call to the leader. Checking the node's lag is
+ * left to the leader, because the view is some milliseconds old.
+ */
 export function checkTransfer(view: ReplicaSetView, to: string): TransferCheck {
   const { leader, term } = view;
   if (leader === to) return { kind: 'done' };
   if (leader === null) return { kind: 'refuse', reason: 'NO_LEADER' };
-  const reach = view.nodes.find(({ name }) => name === to)?.reach;
-  return reach === 'reachable' ? { kind: 'call', leader, term } : { kind: 'refuse', reason: 'UNREACHABLE' };
+
+  const successor = view.nodes.find(({ name }) => name === to);
+  if (successor?.reach !== 'reachable') return { kind: 'refuse', reason: 'UNREACHABLE' };
+  return { kind: 'call', leader, term };
 }
 
 export class LeadershipTransfer implements ReplicaSetAdmin {
@@ -61,12 +67,13 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
   async transferLeadership(to: string, { deadlineAt }: { deadlineAt: number }): Promise<void> {
     const { nodes, observer } = this.#deps;
     if (!nodes.has(to)) throw new UnknownNodeError(to, [...nodes.keys()]);
+
     const check = checkTransfer(observer.view, to);
     switch (check.kind) {
       case 'done':
         return;
       case 'refuse':
-        throw this.#refused(to, check.reason);
+        throw this.#createRefusal(to, check.reason);
       case 'call':
         return this.#transfer(to, { ...check, deadlineAt });
       default:
@@ -86,56 +93,72 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
     const { clock, observer } = this.#deps;
     const expiry = new AbortController();
     const timer = setTimeout(() => expiry.abort(), Math.max(0, deadlineAt - clock.now()));
-    const isDecided = (view: ReplicaSetView): boolean =>
-      view.leader === to || (view.leader !== null && view.term > term);
-    const decided = waitForView(observer, isDecided, AbortSignal.any([expiry.signal, this.#stopping.signal]));
-    let lastKnown = `${leader} has not replied`;
+    const signal = AbortSignal.any([expiry.signal, this.#stopping.signal]);
+
+    const isElectionOver = (view: ReplicaSetView): boolean => {
+      const hasNewerLeader = view.leader !== null && view.term > term;
+      return view.leader === to || hasNewerLeader;
+    };
+    const electionResult = waitForView(observer, isElectionOver, signal);
+
+    let callSummary = `${leader} has not replied`;
     try {
-      // After the call, only the view can tell the result.
-      const called = this.#callLeader(leader, { to, deadlineAt }).then((result) => {
-        lastKnown = `${result} at ${clock.date().toISOString()}`;
-        return decided;
+      // A refused call ends the race with an error. After any other end of the call, only the view can tell the result.
+      const resultAfterCall = this.#callLeader(leader, { to, deadlineAt }).then((summary) => {
+        callSummary = `${summary} at ${clock.date().toISOString()}`;
+        return electionResult;
       });
-      const view = await Promise.race([decided, called]);
-      if (view.leader !== to) throw this.#refused(to, 'NOT_ELECTED');
+      const view = await Promise.race([electionResult, resultAfterCall]);
+      if (view.leader !== to) throw this.#createRefusal(to, 'NOT_ELECTED');
     } catch (error) {
-      throw expiry.signal.aborted && error === expiry.signal.reason
-        ? new TransferUnconfirmedError(to, { cause: new Error(lastKnown) })
-        : error;
+      const hasExpired = expiry.signal.aborted && error === expiry.signal.reason;
+      if (hasExpired) throw new TransferUnconfirmedError(to, { cause: new Error(callSummary) });
+      throw error;
     } finally {
       clearTimeout(timer);
+      // Removes the listener of `waitForView`, if that is still waiting.
       expiry.abort();
     }
   }
 
-  /** Resolves, to a text for the log, if the leader has transferred or the outcome of the call is unknown. */
+  /**
+   * Asks the leader to transfer leadership. Resolves to a summary for the log if the leader confirms, or if the outcome of the call is
+   * unknown. Rejects if the transfer has certainly failed.
+   */
   async #callLeader(leader: string, { to, deadlineAt }: { to: string; deadlineAt: number }): Promise<string> {
-    const { clock, nodes, observer, probeAll } = this.#deps;
-    const timeout = Math.max(0, deadlineAt - clock.now()) / 1000;
+    const { clock, nodes, probeAll } = this.#deps;
+    const timeoutSeconds = Math.max(0, deadlineAt - clock.now()) / 1000;
+    const args = [{ to, timeout: timeoutSeconds }];
+
     try {
-      const reply = await nodes
-        .get(leader)
-        ?.call('replicaset.transfer_leadership', [{ to, timeout }], deadlineAt);
+      const reply = await nodes.get(leader)?.call('replicaset.transfer_leadership', args, deadlineAt);
       if (reply?.['code'] === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
-      if (reply?.status === 'rejected') throw this.#refusedBy(reply, to);
+      if (reply?.status === 'rejected') throw this.#createRefusalFromReply(reply, to);
       return `${leader} confirmed the transfer`;
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
-      if (error.code === 'READ_ONLY') throw this.#refused(to, 'NO_LEADER');
-      if (error.code === 'NOT_READY' && isSetUp(observer.view.nodes.find(({ name }) => name === leader)))
+      if (error.code === 'READ_ONLY') throw this.#createRefusal(to, 'NO_LEADER');
+      if (error.code === 'NOT_READY' && this.#hasFinishedStartup(leader)) {
+        // The leader still lacks the stored function or its grant, so it will never get them.
         throw new NodeOutdatedError(leader, { cause: error });
-      if (error.outcome === 'not-applied') throw this.#unavailable(error);
+      }
+      if (error.outcome === 'not-applied') throw this.#createUnavailableError(error);
       return `${leader} failed with ${error.code} (${error.message})`;
     } finally {
       probeAll();
     }
   }
 
-  #refused(to: string, reason: TransferRefusal): TransferRefusedError {
+  #hasFinishedStartup(name: string): boolean {
+    const { nodes } = this.#deps.observer.view;
+    return isSetUp(nodes.find((node) => node.name === name));
+  }
+
+  #createRefusal(to: string, reason: TransferRefusal): TransferRefusedError {
     return new TransferRefusedError({ reason, to, leader: this.#deps.observer.view.leader });
   }
 
-  #refusedBy({ reason, rows_behind: rowsBehind }: Reply, to: string): TransferRefusedError {
+  #createRefusalFromReply({ reason, rows_behind: rowsBehind }: Reply, to: string): TransferRefusedError {
     return new TransferRefusedError({
       // Newer nodes can have other reasons.
       reason: isTransferRefusal(reason) ? reason : 'NOT_ELECTED',
@@ -145,7 +168,7 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
     });
   }
 
-  #unavailable(cause: NodeError): ClusterUnavailableError {
+  #createUnavailableError(cause: NodeError): ClusterUnavailableError {
     const { term, leader, previousLeader } = this.#deps.observer.view;
     const summary = 'The call to the leader failed';
     return new ClusterUnavailableError({

@@ -1,8 +1,18 @@
+/**
+ * Decides which node the gateway treats as the leader. The nodes hold the Raft elections themselves, and the gateway only reads
+ * their statuses. A claim is the status of a node that says that it is the writable leader.
+ */
 import type { NodeStatus } from '../tarantool/node-status.js';
-import { isVoter, type LeadershipState, type Member, type NodeView } from './view.js';
+import {
+  isVoter,
+  listCurrentStatuses,
+  type LeadershipState,
+  type ReplicaSetMember,
+  type NodeView,
+} from './view.js';
 
-/** What one decision needs to know of the ones before. */
-interface ElectionMemory {
+/** What the gateway remembers from its earlier decisions. */
+export interface ElectionMemory {
   /** Highest term that a leader or a majority has confirmed. */
   readonly term: number;
   /** The first leader of `term`, and the only node that can lead it; null if there was none. */
@@ -13,13 +23,17 @@ interface ElectionMemory {
 export interface Leadership {
   readonly state: LeadershipState;
   readonly term: number;
+  /** The writable leader; null unless `state` is `led`. */
   readonly leader: string | null;
+  /** The first leader of `term`, even if it was lost since; null if the term has had no leader. */
   readonly leaderOfTerm: string | null;
 }
 
-/** The number of nodes that elects a leader and confirms a write: more than half of the voters. */
-export const quorumOf = (nodes: readonly Member[]): number =>
-  Math.floor(nodes.filter(isVoter).length / 2) + 1;
+/** Returns the number of nodes that elects a leader and confirms a write: more than half of the voters. */
+export function quorumOf(nodes: readonly ReplicaSetMember[]): number {
+  const voterCount = nodes.filter(isVoter).length;
+  return Math.floor(voterCount / 2) + 1;
+}
 
 /**
  * Decides which node leads, from the last status of all reachable nodes. The term is compared first, as in Raft.
@@ -38,11 +52,9 @@ export function decideLeadership(
   now: number,
 ): Leadership {
   const quorum = quorumOf(nodes);
-  const statuses = nodes
-    .filter(isVoter)
-    .flatMap((node) => (node.reach === 'reachable' && node.status ? [node.status] : []));
+  const statuses = listCurrentStatuses(nodes.filter(isVoter));
 
-  const term = Math.max(memory.term, termOfMajority(statuses, quorum), ...electedTerms(statuses));
+  const term = Math.max(memory.term, findMajorityTerm(statuses, quorum), ...listElectedTerms(statuses));
   const leaderOfTerm = term === memory.term ? memory.leaderOfTerm : null;
   const state = statuses.length >= quorum ? 'electing' : 'no-quorum';
   const leaderless = { state, term, leader: null, leaderOfTerm } as const;
@@ -50,14 +62,17 @@ export function decideLeadership(
   const claims = statuses.filter((status) => claimsToLead(status) && status.term === term);
   const [claim] = claims;
   if (claim === undefined) return leaderless;
-  if (claims.some(({ name }) => name !== (leaderOfTerm ?? claim.name)))
-    return { ...leaderless, state: 'split' };
-  if (isClaimIgnored(claim, memory.claimBackoff, now) || isContradicted(claim, statuses, quorum))
-    return leaderless;
+
+  const firstClaimant = leaderOfTerm ?? claim.name;
+  const hasRival = claims.some(({ name }) => name !== firstClaimant);
+  if (hasRival) return { ...leaderless, state: 'split' };
+
+  if (isInBackoff(claim, memory.claimBackoff, now)) return leaderless;
+  if (isContradicted(claim, statuses, quorum)) return leaderless;
   return { state: 'led', term, leader: claim.name, leaderOfTerm: claim.name };
 }
 
-/** Why a node that claims to lead is not used; null if it is used or claims nothing. */
+/** Explains why a node that claims to lead is not used. Returns null if the node is used or claims nothing. */
 export function explainIgnoredClaim(status: NodeStatus, { state, term, leader }: Leadership): string | null {
   if (!claimsToLead(status) || status.name === leader) return null;
   if (status.term < term) return `It claims to lead term ${status.term}, but there is a term ${term}`;
@@ -65,63 +80,71 @@ export function explainIgnoredClaim(status: NodeStatus, { state, term, leader }:
   return `It claims to lead term ${term}, but rejects writes or is contradicted by the other nodes`;
 }
 
-/** An elected leader is read-only at first, so being elected is not enough. */
+/** True if the node says that it is the writable leader. A new leader is read-only at first, so being elected is not enough. */
 export const claimsToLead = (status: NodeStatus): boolean => status.role === 'leader' && status.writable;
 
-/** The highest term that at least a quorum of all nodes has reached. */
-function termOfMajority(statuses: readonly NodeStatus[], quorum: number): number {
-  return statuses.map(({ term }) => term).toSorted((a, b) => b - a)[quorum - 1] ?? 0;
+/** Returns the highest term that at least `quorum` nodes have reached; 0 if fewer nodes are reachable. */
+function findMajorityTerm(statuses: readonly NodeStatus[], quorum: number): number {
+  const descendingTerms = statuses.map(({ term }) => term).toSorted((a, b) => b - a);
+  return descendingTerms[quorum - 1] ?? 0;
 }
 
-function electedTerms(statuses: readonly NodeStatus[]): number[] {
+function listElectedTerms(statuses: readonly NodeStatus[]): number[] {
   return statuses.filter(({ role }) => role === 'leader').map(({ term }) => term);
 }
 
+/** True if some node is in a higher term than the claim, and no majority supports the claim. */
 function isContradicted(claim: NodeStatus, statuses: readonly NodeStatus[], quorum: number): boolean {
-  if (!statuses.some(({ term }) => term > claim.term)) return false;
+  const hasHigherTerm = statuses.some(({ term }) => term > claim.term);
+  return hasHigherTerm && countSupporters(claim, statuses) < quorum;
+}
+
+/** Counts the claiming node itself, and the nodes that name it as their leader in the same term. */
+export function countSupporters(claim: NodeStatus, statuses: readonly NodeStatus[]): number {
   const followers = statuses.filter(
     (status) => status !== claim && status.term === claim.term && status.leader === claim.name,
   );
-  return 1 + followers.length < quorum;
+  return 1 + followers.length;
 }
 
 /**
- * A leader that rejects writes although its status says that it is writable.
+ * The record of a leader that rejects writes although its status says that it is writable.
  *
- * After its first rejection in a term, the next poll can trust it again. Each further one doubles the time for which its
+ * After its first rejection in a term, the next poll can trust it again. Each further rejection doubles the time for which its
  * claim is ignored. Otherwise each poll would elect it and each request would depose it, hundreds of times per second.
  */
 export interface ClaimBackoff {
   readonly node: string;
   readonly term: number;
   readonly rejections: number;
-  /** Monotonic. */
+  /** The monotonic time until which the claim is ignored. */
   readonly ignoredUntil: number;
 }
 
 const minBackoffMs = 50;
-/** Also the longest time that a recovered leader is not used. */
+/** The longest backoff, and so the longest time for which a recovered leader is not used. */
 const maxBackoffMs = 1_000;
-/** Rejections further apart belong to separate incidents. */
-const incidentMs = 10_000;
+/** A rejection this long after the end of the last backoff counts as a first rejection again. */
+const incidentGapMs = 10_000;
 
-/** Adds one rejected write of a node that claims to lead. */
+/** Returns the backoff after one more rejected write of a node that claims to lead. */
 export function addRejection(previous: ClaimBackoff | null, claim: NodeStatus, now: number): ClaimBackoff {
   const isRepeated =
-    previous !== null &&
-    previous.node === claim.name &&
-    previous.term === claim.term &&
-    now - previous.ignoredUntil < incidentMs;
+    previous !== null && isSameClaim(previous, claim) && now - previous.ignoredUntil < incidentGapMs;
   const rejections = isRepeated ? previous.rejections + 1 : 1;
-  const backoffMs = rejections === 1 ? 0 : Math.min(maxBackoffMs, minBackoffMs * 2 ** (rejections - 2));
-  return { node: claim.name, term: claim.term, rejections, ignoredUntil: now + backoffMs };
+  return { node: claim.name, term: claim.term, rejections, ignoredUntil: now + computeBackoffMs(rejections) };
 }
 
-function isClaimIgnored(claim: NodeStatus, backoff: ClaimBackoff | null, now: number): boolean {
-  return (
-    backoff !== null &&
-    backoff.node === claim.name &&
-    backoff.term === claim.term &&
-    now < backoff.ignoredUntil
-  );
+/** Returns 0 for the first rejection, `minBackoffMs` for the second, and twice as much for each further rejection. */
+function computeBackoffMs(rejections: number): number {
+  if (rejections === 1) return 0;
+  return Math.min(maxBackoffMs, minBackoffMs * 2 ** (rejections - 2));
 }
+
+function isInBackoff(claim: NodeStatus, backoff: ClaimBackoff | null, now: number): boolean {
+  if (backoff === null) return false;
+  return isSameClaim(backoff, claim) && now < backoff.ignoredUntil;
+}
+
+const isSameClaim = (backoff: ClaimBackoff, claim: NodeStatus): boolean =>
+  backoff.node === claim.name && backoff.term === claim.term;

@@ -1,27 +1,38 @@
+/** Compares the members that Tarantool has registered in its space `_cluster` with the nodes that config.yaml lists. */
 import type { NodeStatus, RegisteredMember } from '../tarantool/node-status.js';
 import type { NodeView, ReplicaSetView } from './view.js';
 
-type View = Pick<ReplicaSetView, 'leader' | 'nodes'>;
+type LeaderAndNodes = Pick<ReplicaSetView, 'leader' | 'nodes'>;
 
-/** As the leader reports it, or else any reachable node. Older nodes, and those without the role, report none. */
-export function membershipOf({ leader, nodes }: View): NonNullable<NodeStatus['membership']> {
-  const reporting = nodes.filter(({ reach, status }) => reach === 'reachable' && status?.membership);
-  const source = reporting.find(({ name }) => name === leader) ?? reporting[0];
+/**
+ * Returns the registered members and their quorum, as the leader reports them, or else any reachable node. The list is empty if no
+ * node reports members, as with older nodes and nodes that do not run our Lua role.
+ */
+export function membershipOf({ leader, nodes }: LeaderAndNodes): NonNullable<NodeStatus['membership']> {
+  const reportingNodes = nodes.filter(({ reach, status }) => reach === 'reachable' && status?.membership);
+  const source = reportingNodes.find(({ name }) => name === leader) ?? reportingNodes[0];
   return source?.status?.membership ?? { members: [], quorum: null };
 }
 
-const isSame = (member: RegisteredMember, { name, status }: NodeView): boolean =>
+const isSameNode = (member: RegisteredMember, { name, status }: NodeView): boolean =>
   member.name === name || member.uuid === status?.instanceUuid;
 
-/** Known also while the node is unreachable. */
-export const memberIdOf = (node: NodeView, view: View): number | undefined =>
-  membershipOf(view).members.find((member) => isSame(member, node))?.id;
+/** Returns the id under which a node is registered, even while it is unreachable; undefined if no member matches. */
+export function memberIdOf(node: NodeView, view: LeaderAndNodes): number | undefined {
+  const { members } = membershipOf(view);
+  return members.find((member) => isSameNode(member, node))?.id;
+}
 
-/** The members that config.yaml lacks. */
-export const unlistedMembersOf = (view: View): readonly RegisteredMember[] =>
-  membershipOf(view).members.filter((member) => !view.nodes.some((node) => isSame(member, node)));
+/** Returns the registered members that config.yaml does not list. */
+export function unlistedMembersOf(view: LeaderAndNodes): readonly RegisteredMember[] {
+  const { members } = membershipOf(view);
+  const isListed = (member: RegisteredMember) => view.nodes.some((node) => isSameNode(member, node));
+  return members.filter((member) => !isListed(member));
+}
 
-export function explainUnlistedMembers(view: View): readonly { text: string; fix: string }[] {
+/** Returns a warning and its fix for each registered member that config.yaml does not list. */
+export function explainUnlistedMembers(view: LeaderAndNodes): readonly { text: string; fix: string }[] {
+  // The quorum is null on Tarantool 2.6, where only the nodes of config.yaml count for it.
   const effect = membershipOf(view).quorum === null ? 'is registered' : 'counts for the quorum';
   return unlistedMembersOf(view).map(({ id, name, uuid }) => ({
     text: `member ${id} (${name ?? uuid}) ${effect}, but is not in config.yaml`,

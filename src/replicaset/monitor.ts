@@ -1,8 +1,12 @@
+/**
+ * Polls the status of the nodes. Each result is reported as an observation, from which the tracker computes its view of the
+ * replica set: which nodes are reachable, and which node leads.
+ */
 import type { Clock } from '../base/clock.js';
 import { messageOf } from '../base/errors.js';
 import { explainOpenFileLimit } from '../base/open-files.js';
 import type { NodeError } from '../tarantool/errors.js';
-import { parseNodeStatus } from '../tarantool/node-status.js';
+import { parseNodeStatus, type NodeStatus } from '../tarantool/node-status.js';
 import type { NodePhase, TarantoolNode } from '../tarantool/node.js';
 import type { Observation } from './reducer.js';
 import type { ReplicaSetTracker } from './tracker.js';
@@ -18,27 +22,30 @@ export interface MonitoredNode {
   readonly onObservation: (observation: Observation) => void;
 }
 
-/** The polls over one connection. */
+/** Controls the polls over one connection. */
 export interface Polling {
   /** Starts to connect and returns. */
   start(): void;
   /** Polls immediately, or right after the poll in flight. */
   wake(): void;
-  /** Closes the connection, for good. */
+  /** Closes the connection permanently. */
   stop(): void;
 }
 
 interface MonitorOptions {
   readonly clock: Clock;
   readonly tracker: Pick<ReplicaSetTracker, 'revision' | 'view'>;
-  /** Between two polls of a node while there is a leader. Read before each poll. */
+  /** Returns the time between two polls of a node while there is a leader. Called before each poll. */
   readonly intervalMs: () => number;
   /** A connected node that is silent for this long is unreachable. */
   readonly timeoutMs: number;
-  /** They tell a node which declaration this gateway has. */
   readonly pollArguments?: PollArguments | undefined;
 }
 
+/**
+ * Builds the arguments of a poll, which tell the node which spaces this gateway has declared. They normally hold only a hash of
+ * the declaration. `needsOutline` is true if the node does not know that hash, and has asked for a summary of the declaration.
+ */
 export type PollArguments = (node: { readonly needsOutline: boolean }) => readonly unknown[];
 
 /**
@@ -47,10 +54,10 @@ export type PollArguments = (node: { readonly needsOutline: boolean }) => readon
  */
 export class Monitor {
   readonly #loops = new Set<PollLoop>();
-  readonly #shared: Omit<PollLoopOptions, keyof MonitoredNode>;
+  readonly #commonLoopOptions: Omit<PollLoopOptions, keyof MonitoredNode>;
 
   constructor({ clock, tracker, intervalMs, timeoutMs, pollArguments = () => [] }: MonitorOptions) {
-    this.#shared = {
+    this.#commonLoopOptions = {
       clock,
       timeoutMs,
       pollArguments,
@@ -60,9 +67,9 @@ export class Monitor {
     };
   }
 
-  /** Adds a connection without starting it. A node has one for each route. */
+  /** Adds a connection without starting it. A node can have several connections: direct, and relayed by other nodes. */
   add(node: MonitoredNode): Polling {
-    const loop = new PollLoop({ ...this.#shared, ...node });
+    const loop = new PollLoop({ ...this.#commonLoopOptions, ...node });
     this.#loops.add(loop);
     return {
       start: () => loop.start(),
@@ -85,30 +92,30 @@ export class Monitor {
   }
 }
 
-/** A poll takes about 50 µs of a node's time. */
+/** The shortest time between two polls of a node. A poll takes about 50 µs of the node's time. */
 const minIntervalMs = 10;
-/** As a share of the interval: timers can fire early by a fraction, and would then poll twice. */
+/** A tick that is less than this fraction of an interval away is skipped: a timer that fires early would poll twice for it. */
 const timerTolerance = 0.25;
 
 interface PollLoopOptions extends MonitoredNode, Pick<MonitorOptions, 'clock' | 'intervalMs' | 'timeoutMs'> {
   readonly pollArguments: PollArguments;
-  /** The revision of the view, to detect stale observations. */
+  /** Returns the revision of the view. An observation carries it as `asOf`, so that the tracker can drop stale results. */
   readonly revision: () => number;
-  /** Monotonic: polls start whole intervals after it. */
+  /** A monotonic time that all loops share. Regular polls start at ticks: whole intervals after this time. */
   readonly epoch: number;
 }
 
 /**
- * | state | meaning | left |
+ * | state | meaning | ends |
  * | --- | --- | --- |
- * | `disconnected` | there is no connection | when it is open: polls immediately |
- * | `polling` | a poll is in flight; `again` if something has changed since it started | when it settles |
+ * | `disconnected` | there is no connection | when the connection opens, which starts a poll |
+ * | `polling` | a poll is in flight; `pollsAgain` if something has changed since it started | when it settles |
  * | `idle` | the last poll has settled | when the timer fires, or on `wake()` |
- * | `stopped` | | never |
+ * | `stopped` | `stop()` was called | never |
  */
-type State =
+type PollLoopState =
   | { readonly state: 'disconnected' }
-  | { readonly state: 'polling'; again: boolean }
+  | { readonly state: 'polling'; pollsAgain: boolean }
   | { readonly state: 'idle'; readonly timer: NodeJS.Timeout }
   | { readonly state: 'stopped' };
 
@@ -116,8 +123,8 @@ type State =
 class PollLoop {
   readonly #options: PollLoopOptions;
   readonly #connection: PollConnection;
-  #state: State = { state: 'disconnected' };
-  #polledAt = -Infinity;
+  #state: PollLoopState = { state: 'disconnected' };
+  #lastPollStartedAt = -Infinity;
 
   constructor(options: PollLoopOptions) {
     this.#options = options;
@@ -135,10 +142,12 @@ class PollLoop {
   /** Polls immediately, or right after the poll in flight. */
   wake(): void {
     const current = this.#state;
-    if (current.state === 'polling') current.again = true;
-    if (current.state !== 'idle') return;
-    clearTimeout(current.timer);
-    this.#schedule(0);
+    if (current.state === 'polling') {
+      current.pollsAgain = true;
+    } else if (current.state === 'idle') {
+      clearTimeout(current.timer);
+      this.#schedule(0);
+    }
   }
 
   stop(): void {
@@ -149,14 +158,15 @@ class PollLoop {
 
   #onPhase(phase: NodePhase): void {
     if (this.#state.state === 'stopped') return;
-    if (phase.phase === 'ready') void this.#run();
+    if (phase.phase === 'ready') void this.#pollAndReschedule();
     if (phase.phase === 'waiting') this.#onDisconnect(phase.reason);
   }
 
-  /** A refused or broken connection is an observation. The result of a poll in flight is ignored. */
+  /** Reports the node as unreachable after a refused or broken connection. The result of a poll in flight is ignored. */
   #onDisconnect(reason: NodeError): void {
     if (this.#state.state === 'idle') clearTimeout(this.#state.timer);
     this.#state = { state: 'disconnected' };
+
     const { onObservation, revision } = this.#options;
     onObservation({
       kind: 'unreachable',
@@ -167,56 +177,56 @@ class PollLoop {
     });
   }
 
-  /** Never rejects, unless the reducer throws. */
-  async #run(): Promise<void> {
+  /** Polls once, reports the result, and schedules the next poll. Rejects only if a listener throws. */
+  async #pollAndReschedule(): Promise<void> {
     const { clock, onPoll, onObservation, revision } = this.#options;
-    const polling = { state: 'polling', again: false } as const satisfies State;
+    const polling = { state: 'polling', pollsAgain: false } as const satisfies PollLoopState;
     this.#state = polling;
-    this.#polledAt = clock.now();
+    this.#lastPollStartedAt = clock.now();
     onPoll?.();
+
     const observation = await this.#poll(revision());
+    // The connection may have broken, or the loop may have been stopped, during the poll.
     if (this.#state !== polling) return;
 
     onObservation(observation);
     // The listener can have stopped this loop.
     if (this.#state !== polling) return;
-    this.#schedule(polling.again ? 0 : this.#msUntilNextPoll());
+    this.#schedule(polling.pollsAgain ? 0 : this.#msUntilNextPoll());
   }
 
   #msUntilNextPoll(): number {
     const { clock, epoch } = this.#options;
     const intervalMs = this.#options.intervalMs();
-    const sinceEpoch = clock.now() - epoch;
-    const intervals = Math.ceil(sinceEpoch / intervalMs + timerTolerance);
-    return Math.ceil(intervals * intervalMs - sinceEpoch);
+    const msSinceEpoch = clock.now() - epoch;
+    const nextTick = Math.ceil(msSinceEpoch / intervalMs + timerTolerance);
+    return Math.ceil(nextTick * intervalMs - msSinceEpoch);
   }
 
   #schedule(delayMs: number): void {
-    const minDelayMs = this.#polledAt + minIntervalMs - this.#options.clock.now();
-    const timer = setTimeout(() => void this.#run(), Math.max(delayMs, minDelayMs));
+    const minDelayMs = this.#lastPollStartedAt + minIntervalMs - this.#options.clock.now();
+    const timer = setTimeout(() => void this.#pollAndReschedule(), Math.max(delayMs, minDelayMs));
     this.#state = { state: 'idle', timer };
   }
 
-  /** A node that replies with anything but its own status counts as unreachable. */
+  /** Requests the status. A node that replies with anything but its own status counts as unreachable. */
   async #poll(asOf: number): Promise<Observation> {
-    const { name: node } = this.#connection;
-    const { clock, timeoutMs, pollArguments } = this.#options;
-    const ask = async (needsOutline: boolean) =>
-      parseNodeStatus(
-        await this.#connection.call(
-          'replicaset.status',
-          pollArguments({ needsOutline }),
-          clock.now() + timeoutMs,
-        ),
-      );
+    const node = this.#connection.name;
     try {
-      let status = await ask(false);
-      if (status.declaration?.needsOutline) status = await ask(true);
+      let status = await this.#requestStatus({ needsOutline: false });
+      if (status.declaration?.needsOutline) status = await this.#requestStatus({ needsOutline: true });
+
       if (status.name === node) return { kind: 'answered', node, asOf, status };
       return { kind: 'unreachable', node, asOf, problem: `${node}: the node there is ${status.name}` };
     } catch (error) {
-      const problem = messageOf(error);
-      return { kind: 'unreachable', node, asOf, problem };
+      return { kind: 'unreachable', node, asOf, problem: messageOf(error) };
     }
+  }
+
+  async #requestStatus({ needsOutline }: { needsOutline: boolean }): Promise<NodeStatus> {
+    const { clock, timeoutMs, pollArguments } = this.#options;
+    const args = pollArguments({ needsOutline });
+    const reply = await this.#connection.call('replicaset.status', args, clock.now() + timeoutMs);
+    return parseNodeStatus(reply);
   }
 }

@@ -1,17 +1,17 @@
-import { formatAddress } from '../base/address.js';
-import type { Address } from '../base/address.js';
+import { formatAddress, type Address } from '../base/address.js';
 import type { Clock } from '../base/clock.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
 import { Tunnel } from '../tarantool/tunnel.js';
 import { ActivityTracker } from './activity-tracker.js';
 import { Monitor, type PollArguments } from './monitor.js';
 import { MemberRoutes } from './routes/member-routes.js';
-import { Route, type NodeConnection } from './routes/route.js';
+import { Route, type NodeConnection, type RouteOptions } from './routes/route.js';
 import type { ReplicaSetTracker } from './tracker.js';
-import type { Member, ReplicaSetView } from './view.js';
+import type { ReplicaSetMember, ReplicaSetView } from './view.js';
 
 export interface NodeAddress extends Address {
   readonly name: string;
+  /** True for an anonymous replica, which neither votes nor confirms writes. */
   readonly isAnonymous?: boolean | undefined;
 }
 
@@ -21,7 +21,7 @@ export interface NodeConnectionsOptions extends Pick<
 > {
   readonly nodes: readonly NodeAddress[];
   readonly clock: Clock;
-  /** Between two polls of a node while there is a leader. */
+  /** The time between two polls of a node while there is a leader. */
   readonly pollIntervalMs: number;
   readonly pollArguments?: PollArguments;
   /** Creates a connection without starting it. */
@@ -33,19 +33,22 @@ export interface NodeConnectionsOptions extends Pick<
  * configuration, after which its peers elect another leader.
  */
 const pollTimeoutMs = 1_000;
-/** Without requests and listeners: polling three nodes then takes less than 1 % of a core. */
+/** The poll interval while there are no requests and no listeners. Polling three nodes then takes less than 1 % of a core. */
 const idleIntervalMs = 1_000;
 
-/** The connections to all members. */
+/**
+ * Owns the connections to all members of a replica set. Their status polls feed the tracker, which holds the current view of the
+ * nodes. Each member is reached over a route: directly, or by a detour, which is a tunnel through another member (the relay).
+ */
 export class NodeConnections {
-  /** By name of the node: the connection of the route in use. */
-  readonly forRequests = new Map<string, NodeConnection>();
+  /** The connection that requests must use now, by node name. */
+  readonly requestConnections = new Map<string, NodeConnection>();
   readonly monitor: Monitor;
   readonly activity: ActivityTracker;
   readonly #tracker: ReplicaSetTracker;
   readonly #options: NodeConnectionsOptions;
-  readonly #routes = new Map<string, MemberRoutes>();
-  /** Keeps removed members, because a detour through one lasts until it fails. */
+  readonly #routesByNode = new Map<string, MemberRoutes>();
+  /** The addresses by node name. Keeps removed members, because a detour through a removed relay lasts until it fails. */
   readonly #addresses = new Map<string, NodeAddress>();
 
   constructor(tracker: ReplicaSetTracker, options: NodeConnectionsOptions) {
@@ -60,74 +63,100 @@ export class NodeConnections {
       timeoutMs: pollTimeoutMs,
       pollArguments: options.pollArguments,
     });
-    for (const address of nodes) this.#add(address);
-    let last = tracker.view;
-    tracker.onView((view) => {
-      for (const name of newlyUnreachable(last, view))
-        this.forRequests.get(name)?.renew('The node is unreachable');
-      last = view;
-    });
+    for (const address of nodes) this.#addMember(address);
+
+    this.#renewConnectionsWhenUnreachable();
     tracker.onLeadership(() => this.monitor.wakeAll());
   }
 
   start(): void {
-    for (const routes of this.#routes.values()) routes.start();
+    for (const routes of this.#routesByNode.values()) routes.start();
   }
 
   stop(): void {
-    for (const routes of this.#routes.values()) routes.stop();
+    for (const routes of this.#routesByNode.values()) routes.stop();
   }
 
-  changeMembers(next: readonly NodeAddress[]): void {
-    const uris = new Map(this.#tracker.view.nodes.map(({ name, uri }) => [name, uri]));
-    for (const address of next.filter((each) => uris.get(each.name) !== memberAt(each).uri)) {
-      this.#routes.get(address.name)?.stop();
-      this.#add(address).start();
+  /** Connects to new members and changed addresses, and disconnects from the members that `addresses` lacks. */
+  changeMembers(addresses: readonly NodeAddress[]): void {
+    const currentUris = new Map(this.#tracker.view.nodes.map(({ name, uri }) => [name, uri]));
+    for (const address of addresses) {
+      if (currentUris.get(address.name) === formatAddress(address)) continue;
+      this.#routesByNode.get(address.name)?.stop();
+      this.#addMember(address).start();
     }
-    // Changes the view before the connections close, so that retries choose other nodes.
-    this.#tracker.changeMembers(next.map(memberAt));
-    for (const [name, routes] of this.#routes) {
-      if (next.some((address) => address.name === name)) continue;
+
+    // The view changes before the connections close, so that retries choose other nodes.
+    this.#tracker.changeMembers(addresses.map(toReplicaSetMember));
+
+    for (const [name, routes] of this.#routesByNode) {
+      if (addresses.some((address) => address.name === name)) continue;
       routes.stop();
-      this.#routes.delete(name);
-      this.forRequests.delete(name);
+      this.#routesByNode.delete(name);
+      this.requestConnections.delete(name);
     }
   }
 
-  #add(address: NodeAddress): MemberRoutes {
+  /**
+   * Replaces the request connection of a node whenever the node becomes unreachable. The connection to a silent node is still open,
+   * and a request can arrive over it much later than over a new connection.
+   */
+  #renewConnectionsWhenUnreachable(): void {
+    let previousView = this.#tracker.view;
+    this.#tracker.onView((view) => {
+      for (const name of findNewlyUnreachable(previousView, view)) {
+        this.requestConnections.get(name)?.renew('The node is unreachable');
+      }
+      previousView = view;
+    });
+  }
+
+  /** Registers a member and returns its routes, which are not started yet. */
+  #addMember(address: NodeAddress): MemberRoutes {
     const { name } = address;
     const routes = new MemberRoutes({
       name,
       tracker: this.#tracker,
-      createRoute: (options) => {
-        const { via } = options;
-        const openStream = via === undefined ? undefined : () => this.#openTunnel(name, via);
-        return new Route({
-          ...options,
-          clock: this.#options.clock,
-          monitor: this.monitor,
-          connect: (connection) => this.#open({ ...address, ...connection, openStream }),
-        });
-      },
-      onSwitch: (requests) => this.forRequests.set(name, requests),
-      onObserved: () => {
-        for (const each of this.#routes.values()) each.review();
-      },
+      createRoute: (options) => this.#createRoute(address, options),
+      onSwitch: (connection) => this.requestConnections.set(name, connection),
+      onObserved: () => this.#reviewAllRoutes(),
     });
+
     this.#addresses.set(name, address);
-    this.#routes.set(name, routes);
-    this.forRequests.set(name, routes.requests);
+    this.#routesByNode.set(name, routes);
+    this.requestConnections.set(name, routes.requestConnection);
     return routes;
+  }
+
+  /** Lets each member reconsider its route, because the status of any node can change which relays are available. */
+  #reviewAllRoutes(): void {
+    for (const routes of this.#routesByNode.values()) routes.reviewRoute();
+  }
+
+  /** Creates a detour through the relay `options.via`, or the direct route if that is undefined. */
+  #createRoute(
+    address: NodeAddress,
+    options: Pick<RouteOptions, 'via' | 'onObservation' | 'onOverdue'>,
+  ): Route {
+    const { via } = options;
+    const openStream = via === undefined ? undefined : () => this.#openTunnel(address.name, via);
+    return new Route({
+      ...options,
+      clock: this.#options.clock,
+      monitor: this.monitor,
+      connect: (connectionOptions) =>
+        this.#createConnection({ ...address, ...connectionOptions, openStream }),
+    });
   }
 
   #openTunnel(to: string, via: string): Tunnel {
     const relay = this.#addresses.get(via);
     if (relay === undefined) throw new Error(`${via} was never a member`);
     const { clock } = this.#options;
-    return Tunnel.open({ to, clock, connect: (onPhase) => this.#open({ ...relay, onPhase }) });
+    return Tunnel.open({ to, clock, connect: (onPhase) => this.#createConnection({ ...relay, onPhase }) });
   }
 
-  #open(
+  #createConnection(
     node: NodeAddress & Pick<TarantoolNodeOptions, 'backoff' | 'onPhase' | 'openStream'>,
   ): NodeConnection {
     const { user, password, readPasswords, clock, openNode } = this.#options;
@@ -136,20 +165,15 @@ export class NodeConnections {
   }
 }
 
-/**
- * The connections to a silent node are still open, and a request can arrive over them much later than over new ones. So they
- * are replaced when the node becomes unreachable.
- */
-function newlyUnreachable(before: ReplicaSetView, after: ReplicaSetView): string[] {
-  const reachable = new Set(
-    before.nodes.filter(({ reach }) => reach === 'reachable').map(({ name }) => name),
-  );
-  return after.nodes.flatMap(({ name, reach }) =>
-    reach === 'unreachable' && reachable.has(name) ? [name] : [],
-  );
+/** Returns the names of the nodes that were reachable in `before`, and are unreachable in `after`. */
+function findNewlyUnreachable(before: ReplicaSetView, after: ReplicaSetView): string[] {
+  const wasReachable = (name: string) =>
+    before.nodes.some((node) => node.name === name && node.reach === 'reachable');
+  const unreachableNames = after.nodes.filter(({ reach }) => reach === 'unreachable').map(({ name }) => name);
+  return unreachableNames.filter(wasReachable);
 }
 
-export const memberAt = (node: NodeAddress): Member => ({
+export const toReplicaSetMember = (node: NodeAddress): ReplicaSetMember => ({
   name: node.name,
   uri: formatAddress(node),
   isAnonymous: node.isAnonymous,

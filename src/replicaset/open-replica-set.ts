@@ -1,7 +1,7 @@
 import { CallsInFlight } from './calls-in-flight.js';
 import type { Log } from '../observability/log.js';
 import {
-  memberAt,
+  toReplicaSetMember,
   NodeConnections,
   type NodeAddress,
   type NodeConnectionsOptions,
@@ -37,7 +37,7 @@ export interface OpenReplicaSet extends ReplicaSet, ReplicaSetObserver, ReplicaS
   start(): void;
   /**
    * Replaces the members: connects to new nodes, and closes the connections to removed ones and to old addresses. Requests in
-   * flight there are retried on other nodes. Only after `start()`.
+   * flight there are retried on other nodes. Must not be called before `start()`.
    */
   changeMembers(nodes: readonly NodeAddress[]): void;
   /**
@@ -47,33 +47,57 @@ export interface OpenReplicaSet extends ReplicaSet, ReplicaSetObserver, ReplicaS
   stop(): Promise<void>;
 }
 
-/** Opens no connection before `start()`. */
-export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
-  const { clock, log, maxWaitingRequests: maxRequests, maxWaitingBytes: maxBytes } = options;
-  const tracker = new ReplicaSetTracker({ nodes: options.nodes.map(memberAt), clock, log });
+/** Creates the objects that work together for one replica set. */
+function createComponents(options: ReplicaSetOptions) {
+  const { clock, log } = options;
+
+  // The connections poll the nodes. From the results, the tracker computes the view: which nodes are reachable, and which leads.
+  const tracker = new ReplicaSetTracker({ nodes: options.nodes.map(toReplicaSetMember), clock, log });
   const connections = new NodeConnections(tracker, options);
-  const { forRequests: nodes, monitor, activity } = connections;
-  const servingNode = (target: ReadTarget) => servingNodeIn(tracker.view, target);
-  const buffer = new RequestBuffer({ clock, maxRequests, maxBytes, servingNode });
+  const { requestConnections: nodes, monitor } = connections;
+
+  // The router sends each request to a node of the view. The buffer queues the requests for which there is no node yet.
+  const buffer = new RequestBuffer({
+    clock,
+    maxRequests: options.maxWaitingRequests,
+    maxBytes: options.maxWaitingBytes,
+    servingNode: (target) => identifyServingNode(tracker.view, target),
+  });
   const calls = new CallsInFlight();
   const router = new Router({ clock, tracker, buffer, calls, nodes, probe: (name) => monitor.wake(name) });
-  const probeAll = () => monitor.wakeAll();
-  const transfers = new LeadershipTransfer({ clock, observer: tracker, nodes, probeAll });
-  // Before the listeners of other folders, so that requests are sent first.
+  const transfers = new LeadershipTransfer({
+    clock,
+    observer: tracker,
+    nodes,
+    probeAll: () => monitor.wakeAll(),
+  });
+
+  // This listener is registered before any outside listener, so that waiting requests are sent first.
   tracker.onView((view) => {
     calls.abortStaleCalls(view);
     buffer.wake();
   });
 
-  const listen = (unsubscribe: () => void, listenOptions?: ListenOptions): (() => void) =>
-    listenOptions?.isBackground === true ? unsubscribe : activity.listen(unsubscribe);
+  return { tracker, connections, buffer, router, transfers };
+}
+
+/** Creates the client of one replica set, which follows its leader and routes requests. Opens no connection before `start()`. */
+export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
+  const { tracker, connections, buffer, router, transfers } = createComponents(options);
+  const { activity } = connections;
+
+  /** Keeps the polls at their full rate for a listener, unless it is a background listener. Returns the function that removes it. */
+  function trackListener(unsubscribe: () => void, listenOptions?: ListenOptions): () => void {
+    if (listenOptions?.isBackground === true) return unsubscribe;
+    return activity.trackListener(unsubscribe);
+  }
 
   const stopAll = async (): Promise<void> => {
     router.stop();
     transfers.stop();
     connections.stop();
   };
-  let stopped: Promise<void> | null = null;
+  let stopPromise: Promise<void> | null = null;
 
   return {
     get view() {
@@ -88,27 +112,33 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
     get counts() {
       return { requests: router.counts, buffer: buffer.counts };
     },
-    onView: (listener, listenOptions) => listen(tracker.onView(listener), listenOptions),
-    onLeadership: (listener, listenOptions) => listen(tracker.onLeadership(listener), listenOptions),
+    onView: (listener, listenOptions) => trackListener(tracker.onView(listener), listenOptions),
+    onLeadership: (listener, listenOptions) => trackListener(tracker.onLeadership(listener), listenOptions),
     onCall: (listener) => router.onCall(listener),
     onWait: (listener) => router.onWait(listener),
     read: (fn, args, request) => {
-      activity.request();
+      activity.recordRequest();
       return router.read(fn, args, request);
     },
     write: (fn, args, request) => {
-      activity.request();
+      activity.recordRequest();
       return router.write(fn, args, request);
     },
     transferLeadership: (to, request) => transfers.transferLeadership(to, request),
     start: () => connections.start(),
     changeMembers: (next) => connections.changeMembers(next),
-    stop: () => (stopped ??= stopAll()),
+    stop: () => {
+      stopPromise ??= stopAll();
+      return stopPromise;
+    },
   };
 }
 
-/** Identifies the node that would serve `target` now, and its term if it leads; null if a request has to wait. */
-function servingNodeIn(view: ReplicaSetView, target: ReadTarget): string | null {
+/**
+ * Returns a label for what serves `target` now, or null if requests have to wait. The buffer only compares labels: when the label
+ * changes, as with a new leader or term, it starts again to release its requests gradually.
+ */
+function identifyServingNode(view: ReplicaSetView, target: ReadTarget): string | null {
   const choice = chooseNode(view, target, { turn: 0, avoid: null });
   switch (choice.kind) {
     case 'wait':
@@ -116,7 +146,7 @@ function servingNodeIn(view: ReplicaSetView, target: ReadTarget): string | null 
     case 'use':
       return target.kind === 'leader' ? `${choice.node} in term ${view.term}` : target.kind;
     case 'fail':
-      // The request must continue, to fail.
+      // Any label releases the request from the buffer, so that the router can reject it.
       return 'none';
     default:
       return choice satisfies never;

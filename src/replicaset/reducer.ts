@@ -1,14 +1,15 @@
 /**
- * The replica set as a state machine: observations in, views and events out. Pure: no clock, no IO, no timer.
+ * Computes the view of a replica set (the status of each node, and which node leads) from observations, such as the results of
+ * status polls. Each step returns the next state, and an event if leadership has changed. Pure: no clock, no IO, no timer.
  *
  * | state | entered when | left when |
  * | --- | --- | --- |
  * | `no-quorum` | at the start; fewer than a majority of nodes are reachable and none leads | more are reachable, or one leads |
- * | `electing` | a majority is reachable, but no node is the writable leader of the highest term | one is |
- * | `led` | one node is | its status says otherwise, it rejects a write or is unreachable; a majority or another leader has a higher term |
+ * | `electing` | a majority is reachable, but no node is the writable leader of the highest term | a node becomes that leader |
+ * | `led` | a node is the writable leader of the highest term | its status says otherwise, it rejects a write or is unreachable; a majority or another leader has a higher term |
  * | `split` | a second node claims the term | only the first still claims it, or the term rises |
  *
- * An observation is stale, and dropped, if its question was sent before the last observation of the same node was applied.
+ * An observation is stale, and dropped, if its call was sent before the last observation of the same node was applied.
  * This covers late replies to polls, errors of an older connection, and rejected writes that a poll has overtaken.
  *
  * The term falls only if the nodes are another replica set, as after a restore: replacement.ts.
@@ -16,7 +17,6 @@
  * A request that times out changes nothing here. A node that is silent for a whole poll timeout is `unreachable` although
  * its connection is open: by then the other nodes have elected another leader, or are about to.
  */
-import type { SicknessReason } from '../tarantool/node-health.js';
 import type { NodeClocks, NodeStatus } from '../tarantool/node-status.js';
 import { reduceDeclarationProblems } from './declaration-problems.js';
 import {
@@ -26,13 +26,15 @@ import {
   explainIgnoredClaim,
   quorumOf,
   type ClaimBackoff,
+  type ElectionMemory,
   type Leadership,
 } from './leadership.js';
+import { createLeadershipEvent, hasLeaderChanged } from './leadership-events.js';
 import { addBoots, isReplaced, type KnownBoots } from './replacement.js';
-import type { LeadershipEvent, Member, NodeView, ReplicaSetView } from './view.js';
+import type { LeadershipEvent, ReplicaSetMember, NodeView, ReplicaSetView } from './view.js';
 
 /**
- * One fact about one node. `asOf` is the revision of the state when the question was sent.
+ * One fact about one node. `asOf` is the revision of the state when the poll or write was sent.
  *
  * | kind | meaning |
  * | --- | --- |
@@ -58,26 +60,29 @@ export interface ReplicaSetState {
   readonly view: ReplicaSetView;
   /** The number of applied observations. */
   readonly revision: number;
-  /** By node: the revision at which its last observation was applied. */
+  /** The revision at which the last observation of each node was applied, by node name. */
   readonly observedAt: ReadonlyMap<string, number>;
+  /** The first leader of the current term, even if it was lost since; null if the term has had no leader. */
   readonly leaderOfTerm: string | null;
   /** The term of the last leader before the current observation; 0 before the first one. */
   readonly lastLedTerm: number;
+  /** For how long a leader is distrusted because it has rejected writes; null if no leader has done so. */
   readonly claimBackoff: ClaimBackoff | null;
+  /** The boot ids of the nodes when the term or its leader was learned. They reveal which nodes have restarted since. */
   readonly boots: KnownBoots;
   /** Monotonic time of the last change of the leader; null before the first one. */
-  readonly changedAt: number | null;
+  readonly leaderChangedAt: number | null;
   /** The number of events so far. */
   readonly sequence: number;
 }
 
-/** The state is the same object if the observation was dropped. */
+/** The result of one step. `state` is the unchanged input if the observation was dropped. */
 export interface Reduction {
   readonly state: ReplicaSetState;
   readonly event: LeadershipEvent | null;
 }
 
-export function initialState(nodes: readonly Member[], date: Date): ReplicaSetState {
+export function initialState(nodes: readonly ReplicaSetMember[], date: Date): ReplicaSetState {
   return {
     view: {
       state: 'no-quorum',
@@ -85,7 +90,7 @@ export function initialState(nodes: readonly Member[], date: Date): ReplicaSetSt
       leader: null,
       previousLeader: null,
       quorum: quorumOf(nodes),
-      nodes: nodes.map(unknownNode),
+      nodes: nodes.map(createUnobservedNode),
       observedAt: date,
     },
     revision: 0,
@@ -94,12 +99,12 @@ export function initialState(nodes: readonly Member[], date: Date): ReplicaSetSt
     lastLedTerm: 0,
     claimBackoff: null,
     boots: new Map(),
-    changedAt: null,
+    leaderChangedAt: null,
     sequence: 0,
   };
 }
 
-const unknownNode = ({ name, uri, isAnonymous }: Member): NodeView => ({
+const createUnobservedNode = ({ name, uri, isAnonymous }: ReplicaSetMember): NodeView => ({
   name,
   uri,
   isAnonymous,
@@ -114,17 +119,28 @@ const unknownNode = ({ name, uri, isAnonymous }: Member): NodeView => ({
  * Replaces the members. A node at another address is a new one, and observations of the old address are stale. The term never
  * falls.
  */
-export function changeMembers(state: ReplicaSetState, members: readonly Member[], moment: Moment): Reduction {
-  const known = new Map(state.view.nodes.map((node) => [node.name, node]));
+export function changeMembers(
+  state: ReplicaSetState,
+  members: readonly ReplicaSetMember[],
+  moment: Moment,
+): Reduction {
+  const knownNodes = new Map(state.view.nodes.map((node) => [node.name, node]));
   const revision = state.revision + 1;
-  const observedAt = new Map<string, number>();
-  const nodes = members.map((member) => {
-    const node = known.get(member.name);
-    const stays = node !== undefined && node.uri === member.uri;
-    observedAt.set(member.name, stays ? (state.observedAt.get(member.name) ?? 0) : revision);
-    return stays ? { ...node, isAnonymous: member.isAnonymous } : unknownNode(member);
-  });
-  return decide({ ...state, revision, observedAt }, nodes, moment);
+  const revisionByNode = new Map<string, number>();
+  const nodes: NodeView[] = [];
+
+  for (const member of members) {
+    const knownNode = knownNodes.get(member.name);
+    if (knownNode !== undefined && knownNode.uri === member.uri) {
+      nodes.push({ ...knownNode, isAnonymous: member.isAnonymous });
+      revisionByNode.set(member.name, state.observedAt.get(member.name) ?? 0);
+    } else {
+      nodes.push(createUnobservedNode(member));
+      revisionByNode.set(member.name, revision);
+    }
+  }
+
+  return reduceLeadership({ ...state, revision, observedAt: revisionByNode }, nodes, moment);
 }
 
 /** Applies one observation, unless it is stale or its node is unknown. */
@@ -133,24 +149,26 @@ export function reduceReplicaSet(
   observation: Observation,
   moment: Moment,
 ): Reduction {
-  const before = state.view.nodes.find((node) => node.name === observation.node);
-  if (before === undefined || observation.asOf < (state.observedAt.get(observation.node) ?? 0)) {
-    return { state, event: null };
-  }
-  const node = reduceNode(before, observation, moment);
-  if (node === null) return { state, event: null };
+  const oldNode = state.view.nodes.find((node) => node.name === observation.node);
+  const lastObservedRevision = state.observedAt.get(observation.node) ?? 0;
+  const isStale = observation.asOf < lastObservedRevision;
+  if (oldNode === undefined || isStale) return { state, event: null };
 
-  const claimBackoff =
-    observation.kind === 'refused' && before.status !== null
-      ? addRejection(state.claimBackoff, before.status, moment.now)
-      : state.claimBackoff;
-  const nodes = state.view.nodes.map((other) => (other === before ? node : other));
+  const newNode = reduceNode(oldNode, observation, moment);
+  if (newNode === null) return { state, event: null };
+
+  let { claimBackoff } = state;
+  if (observation.kind === 'refused' && oldNode.status !== null) {
+    claimBackoff = addRejection(claimBackoff, oldNode.status, moment.now);
+  }
+
+  const nodes = state.view.nodes.map((node) => (node === oldNode ? newNode : node));
   const revision = state.revision + 1;
-  const observedAt = new Map(state.observedAt).set(node.name, revision);
-  return decide({ ...state, revision, observedAt, claimBackoff }, nodes, moment);
+  const revisionByNode = new Map(state.observedAt).set(newNode.name, revision);
+  return reduceLeadership({ ...state, revision, observedAt: revisionByNode, claimBackoff }, nodes, moment);
 }
 
-/** Returns null if the observation changes nothing. */
+/** Returns the node after an observation, or null if the observation changes nothing. */
 function reduceNode(node: NodeView, observation: Observation, moment: Moment): NodeView | null {
   const { date } = moment;
   switch (observation.kind) {
@@ -185,108 +203,92 @@ function reduceNode(node: NodeView, observation: Observation, moment: Moment): N
   }
 }
 
-/** The reply took some time, so the node is ahead by this or more, and never gets a deadline that is too late. */
+/**
+ * Returns how far the clocks of a node are ahead of the gateway's. The reply took some time, so the true offset is at least this
+ * large, and a deadline that is converted to the node's clock is never too late.
+ */
 const compareClocks = ({ monotonicMs, wallMs }: NodeClocks, { now, date }: Moment): NodeClocks => ({
   monotonicMs: monotonicMs - now,
   wallMs: wallMs - date.getTime(),
 });
 
-function decide(state: ReplicaSetState, nodes: readonly NodeView[], { now, date }: Moment): Reduction {
-  const last = state.view;
-  const startsOver = isReplaced(nodes, {
-    term: last.term,
-    leaderOfTerm: state.leaderOfTerm,
-    boots: state.boots,
+/** Returns the state with the updated `nodes` and their leader, and the event that announces a change. */
+function reduceLeadership(state: ReplicaSetState, nodes: readonly NodeView[], moment: Moment): Reduction {
+  const nextState = computeNextState(state, nodes, moment);
+  const event = createLeadershipEvent({
+    before: state.view,
+    after: nextState.view,
+    sequence: state.sequence + 1,
+    previousLeaderTerm: nextState.lastLedTerm,
+    leaderlessMs: measureLeaderlessMs(state, moment.now),
   });
-  const memory = startsOver
-    ? { term: 0, leaderOfTerm: null, claimBackoff: null }
-    : { term: last.term, leaderOfTerm: state.leaderOfTerm, claimBackoff: state.claimBackoff };
+
+  if (event === null) return { state: nextState, event };
+  return { state: { ...nextState, sequence: event.sequence }, event };
+}
+
+function computeNextState(
+  state: ReplicaSetState,
+  nodes: readonly NodeView[],
+  { now, date }: Moment,
+): ReplicaSetState {
+  const oldView = state.view;
+  const memory = recallElections(state, nodes);
   const leadership = decideLeadership(nodes, memory, now);
   const { term, leader, leaderOfTerm } = leadership;
-  const hasLearned = term !== memory.term || leaderOfTerm !== memory.leaderOfTerm;
-  const boots = addBoots(hasLearned ? new Map() : state.boots, nodes);
-  const hasChanged = leader !== last.leader || (leader !== null && term !== last.term);
-  const previousLeader = (hasChanged ? last.leader : null) ?? last.previousLeader;
-  const changedAt = hasChanged ? now : state.changedAt;
+
+  const hasLearnedTermOrLeader = term !== memory.term || leaderOfTerm !== memory.leaderOfTerm;
+  const keptBoots: KnownBoots = hasLearnedTermOrLeader ? new Map() : state.boots;
+
+  let { previousLeader } = oldView;
+  let { leaderChangedAt } = state;
+  if (hasLeaderChanged(oldView, leadership)) {
+    previousLeader = oldView.leader ?? previousLeader;
+    leaderChangedAt = now;
+  }
+
   const leaderStatus = nodes.find(({ name }) => name === leader)?.status ?? null;
+  const leadsForMs = leaderChangedAt === null ? 0 : now - leaderChangedAt;
   const view: ReplicaSetView = {
     state: leadership.state,
     term,
     leader,
     previousLeader,
     quorum: quorumOf(nodes),
-    nodes: nodes.map((node) => addIgnoredClaim(node, leadership)),
-    declarationProblems: reduceDeclarationProblems(
-      last.declarationProblems,
-      leaderStatus,
-      now - (changedAt ?? now),
-    ),
+    nodes: nodes.map((node) => annotateIgnoredClaim(node, leadership)),
+    declarationProblems: reduceDeclarationProblems(oldView.declarationProblems, leaderStatus, leadsForMs),
     observedAt: date,
   };
-  const lastLedTerm = last.leader === null ? state.lastLedTerm : last.term;
-  const { claimBackoff } = memory;
-  const next = { ...state, view, changedAt, leaderOfTerm, lastLedTerm, boots, claimBackoff };
-  const via = findRelayToLeader(view);
-  if (!hasChanged)
-    return via === findRelayToLeader(last) ? { state: next, event: null } : announceRoute(next);
 
-  const sequence = state.sequence + 1;
-  const reason = findResignationReason(nodes, { leader: previousLeader, term: lastLedTerm });
-  const common = { sequence, term, previousLeader, at: date, ...(reason !== null && { reason }) };
   return {
-    state: { ...next, sequence },
-    event:
-      leader === null
-        ? { ...common, kind: 'LOST', leader: null, leaderlessMs: null }
-        : {
-            ...common,
-            kind: 'ELECTED',
-            leader,
-            leaderlessMs: leaderlessMs(state, now),
-            ...(via !== undefined && { via }),
-          },
+    ...state,
+    view,
+    leaderChangedAt,
+    leaderOfTerm,
+    lastLedTerm: oldView.leader === null ? state.lastLedTerm : oldView.term,
+    boots: addBoots(keptBoots, nodes),
+    claimBackoff: memory.claimBackoff,
   };
 }
 
-const findRelayToLeader = ({ nodes, leader }: ReplicaSetView): string | undefined =>
-  nodes.find(({ name }) => name === leader)?.via;
-
-/** The event for another route to the same leader has no kind of its own, because released clients know only two. */
-function announceRoute(state: ReplicaSetState): Reduction {
-  const { term, leader, observedAt: at } = state.view;
-  const via = findRelayToLeader(state.view);
-  const sequence = state.sequence + 1;
-  const event: LeadershipEvent = {
-    sequence,
-    kind: 'ELECTED',
-    term,
-    leader,
-    previousLeader: leader,
-    at,
-    leaderlessMs: 0,
-    ...(via !== undefined && { via }),
-  };
-  return { state: { ...state, sequence }, event };
-}
-
-/** Why a leader has given up its term, if any node reports that. */
-function findResignationReason(
-  nodes: readonly NodeView[],
-  { leader, term }: { readonly leader: string | null; readonly term: number },
-): SicknessReason | null {
-  for (const { status } of nodes) {
-    const resignation = status?.health?.resignation;
-    if (resignation?.leader === leader && resignation.term === term) return resignation.reason;
+/** Returns what the state knows about earlier elections, or a blank memory if the nodes were replaced, as by a restore. */
+function recallElections(state: ReplicaSetState, nodes: readonly NodeView[]): ElectionMemory {
+  const { leaderOfTerm, claimBackoff, boots } = state;
+  const { term } = state.view;
+  if (isReplaced(nodes, { term, leaderOfTerm, boots })) {
+    return { term: 0, leaderOfTerm: null, claimBackoff: null };
   }
-  return null;
+  return { term, leaderOfTerm, claimBackoff };
 }
 
-function addIgnoredClaim(node: NodeView, leadership: Leadership): NodeView {
+/** Returns the node with a `problem` that says why its claim to lead is ignored. An unreachable node keeps its own problem. */
+function annotateIgnoredClaim(node: NodeView, leadership: Leadership): NodeView {
   if (node.reach !== 'reachable' || node.status === null) return node;
   return { ...node, problem: explainIgnoredClaim(node.status, leadership) };
 }
 
-function leaderlessMs({ view, changedAt }: ReplicaSetState, now: number): number | null {
+/** Returns for how long there has been no leader: 0 while a node leads, and null before the first leader. */
+function measureLeaderlessMs({ view, leaderChangedAt }: ReplicaSetState, now: number): number | null {
   if (view.leader !== null) return 0;
-  return changedAt === null ? null : Math.round(now - changedAt);
+  return leaderChangedAt === null ? null : Math.round(now - leaderChangedAt);
 }

@@ -1,44 +1,62 @@
+/**
+ * Detects that the nodes have lost their election history, as after a restore from a backup. The gateway must then forget the Raft
+ * term that it knows, or it would ignore the new leader as outdated.
+ */
 import type { NodeStatus } from '../tarantool/node-status.js';
-import { claimsToLead, quorumOf } from './leadership.js';
+import { claimsToLead, countSupporters, quorumOf } from './leadership.js';
 import { isVoter, type NodeView } from './view.js';
 
-/** By node: the `bootId` that it had when the gateway learned the current term or its leader. */
+/**
+ * The `bootId` that each node had when the gateway learned the current term or its leader, by node name. A node gets a new
+ * `bootId` with each start.
+ */
 export type KnownBoots = ReadonlyMap<string, string>;
 
-interface Memory {
+/** What the gateway remembers about the highest term. */
+interface KnownTerm {
   readonly term: number;
+  /** Null if no leader was seen in `term`. */
   readonly leaderOfTerm: string | null;
   readonly boots: KnownBoots;
 }
 
-/** Adds the nodes that `boots` lacks. */
+/** Returns `boots` extended by the nodes that it lacks. Does not change its argument. */
 export function addBoots(boots: KnownBoots, nodes: readonly NodeView[]): KnownBoots {
-  const added = nodes.flatMap(({ name, status }) =>
-    status === null || boots.has(name) ? [] : [[name, status.bootId] as const],
-  );
-  return added.length === 0 ? boots : new Map([...boots, ...added]);
+  const newBoots = new Map<string, string>();
+  for (const { name, status } of nodes) {
+    if (status !== null && !boots.has(name)) newBoots.set(name, status.bootId);
+  }
+  return newBoots.size === 0 ? boots : new Map([...boots, ...newBoots]);
 }
 
 /**
- * True if the nodes are another replica set than the one in memory, as after a restore.
+ * True if the nodes are no longer the replica set that the gateway remembers.
  *
- * A majority has stored the known term, so a node that restarts can only be elected in a later one. If a majority has restarted
- * and follows a restarted leader of a term that was used up, the nodes have lost that history. UUIDs cannot tell this: they stay the
- * same on Tarantool 2.6, with UUIDs in config.yaml, and between two restores of one backup.
+ * A majority has stored the known term, so a node that restarts can only be elected in a later term. If a majority has restarted
+ * and follows a restarted leader of a term that was already used, the nodes have lost that history. UUIDs cannot tell this: they
+ * stay the same on Tarantool 2.6, with UUIDs in config.yaml, and between two restores of one backup.
  */
-export function isReplaced(nodes: readonly NodeView[], memory: Memory): boolean {
-  const restarted = nodes.filter(isVoter).flatMap(({ name, reach, status }) => {
-    const knownBoot = memory.boots.get(name);
-    if (reach !== 'reachable' || status === null || knownBoot === undefined) return [];
-    return status.bootId === knownBoot ? [] : [status];
-  });
-  const isUsedUp = (term: number): boolean =>
-    term < memory.term || (term === memory.term && memory.leaderOfTerm !== null);
-  const hasMajority = (claim: NodeStatus): boolean => {
-    const followers = restarted.filter(
-      (status) => status !== claim && status.term === claim.term && status.leader === claim.name,
-    );
-    return 1 + followers.length >= quorumOf(nodes);
-  };
-  return restarted.some((status) => claimsToLead(status) && isUsedUp(status.term) && hasMajority(status));
+export function isReplaced(nodes: readonly NodeView[], known: KnownTerm): boolean {
+  const restartedVoters = findRestartedVoters(nodes, known.boots);
+  const leadersOfUsedTerms = restartedVoters.filter(
+    (status) => claimsToLead(status) && isUsedTerm(status.term, known),
+  );
+  return leadersOfUsedTerms.some((leader) => countSupporters(leader, restartedVoters) >= quorumOf(nodes));
+}
+
+/** Returns the statuses of the reachable voters that have restarted since `boots` was recorded. */
+function findRestartedVoters(nodes: readonly NodeView[], boots: KnownBoots): NodeStatus[] {
+  const statuses: NodeStatus[] = [];
+  for (const { name, reach, status } of nodes.filter(isVoter)) {
+    if (reach !== 'reachable' || status === null) continue;
+    const knownBootId = boots.get(name);
+    if (knownBootId !== undefined && status.bootId !== knownBootId) statuses.push(status);
+  }
+  return statuses;
+}
+
+/** True if no election can be won in `term` any more, because the term is over or has had a leader. */
+function isUsedTerm(term: number, known: KnownTerm): boolean {
+  if (term === known.term) return known.leaderOfTerm !== null;
+  return term < known.term;
 }

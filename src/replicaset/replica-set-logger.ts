@@ -4,6 +4,7 @@ import { type DeclarationProblem, describeDeclarationProblem } from '../tarantoo
 import { claimsToLead } from './leadership.js';
 import { describeUnreachable, type LeadershipEvent, type NodeView, type ReplicaSetView } from './view.js';
 
+/** Two consecutive snapshots of a replica set. `event` is null unless the leader, or the route to it, has changed. */
 interface ViewChange {
   readonly before: ReplicaSetView;
   readonly after: ReplicaSetView;
@@ -11,14 +12,14 @@ interface ViewChange {
 }
 
 /**
- * Logs a line for each lost and each elected leader, with term, cause and leaderless time; for each node that becomes reachable,
- * unreachable, sick, healthy, a member or no member; for conflicting leaders; and for each change of the problems of the declared spaces.
+ * Logs what has changed between two snapshots of a replica set: its leader, its members, their reachability and health, and the
+ * parts of the space declarations that the nodes cannot apply. A sick node runs, but is too slow to lead, so a sick leader resigns.
  */
 export class ReplicaSetLogger {
   readonly #log: Log;
-  /** Why the last leader was lost. */
-  #cause: string | null = null;
-  /** True if the last event was a loss that had its reason. */
+  /** Why the last leader was lost; null before the first loss. */
+  #lossCause: string | null = null;
+  /** True if the last event was the loss of a leader whose resignation was already known, and so was logged. */
   #hasLoggedResignation = false;
 
   constructor(log: Log) {
@@ -26,50 +27,54 @@ export class ReplicaSetLogger {
   }
 
   log({ before, after, event }: ViewChange): void {
-    logNodes(this.#log, before.nodes, after.nodes);
-    if (after.declarationProblems !== before.declarationProblems)
+    logNodeChanges(this.#log, before.nodes, after.nodes);
+    if (after.declarationProblems !== before.declarationProblems) {
       logDeclarationProblems(this.#log, after.declarationProblems ?? []);
-    if (after.term < before.term)
-      this.#log.warn(
-        { term: after.term, previousTerm: before.term },
-        `The nodes are another replica set, as after a restore: starting over in term ${after.term}`,
-      );
-    logRoute(this.#log, before, after);
+    }
+    if (after.term < before.term) logReplacement(this.#log, before, after);
+    logRouteChanges(this.#log, before, after);
+
     const hasSameLeader = after.leader === before.leader && after.term === before.term;
     if (event !== null && !hasSameLeader) {
-      this.#cause = explainLoss(before, after) ?? this.#cause;
-      logLeadership(this.#log, event, this.#cause);
+      this.#lossCause = explainLoss(before, after) ?? this.#lossCause;
+      logLeadership(this.#log, event, this.#lossCause);
       this.#logResignation(event);
     }
-    if (after.state === 'split' && before.state !== 'split') {
-      const claimants = after.nodes.filter(
-        ({ reach, status }) => reach === 'reachable' && status?.term === after.term && claimsToLead(status),
-      );
-      const details = { term: after.term, nodes: claimants.map((node) => node.name) };
-      this.#log.error(
-        details,
-        `Two nodes claim to lead term ${after.term}: neither is used until the term rises`,
-      );
-    }
+
+    if (after.state === 'split' && before.state !== 'split') logConflictingLeaders(this.#log, after);
   }
 
   /** Logs a resignation once: with the loss of the leader, or with the next election if the reason was not known before. */
   #logResignation({ kind, previousLeader, reason }: LeadershipEvent): void {
     const hasResigned = previousLeader !== null && reason !== undefined;
-    if (hasResigned && !this.#hasLoggedResignation)
-      this.#log.warn(
-        { node: previousLeader, reason },
-        describeResignation({ leader: previousLeader, reason }),
-      );
+    if (hasResigned && !this.#hasLoggedResignation) {
+      const message = describeResignation({ leader: previousLeader, reason });
+      this.#log.warn({ node: previousLeader, reason }, message);
+    }
     this.#hasLoggedResignation = hasResigned && kind === 'LOST';
   }
 }
 
-/** Why the leader of `before` is not the leader of `after`; null if there was none. */
+function logReplacement(log: Log, before: ReplicaSetView, after: ReplicaSetView): void {
+  log.warn(
+    { term: after.term, previousTerm: before.term },
+    `The nodes are another replica set, as after a restore: starting over in term ${after.term}`,
+  );
+}
+
+function logConflictingLeaders(log: Log, { nodes, term }: ReplicaSetView): void {
+  const reachableNodes = nodes.filter(({ reach }) => reach === 'reachable');
+  const claimants = reachableNodes.filter(({ status }) => status?.term === term && claimsToLead(status));
+  const details = { term, nodes: claimants.map((node) => node.name) };
+  log.error(details, `Two nodes claim to lead term ${term}: neither is used until the term rises`);
+}
+
+/** Explains why the leader of the first snapshot no longer leads in `after`. Returns null if there was no leader. */
 function explainLoss({ leader }: ReplicaSetView, after: ReplicaSetView): string | null {
   if (leader === null) return null;
   const node = after.nodes.find(({ name }) => name === leader);
   if (node === undefined) return 'removed from the configuration';
+
   const { reach, status, problem } = node;
   if (reach !== 'reachable' || status === null)
     return `${describeUnreachable(node)}: ${problem ?? 'unknown reason'}`;
@@ -79,31 +84,36 @@ function explainLoss({ leader }: ReplicaSetView, after: ReplicaSetView): string 
   return problem ?? 'another node was elected';
 }
 
-/** Logs that a detour begins, takes another relay, or ends. */
-function logRoute(log: Log, before: ReplicaSetView, after: ReplicaSetView): void {
+/** Logs that a detour begins, changes or ends. On a detour, the gateway reaches a node through the node `via`. */
+function logRouteChanges(log: Log, before: ReplicaSetView, after: ReplicaSetView): void {
   for (const { name: node, reach, via } of after.nodes) {
-    const lastVia = before.nodes.find(({ name }) => name === node)?.via;
-    if (via === lastVia || reach !== 'reachable') continue;
+    const previousVia = before.nodes.find(({ name }) => name === node)?.via;
+    if (via === previousVia || reach !== 'reachable') continue;
     if (via === undefined) log.info({ node }, `${node} is reached directly again`);
     else log.warn({ node, via }, `${node} is not reachable directly: using a detour through ${via}`);
   }
 }
 
-function logNodes(log: Log, before: readonly NodeView[], after: readonly NodeView[]): void {
+function logNodeChanges(log: Log, before: readonly NodeView[], after: readonly NodeView[]): void {
   for (const { name, uri } of before) {
-    if (!after.some((node) => node.name === name && node.uri === uri))
-      log.info({ node: name }, `Node removed: ${name} at ${uri}`);
+    const isStillMember = after.some((node) => node.name === name && node.uri === uri);
+    if (!isStillMember) log.info({ node: name }, `Node removed: ${name} at ${uri}`);
   }
+
   for (const node of after) {
     const { name, uri } = node;
-    const last = before.find((candidate) => candidate.name === name && candidate.uri === uri);
-    if (last === undefined) log.info({ node: name }, `Node added: ${name} at ${uri}`);
-    else logReach(log, last, node);
-    logSickness(log, last, node);
+    const oldNode = before.find((candidate) => candidate.name === name && candidate.uri === uri);
+    if (oldNode === undefined) log.info({ node: name }, `Node added: ${name} at ${uri}`);
+    else logReachability(log, oldNode, node);
+    logSickness(log, oldNode, node);
   }
 }
 
-function logReach(log: Log, before: NodeView, { name, reach, problem, refusesPassword }: NodeView): void {
+function logReachability(
+  log: Log,
+  before: NodeView,
+  { name, reach, problem, refusesPassword }: NodeView,
+): void {
   if (reach === before.reach && refusesPassword === before.refusesPassword) return;
   if (reach === 'reachable') log.info({ node: name }, `${name} is reachable`);
   else if (refusesPassword === true) log.warn({ node: name, problem }, `${name}: password refused`);
@@ -111,21 +121,26 @@ function logReach(log: Log, before: NodeView, { name, reach, problem, refusesPas
 }
 
 function logSickness(log: Log, before: NodeView | undefined, { name, status }: NodeView): void {
-  const last = before?.status?.health?.sickness;
+  const oldSickness = before?.status?.health?.sickness;
   const sickness = status?.health?.sickness;
-  if (sickness?.reason === last?.reason && sickness?.obstacle === last?.obstacle) return;
+  const isUnchanged =
+    sickness?.reason === oldSickness?.reason && sickness?.obstacle === oldSickness?.obstacle;
+  if (isUnchanged) return;
+
   if (sickness == null) {
     log.info({ node: name }, `${name} is healthy again`);
     return;
   }
+
+  // An obstacle is what keeps a sick leader from resigning.
   const { reason, obstacle } = sickness;
   const text = `${name} is sick: it has ${describeSicknessReason(reason)}`;
-  if (obstacle === null) log.warn({ node: name, reason }, text);
-  else
-    log.warn(
-      { node: name, reason, obstacle },
-      `${text}, but stays the leader: ${describeObstacle(obstacle)}`,
-    );
+  if (obstacle === null) {
+    log.warn({ node: name, reason }, text);
+  } else {
+    const message = `${text}, but stays the leader: ${describeObstacle(obstacle)}`;
+    log.warn({ node: name, reason, obstacle }, message);
+  }
 }
 
 function logDeclarationProblems(log: Log, declarationProblems: readonly DeclarationProblem[]): void {

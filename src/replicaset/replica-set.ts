@@ -1,3 +1,4 @@
+/** The interfaces through which the rest of the gateway calls, observes and administers one Tarantool replica set. */
 import type { Reply } from '../tarantool/reply.js';
 import type { FailedAttempts } from './errors.js';
 import type { LeadershipEvent, ReplicaSetView } from './view.js';
@@ -17,7 +18,7 @@ export interface CancelSignal {
 }
 
 export interface WriteOptions {
-  /** Monotonic (`Clock.now()`). */
+  /** The time at which the request expires, on the monotonic clock (`Clock.now()`). */
   readonly deadlineAt: number;
   /** Aborted when the client has cancelled: the request leaves the queue and is not retried. */
   readonly signal?: CancelSignal | null;
@@ -32,13 +33,13 @@ export interface ReadOptions extends WriteOptions {
   readonly target: ReadTarget;
   /** Called with the node that replied, just before the read resolves. */
   readonly onAnsweredBy?: (node: string) => void;
-  /** The read belongs to no operation and can wait on the node, so metrics and traces do not get its duration. */
+  /** True for a read that serves no client operation and may block on the node. Metrics and traces omit its duration. */
   readonly isBackground?: boolean;
 }
 
 /**
- * Requests to a replica set. A reply with status `rejected` resolves. Both methods reject with a NodeError if a node reports a
- * defect repeatedly.
+ * Calls stored functions on a replica set. A reply with status `rejected` resolves the promise like any other reply. Both methods
+ * reject with a NodeError if a node fails repeatedly in a way that retries do not fix.
  */
 export interface ReplicaSet {
   /**
@@ -50,8 +51,10 @@ export interface ReplicaSet {
   /**
    * Calls a function that writes, on the writable leader. Retries it until the deadline after any failure, on the same leader or
    * the next, so the function must be idempotent.
-   * Rejects with OutcomeUnknownError if it may have been applied, or may be later; else with ClusterUnavailableError,
-   * OutOfMemoryError, OverloadedError, CancelledError or StoppingError, and then it was not and never will be applied.
+   *
+   * Rejects with OutcomeUnknownError if the write may have been applied, or may be applied later. After ClusterUnavailableError,
+   * OutOfMemoryError, OverloadedError, CancelledError or StoppingError, the write was not and never will be applied.
+   *
    * A node whose clock is known gets the deadline as its second argument, `{expires_at}`: seconds of its monotonic clock.
    */
   write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply>;
@@ -60,8 +63,8 @@ export interface ReplicaSet {
 export interface ReplicaSetAdmin {
   /**
    * Transfers leadership to the node `to`. Resolves when the view shows it as the writable leader. Rejects with
-   * UnknownNodeError, TransferRefusedError, NodeOutdatedError or ClusterUnavailableError if that did not happen; with
-   * TransferUnconfirmedError or StoppingError if it still can.
+   * UnknownNodeError, TransferRefusedError, NodeOutdatedError or ClusterUnavailableError if the transfer has failed. Rejects
+   * with TransferUnconfirmedError or StoppingError if the transfer may still happen.
    */
   transferLeadership(to: string, options: { deadlineAt: number }): Promise<void>;
 }
@@ -72,10 +75,11 @@ export interface ListenOptions {
 }
 
 export interface ReplicaSetObserver {
+  /** An immutable snapshot of what the gateway knows now: the status of each node, and which node leads. */
   readonly view: ReplicaSetView;
-  /** Newest last; bounded. */
+  /** The most recent changes of leadership, newest last. */
   readonly history: readonly LeadershipEvent[];
-  /** Monotonic: since when the gateway has reached no node, or not the leader that its nodes follow; else null. */
+  /** The monotonic time since which the gateway has reached no node, or only followers of an unreachable leader; else null. */
   readonly cutOffSince: number | null;
   /** Notifies of each new view. Returns a function that removes the listener. A listener that throws is logged. */
   onView(listener: (view: ReplicaSetView) => void, options?: ListenOptions): () => void;
@@ -91,16 +95,23 @@ export async function waitForView(
 ): Promise<ReplicaSetView> {
   signal.throwIfAborted();
   if (condition(observer.view)) return observer.view;
+
   return new Promise((resolve, reject) => {
-    const finish = (settle: () => void) => {
-      unsubscribe();
-      signal.removeEventListener('abort', abort);
-      settle();
-    };
-    const abort = () => finish(() => reject(signal.reason));
     const unsubscribe = observer.onView((view) => {
-      if (condition(view)) finish(() => resolve(view));
+      if (!condition(view)) return;
+      stopListening();
+      resolve(view);
     });
-    signal.addEventListener('abort', abort);
+    signal.addEventListener('abort', onAbort);
+
+    function onAbort(): void {
+      stopListening();
+      reject(signal.reason);
+    }
+
+    function stopListening(): void {
+      unsubscribe();
+      signal.removeEventListener('abort', onAbort);
+    }
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Queues requests for which no node is available. Each kind of target has its own queue, because targets can wait for
- * different nodes.
+ * Queues requests for which no node is available. Each target (the leader, any replica, or a named node) has its own queue,
+ * because targets can wait for different nodes.
  *
  * | state of a queue | meaning | entered when | left when |
  * | --- | --- | --- | --- |
@@ -8,11 +8,11 @@
  * | buffering | requests wait for a node | there is no node for a request; the serving node is lost | there is a node |
  * | draining | requests resume, first in, first out; new ones are queued behind them | there is a node | all are answered, or the serving node is lost or replaced |
  *
- * A drain starts with {@link initialWindow} requests in flight, and each answered one lets one more follow. So the number
- * doubles with each round trip, and a new leader, whose caches are cold and whose followers are still connecting, does not get
- * thousands at once. A drain belongs to one leader in one term.
+ * A drain is the gradual release of a queue. Its window, the limit of requests in flight, starts at {@link initialWindow} and grows
+ * by one with each answer, as in TCP slow start. So a new leader, whose caches are cold and whose followers are still connecting,
+ * does not get thousands of requests at once. A drain belongs to one leader in one term.
  *
- * No wake-up is lost: a request is queued and checked in one synchronous block, and `wake()` follows each change of the view.
+ * No wake-up is lost: a request is queued and checked in one synchronous block, and `wake()` follows each change of the nodes.
  */
 import type { Clock } from '../base/clock.js';
 import { DeadlineSet } from '../tarantool/deadline-set.js';
@@ -22,7 +22,7 @@ import type { CancelSignal, ReadTarget } from './replica-set.js';
 
 export interface QueuedRequest {
   readonly target: ReadTarget;
-  /** Monotonic. */
+  /** The monotonic time at which the request expires. */
   readonly deadlineAt: number;
   /** Approximate size in memory. */
   readonly bytes: number;
@@ -46,9 +46,9 @@ export interface BufferCounts {
   readonly drained: number;
   readonly expired: number;
   readonly cancelled: number;
-  /** Because the gateway was stopping. */
+  /** The number of requests that were rejected because the gateway was stopping. */
   readonly aborted: number;
-  /** Because the buffer was full. */
+  /** The number of requests that were rejected because the buffer was full. */
   readonly refused: number;
 }
 
@@ -60,7 +60,7 @@ interface RequestBufferOptions {
   readonly servingNode: (target: ReadTarget) => string | null;
 }
 
-/** A leader takes about 50 µs for a write, so it finishes these within one round trip. */
+/** The number of requests that a drain releases first. At about 50 µs for a write, a leader finishes them within one round trip. */
 export const initialWindow = 8;
 
 interface Waiter extends QueuedRequest, Indexed {
@@ -71,14 +71,18 @@ interface Waiter extends QueuedRequest, Indexed {
 }
 
 interface Drain {
+  /** The result of `servingNode` when the drain started. */
   readonly node: string;
+  /** The limit of `inFlight`. */
   window: number;
+  /** The number of resumed requests that have not been answered yet. */
   inFlight: number;
 }
 
 interface Queue {
   readonly target: ReadTarget;
   readonly waiters: Set<Waiter>;
+  /** Null unless the queue is draining. */
   drain: Drain | null;
 }
 
@@ -89,12 +93,12 @@ export class RequestBuffer {
   readonly #counts = { buffered: 0, drained: 0, expired: 0, cancelled: 0, aborted: 0, refused: 0 };
   #waiting = 0;
   #waitingBytes = 0;
-  #stopped = false;
+  #isStopped = false;
 
   constructor(options: RequestBufferOptions) {
     this.#options = options;
     this.#deadlines = new DeadlineSet(options.clock, (waiters) => {
-      for (const waiter of waiters) this.#end(waiter, 'expired');
+      for (const waiter of waiters) this.#endWait(waiter, 'expired');
     });
   }
 
@@ -107,7 +111,7 @@ export class RequestBuffer {
   }
 
   stateOf(target: ReadTarget): 'idle' | 'buffering' | 'draining' {
-    const queue = this.#queues.get(keyOf(target));
+    const queue = this.#queues.get(toQueueKey(target));
     if (queue === undefined) return 'idle';
     if (queue.drain !== null) return 'draining';
     return queue.waiters.size > 0 ? 'buffering' : 'idle';
@@ -118,30 +122,33 @@ export class RequestBuffer {
    * buffer is full and the request is new, and with StoppingError.
    */
   wait(request: QueuedRequest): Promise<WaitResult> {
-    if (this.#stopped) return Promise.reject(new StoppingError('The gateway is stopping'));
+    if (this.#isStopped) return Promise.reject(new StoppingError('The gateway is stopping'));
     if (request.admission === 'new' && !this.#hasRoomFor(request)) {
       this.#counts.refused += 1;
       return Promise.reject(new OverloadedError(`The request queue is full: ${this.#waiting} requests wait`));
     }
+
     return new Promise((resolve, reject) => {
-      const queue = this.#queueOf(request.target);
-      const onAbort = (): void => this.#end(waiter, 'cancelled');
+      const queue = this.#getOrCreateQueue(request.target);
+      const onAbort = (): void => this.#endWait(waiter, 'cancelled');
+      // The deadline set assigns `index`.
       const waiter: Waiter = { ...request, queue, resolve, reject, onAbort, index: -1 };
       this.#add(waiter);
+
       if (request.signal?.aborted === true) onAbort();
-      else if (request.deadlineAt <= this.#options.clock.now()) this.#end(waiter, 'expired');
-      else this.#drain(queue);
+      else if (request.deadlineAt <= this.#options.clock.now()) this.#endWait(waiter, 'expired');
+      else this.#resumeWaiters(queue);
     });
   }
 
-  /** Resumes requests for which there is a node now. Must be called after each change of the view. */
+  /** Resumes requests for which there is a node now. Must be called whenever the state of the nodes changes. */
   wake(): void {
-    for (const queue of this.#queues.values()) this.#drain(queue);
+    for (const queue of this.#queues.values()) this.#resumeWaiters(queue);
   }
 
   /** Rejects all queued and later requests with StoppingError. */
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     for (const waiter of this.#deadlines.drain()) {
       this.#remove(waiter);
       this.#counts.aborted += 1;
@@ -154,10 +161,10 @@ export class RequestBuffer {
     return this.#waiting < maxRequests && this.#waitingBytes + bytes <= maxBytes;
   }
 
-  #queueOf(target: ReadTarget): Queue {
-    const key = keyOf(target);
-    const known = this.#queues.get(key);
-    if (known !== undefined) return known;
+  #getOrCreateQueue(target: ReadTarget): Queue {
+    const key = toQueueKey(target);
+    const existingQueue = this.#queues.get(key);
+    if (existingQueue !== undefined) return existingQueue;
     const queue: Queue = { target, waiters: new Set(), drain: null };
     this.#queues.set(key, queue);
     return queue;
@@ -180,14 +187,15 @@ export class RequestBuffer {
     this.#waitingBytes -= waiter.bytes;
   }
 
-  #end(waiter: Waiter, kind: 'expired' | 'cancelled'): void {
+  #endWait(waiter: Waiter, kind: 'expired' | 'cancelled'): void {
     this.#remove(waiter);
     this.#counts[kind] += 1;
     waiter.resolve({ kind });
   }
 
-  #drain(queue: Queue): void {
-    const drain = this.#currentDrain(queue);
+  /** Resumes as many requests as the window allows. Ends the drain when all requests have been answered. */
+  #resumeWaiters(queue: Queue): void {
+    const drain = this.#updateDrain(queue);
     if (drain === null) return;
     for (const waiter of queue.waiters) {
       if (drain.inFlight >= drain.window) return;
@@ -196,13 +204,13 @@ export class RequestBuffer {
     if (drain.inFlight === 0) queue.drain = null;
   }
 
-  /** Continues or starts a drain; null if there is no node or no request. */
-  #currentDrain(queue: Queue): Drain | null {
+  /** Starts a new drain if the serving node has changed. Returns the drain, or null if there is no node or no request. */
+  #updateDrain(queue: Queue): Drain | null {
     const node = this.#options.servingNode(queue.target);
-    if (queue.drain?.node !== node) {
-      const starts = node !== null && queue.waiters.size > 0;
-      queue.drain = starts ? { node, window: initialWindow, inFlight: 0 } : null;
-    }
+    if (queue.drain?.node === node) return queue.drain;
+
+    const canStart = node !== null && queue.waiters.size > 0;
+    queue.drain = canStart ? { node, window: initialWindow, inFlight: 0 } : null;
     return queue.drain;
   }
 
@@ -210,13 +218,15 @@ export class RequestBuffer {
     this.#remove(waiter);
     this.#counts.drained += 1;
     drain.inFlight += 1;
+
     const answered = (): void => {
       drain.inFlight -= 1;
       drain.window += 1;
-      if (waiter.queue.drain === drain) this.#drain(waiter.queue);
+      if (waiter.queue.drain === drain) this.#resumeWaiters(waiter.queue);
     };
     waiter.resolve({ kind: 'released', answered });
   }
 }
 
-const keyOf = (target: ReadTarget): string => (target.kind === 'node' ? `node ${target.name}` : target.kind);
+const toQueueKey = (target: ReadTarget): string =>
+  target.kind === 'node' ? `node ${target.name}` : target.kind;

@@ -1,3 +1,7 @@
+/**
+ * The state that the router keeps for a request across its retries, and the errors with which a request can end. An attempt is one
+ * call to one node. The view is the gateway's current knowledge of the nodes, and its revision rises with each update.
+ */
 import type { Clock } from '../base/clock.js';
 import type { NodeError } from '../tarantool/errors.js';
 import { problemsOfRequest } from './declaration-problems.js';
@@ -14,31 +18,35 @@ import type { QueuedRequest } from './request-buffer.js';
 import type { ReplicaSetView } from './view.js';
 
 /** One request with all its attempts. */
-export interface Request {
+export interface RoutedRequest {
   readonly kind: 'read' | 'write';
+  /** The name of the stored function to call. */
   readonly fn: string;
   readonly args: readonly unknown[];
   readonly target: ReadTarget;
+  /** Monotonic milliseconds, like `deadlineAt`. */
   readonly startedAt: number;
   readonly deadlineAt: number;
   readonly signal: CancelSignal | null;
   readonly onAnsweredBy: (node: string) => void;
+  /** True if metrics and traces omit the durations of the request. */
   readonly isBackground: boolean;
   attempts: number;
+  /** `admitted` once the request was sent or queued. A full queue refuses only `new` requests. */
   admission: QueuedRequest['admission'];
   lastFailure: NodeError | null;
-  /** How many of the last failures had its code. */
+  /** The number of consecutive failures with the code of `lastFailure`. */
   failuresInRow: number;
-  /** The revision of the view at the first of them. */
-  failingSince: number;
-  /** Of a write, in order. */
+  /** The revision of the view at the first failure that `failuresInRow` counts. */
+  firstFailureRevision: number;
+  /** The failed attempts of a write, oldest first. Always empty for a read. */
   failedAttempts: readonly FailedAttempts[];
 }
 
 export function createRequest(
-  { kind, fn, args, startedAt }: Pick<Request, 'kind' | 'fn' | 'args' | 'startedAt'>,
-  { target, deadlineAt, signal = null, onAnsweredBy = ignore, isBackground = false }: ReadOptions,
-): Request {
+  { kind, fn, args, startedAt }: Pick<RoutedRequest, 'kind' | 'fn' | 'args' | 'startedAt'>,
+  { target, deadlineAt, signal = null, onAnsweredBy = doNothing, isBackground = false }: ReadOptions,
+): RoutedRequest {
   return {
     kind,
     fn,
@@ -53,32 +61,49 @@ export function createRequest(
     admission: 'new',
     lastFailure: null,
     failuresInRow: 0,
-    failingSince: 0,
-    failedAttempts: none,
+    firstFailureRevision: 0,
+    failedAttempts: noFailedAttempts,
   };
 }
 
-const ignore = (): void => {};
-const none: readonly FailedAttempts[] = [];
+const doNothing = (): void => {};
+const noFailedAttempts: readonly FailedAttempts[] = [];
 
-/** `sentAt` is monotonic. */
-export function addFailure(
-  request: Request,
+/** Records a failed attempt in the request. `sentAt` is monotonic, and `revision` is the current revision of the view. */
+export function recordFailedAttempt(
+  request: RoutedRequest,
   error: NodeError,
   { sentAt, clock, revision }: { sentAt: number; clock: Clock; revision: number },
 ): void {
-  const { node, code, outcome, message } = error;
-  request.failuresInRow = request.lastFailure?.code === code ? request.failuresInRow + 1 : 1;
-  if (request.failuresInRow === 1) request.failingSince = revision;
+  if (request.lastFailure?.code === error.code) {
+    request.failuresInRow += 1;
+  } else {
+    request.failuresInRow = 1;
+    request.firstFailureRevision = revision;
+  }
   request.lastFailure = error;
   if (request.kind === 'read') return;
+
+  const { node, code, outcome, message } = error;
   const failedAt = clock.date();
-  const times = { sentAt: new Date(failedAt.getTime() - (clock.now() - sentAt)), failedAt };
-  const last = request.failedAttempts.at(-1);
-  request.failedAttempts =
-    last?.node === node && last.code === code && last.outcome === outcome
-      ? [...request.failedAttempts.slice(0, -1), { ...last, count: last.count + 1, failedAt }]
-      : [...request.failedAttempts, { node, code, outcome, message, count: 1, ...times }];
+  const durationMs = clock.now() - sentAt;
+  const sentDate = new Date(failedAt.getTime() - durationMs);
+  const attempt = { node, code, outcome, message, count: 1, sentAt: sentDate, failedAt };
+  request.failedAttempts = appendAttempt(request.failedAttempts, attempt);
+}
+
+/** Returns the list with one more attempt, which is merged into the last entry if it failed in the same way on the same node. */
+function appendAttempt(
+  attempts: readonly FailedAttempts[],
+  attempt: FailedAttempts,
+): readonly FailedAttempts[] {
+  const { node, code, outcome, failedAt } = attempt;
+  const last = attempts.at(-1);
+  const isRepetition = last?.node === node && last.code === code && last.outcome === outcome;
+  if (!isRepetition) return [...attempts, attempt];
+
+  const mergedEntry = { ...last, count: last.count + 1, failedAt };
+  return [...attempts.slice(0, -1), mergedEntry];
 }
 
 /**
@@ -87,12 +112,12 @@ export function addFailure(
  * | `completed` | a node replied, possibly with a rejection |
  * | `expired` | the deadline passed |
  * | `cancelled` | the client cancelled |
- * | `failed` | a defect, a named node that is unreachable, or the gateway is stopping |
+ * | `failed` | retries did not help, the node that the client named is unreachable, or the gateway is stopping |
  * | `refused` | there was no capacity, so it was never accepted |
  */
 type RequestResult = 'completed' | 'expired' | 'cancelled' | 'failed' | 'refused';
 
-/** accepted = completed + failed + expired + cancelled + inFlight; refused ones are not accepted. */
+/** accepted = completed + failed + expired + cancelled + inFlight; refused requests are not accepted. */
 export interface RequestCounts extends Readonly<Record<RequestResult, number>> {
   readonly accepted: number;
   /** Includes queued requests. */
@@ -133,39 +158,39 @@ export class RequestFailure extends Error {
   readonly result: Exclude<RequestResult, 'completed'>;
   readonly error: Error;
 
-  /** If a write may have been applied, its outcome is unknown, whatever failed later. */
-  constructor(result: Exclude<RequestResult, 'completed'>, error: Error, { failedAttempts }: Request) {
+  /** If an attempt of a write may have been applied, the caller gets OutcomeUnknownError, with `error` as its cause. */
+  constructor(result: Exclude<RequestResult, 'completed'>, error: Error, { failedAttempts }: RoutedRequest) {
     super(error.message);
     this.result = result;
     this.error = unknownOutcomeOf(failedAttempts, error) ?? error;
   }
 }
 
-export const cancelled = (request: Request): RequestFailure =>
+export const createCancelledFailure = (request: RoutedRequest): RequestFailure =>
   new RequestFailure('cancelled', new CancelledError('The client disconnected'), request);
 
-export const stopping = (request: Request): RequestFailure =>
+export const createStoppingFailure = (request: RoutedRequest): RequestFailure =>
   new RequestFailure('failed', new StoppingError('The gateway is stopping'), request);
 
 /** Explains why a request has reached its deadline. */
 export function describeTimeout(
-  { startedAt, deadlineAt }: Request,
+  { startedAt, deadlineAt }: RoutedRequest,
   { state, leader }: ReplicaSetView,
 ): string {
-  // A later mutation of an operation: the earlier ones have used up its time.
+  // The mutations of one GraphQL operation share a deadline, and earlier mutations can use up all the time.
   if (startedAt >= deadlineAt) return 'The deadline of the operation had already passed';
+
   const timeout = `${Math.round(deadlineAt - startedAt)} ms`;
   if (leader !== null) return `No reply within ${timeout}`;
   if (state === 'no-quorum') return `No leader within ${timeout}: no majority of the nodes responds`;
-  return state === 'split'
-    ? `No leader within ${timeout}: two nodes claim to lead`
-    : `No leader within ${timeout}`;
+  if (state === 'split') return `No leader within ${timeout}: two nodes claim to lead`;
+  return `No leader within ${timeout}`;
 }
 
-/** `now` is monotonic. */
-export function clusterUnavailable(
+/** Creates the error for a request that no node has served. `now` is monotonic. */
+export function createUnavailableError(
   summary: string,
-  { startedAt, lastFailure }: Request,
+  { startedAt, lastFailure }: RoutedRequest,
   { view, now, hasExpired }: { view: ReplicaSetView; now: number; hasExpired: boolean },
 ): ClusterUnavailableError {
   return new ClusterUnavailableError({
@@ -178,9 +203,10 @@ export function clusterUnavailable(
   });
 }
 
-/** The error that a caller gets if retries have not helped. */
-export function finalError(error: NodeError, { args }: Request, view: ReplicaSetView): Error {
+/** Returns the error that a caller gets if retries have not helped. A node that still lacks a feature is reported as outdated. */
+export function toFinalError(error: NodeError, { args }: RoutedRequest, view: ReplicaSetView): Error {
   if (error.code !== 'UNSUPPORTED' && error.code !== 'NOT_READY') return error;
+
   const status = view.nodes.find(({ name }) => name === error.node)?.status;
   const problems = problemsOfRequest(status?.declarationProblems ?? view.declarationProblems, args);
   return new NodeOutdatedError(error.node, { problems, cause: error });

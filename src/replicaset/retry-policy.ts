@@ -3,12 +3,12 @@ import type { NodeErrorCode } from '../tarantool/errors.js';
 /** A call that failed on one node. */
 interface Failure {
   readonly code: NodeErrorCode;
-  /** Counts the calls of this request from 1. */
+  /** The number of calls that the request has made, including the failed call. */
   readonly attempt: number;
-  /** Counts the failures in a row with this code, from 1. */
+  /** The number of consecutive failures with this code, including this failure. */
   readonly inRow: number;
   readonly timeLeftMs: number;
-  /** True if the node reported that it is set up, after the first of these failures and before this call. */
+  /** True if the node reported that its startup is complete, between the first failure that `inRow` counts and this call. */
   readonly wasSetUp?: boolean;
 }
 
@@ -40,7 +40,7 @@ const retryRules = {
   NOT_CONNECTED: 'retry',
   TRY_AGAIN: 'retry',
   QUORUM_UNCONFIRMED: 'retry',
-  // The next attempt goes to the leader, which has the write or knows that there is none.
+  // A follower lacks a write that the read must see. The next attempt goes to the leader, which knows whether that write exists.
   BEHIND: 'retry',
   // A new node opens its port before it has users and passwords.
   ACCESS_DENIED: 'retry',
@@ -67,10 +67,10 @@ export function decideRetry({ code, attempt, inRow, timeLeftMs, wasSetUp = false
   if (rule === 'retry until set up' && inRow > 1 && wasSetUp) return { kind: 'defect' };
   if (rule === 'expire' || timeLeftMs <= 0) return { kind: 'expired' };
   if (rule === 'refuse') return { kind: 'refused' };
-  return { kind: 'retry', backoffMs: backoffMs(attempt) };
+  return { kind: 'retry', backoffMs: computeBackoffMs(attempt) };
 }
 
-/** 0 before the first retry, since another node may lead already; then 1, 2, 4 ms and so on. */
-function backoffMs(attempt: number): number {
+/** Returns 0 before the first retry, since another node may lead already; then 1, 2, 4 ms and so on. */
+function computeBackoffMs(attempt: number): number {
   return attempt === 1 ? 0 : Math.min(maxBackoffMs, 2 ** (attempt - 2));
 }

@@ -1,5 +1,6 @@
 /**
- * Sends each request to the node that serves it.
+ * Sends each request to the node that serves it, and retries failed calls. Nodes are chosen from the view: the tracker's current
+ * knowledge of which nodes are reachable, and which node leads.
  *
  * | state | meaning | next |
  * | --- | --- | --- |
@@ -13,6 +14,9 @@
  *
  * If a write gets no reply, its outcome is unknown until a node replies to a retry, whatever fails in between (as with MongoDB's
  * retryable writes, where the error of the attempt that may have been applied wins).
+ *
+ * A read can carry a bookmark, which names an earlier write that the read must see. A follower that lacks this write fails the call
+ * with `BEHIND`, and the next attempt goes to the leader.
  */
 import type { Clock } from '../base/clock.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
@@ -23,17 +27,17 @@ import type { CallsInFlight } from './calls-in-flight.js';
 import { OutOfMemoryError, OverloadedError, UnknownNodeError } from './errors.js';
 import type { ReadOptions, ReadTarget, ReplicaSet, RetriedWriteOptions } from './replica-set.js';
 import {
-  addFailure,
-  cancelled,
-  clusterUnavailable,
+  recordFailedAttempt,
+  createCancelledFailure,
+  createUnavailableError,
   createRequest,
   describeTimeout,
-  finalError,
+  toFinalError,
   RequestCounters,
   RequestFailure,
-  type Request,
+  type RoutedRequest,
   type RequestCounts,
-  stopping,
+  createStoppingFailure,
 } from './request.js';
 import type { WaitResult, RequestBuffer } from './request-buffer.js';
 import { decideRetry } from './retry-policy.js';
@@ -52,6 +56,17 @@ interface RouterDeps {
   readonly probe: (node: string) => void;
 }
 
+/** One call of a request to one node, with what was known when the call was sent. */
+interface Attempt {
+  readonly node: string;
+  /** The revision of the view, by which the tracker recognizes a failure that a newer poll has overtaken. */
+  readonly viewRevision: number;
+  /** Monotonic milliseconds. */
+  readonly sentAt: number;
+  /** True if the node has reported, after the request began to fail, that its startup is complete. */
+  readonly wasSetUp: boolean;
+}
+
 /**
  * A gateway reaches this limit while a node is frozen and not yet unreachable. More than `net_msg_max` requests (16,384 in our
  * configuration) would only wait in the socket of the node.
@@ -63,8 +78,9 @@ export class Router implements ReplicaSet {
   readonly #counters = new RequestCounters();
   readonly #callListeners = new Set<(call: FinishedCall) => void>();
   readonly #waitListeners = new Set<(wait: FinishedWait) => void>();
-  #turn = 0;
-  #stopped = false;
+  /** The number of calls that any replica could serve, for round-robin. */
+  #replicaTurn = 0;
+  #isStopped = false;
 
   constructor(deps: RouterDeps) {
     this.#deps = deps;
@@ -93,22 +109,22 @@ export class Router implements ReplicaSet {
       return Promise.reject(new UnknownNodeError(target.name, [...nodes.keys()]));
     }
     const call = { kind: 'read', fn, args, startedAt: this.#deps.clock.now() } as const;
-    return this.#run(createRequest(call, options));
+    return this.#runAndCount(createRequest(call, options));
   }
 
   write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply> {
     const { deadlineAt, signal = null, onRetried } = options;
     const call = { kind: 'write', fn, args, startedAt: this.#deps.clock.now() } as const;
-    return this.#run(createRequest(call, { target: toLeader, deadlineAt, signal }), onRetried);
+    return this.#runAndCount(createRequest(call, { target: leaderTarget, deadlineAt, signal }), onRetried);
   }
 
   /** Rejects queued and later requests with StoppingError. Calls in flight end with their connections. */
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#deps.buffer.stop();
   }
 
-  async #run(request: Request, onRetried?: RetriedWriteOptions['onRetried']): Promise<Reply> {
+  async #runAndCount(request: RoutedRequest, onRetried?: RetriedWriteOptions['onRetried']): Promise<Reply> {
     this.#counters.start();
     try {
       const reply = await this.#attemptUntilAnswered(request);
@@ -116,159 +132,176 @@ export class Router implements ReplicaSet {
       if (request.failedAttempts.length > 0) onRetried?.(request.failedAttempts);
       return reply;
     } catch (error) {
-      this.#counters.end(error instanceof RequestFailure ? error.result : 'failed');
-      throw error instanceof RequestFailure ? error.error : error;
+      if (error instanceof RequestFailure) {
+        this.#counters.end(error.result);
+        throw error.error;
+      }
+      this.#counters.end('failed');
+      throw error;
     }
   }
 
-  async #attemptUntilAnswered(request: Request): Promise<Reply> {
+  async #attemptUntilAnswered(request: RoutedRequest): Promise<Reply> {
     for (;;) {
-      this.#checkNotEnded(request);
-      let choice = this.#choose(request);
-      let answered: (() => void) | null = null;
-      if (!this.#canSkipQueue(request, choice)) {
-        answered = await this.#wait(request);
+      this.#throwIfEnded(request);
+
+      let choice = this.#chooseNode(request);
+      let freeQueueSlot: (() => void) | null = null;
+      if (!this.#admitWithoutQueueing(request, choice)) {
+        freeQueueSlot = await this.#waitInQueue(request);
         // The view can have changed: choose again in the synchronous block that sends the call.
-        choice = this.#choose(request);
+        choice = this.#chooseNode(request);
       }
       if (choice.kind !== 'use') {
-        answered?.();
-        if (choice.kind === 'fail') throw this.#unavailable('failed', request, choice.message);
+        freeQueueSlot?.();
+        if (choice.kind === 'fail') throw this.#createUnavailableFailure('failed', request, choice.message);
         continue;
       }
-      const { node } = choice;
-      const { tracker, clock } = this.#deps;
-      const asOf = tracker.revision;
-      const sentAt = clock.now();
-      const wasSetUp = request.attempts > 0 && isSetUp(tracker.observedAfter(request.failingSince, node));
+
+      const attempt = this.#createAttempt(request, choice.node);
       try {
-        const call = this.#call(node, request);
-        const reply = await (answered === null ? call : call.finally(answered));
-        this.#publishCall(node, request, { sentAt, failure: null });
-        if (reply.status === 'ok' && isLeaderInstead(node, request)) {
-          // The leader has the write of the bookmark, so the named node will get it.
+        let pendingReply = this.#call(attempt.node, request);
+        if (freeQueueSlot !== null) pendingReply = pendingReply.finally(freeQueueSlot);
+        const reply = await pendingReply;
+        this.#publishCall(request, attempt, null);
+
+        if (reply.status === 'ok' && isStandInForNamedNode(attempt.node, request)) {
+          // The leader has the write of the bookmark, so the node that the client named will get it too. Try that node again.
           request.lastFailure = null;
           continue;
         }
-        request.onAnsweredBy(node);
+        request.onAnsweredBy(attempt.node);
         return reply;
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
-        this.#publishCall(node, request, { sentAt, failure: error });
-        addFailure(request, error, { sentAt, clock, revision: tracker.revision });
-        this.#observeFailure(error, asOf);
-        await this.#prepareRetry(request, error, { wasSetUp });
+        this.#publishCall(request, attempt, error);
+        this.#recordFailure(request, attempt, error);
+        await this.#backOffOrThrow(request, attempt, error);
       }
     }
   }
 
-  /** A new request is sent without queueing if there is a node and no other request is queued. */
-  #canSkipQueue(request: Request, { kind }: Choice): boolean {
-    if (kind === 'fail') return true;
-    if (request.admission === 'admitted' || this.#deps.buffer.stateOf(request.target) !== 'idle')
-      return false;
-    this.#checkCapacity(request);
-    return kind === 'use';
+  #createAttempt(request: RoutedRequest, node: string): Attempt {
+    const { tracker, clock } = this.#deps;
+    const isRetry = request.attempts > 0;
+    const wasSetUp = isRetry && isSetUp(tracker.findNodeObservedAfter(request.firstFailureRevision, node));
+    return { node, viewRevision: tracker.revision, sentAt: clock.now(), wasSetUp };
   }
 
-  #choose({ target, lastFailure }: Request): Choice {
+  /**
+   * True if the request skips the queue: either it must fail at once, or it is new, has a node, and overtakes no queued request.
+   * Throws if too many requests are in flight.
+   */
+  #admitWithoutQueueing(request: RoutedRequest, choice: Choice): boolean {
+    if (choice.kind === 'fail') return true;
+    if (request.admission !== 'new') return false;
+    if (this.#deps.buffer.stateOf(request.target) !== 'idle') return false;
+
+    this.#throwIfOverloaded(request);
+    return choice.kind === 'use';
+  }
+
+  #chooseNode({ target, lastFailure }: RoutedRequest): Choice {
     const { view } = this.#deps.tracker;
     // Only the leader knows whether the write of a bookmark exists.
     if (lastFailure?.code === 'BEHIND' && view.leader !== null) return { kind: 'use', node: view.leader };
-    return chooseNode(view, target, { turn: this.#turn, avoid: lastFailure?.node ?? null });
+    return chooseNode(view, target, { turn: this.#replicaTurn, avoid: lastFailure?.node ?? null });
   }
 
-  #checkNotEnded(request: Request): void {
-    if (this.#stopped) throw stopping(request);
-    if (request.signal?.aborted === true) throw cancelled(request);
-    if (this.#deps.clock.now() >= request.deadlineAt) throw this.#expired(request);
+  #throwIfEnded(request: RoutedRequest): void {
+    if (this.#isStopped) throw createStoppingFailure(request);
+    if (request.signal?.aborted === true) throw createCancelledFailure(request);
+    if (this.#deps.clock.now() >= request.deadlineAt) throw this.#createExpiredFailure(request);
   }
 
-  #checkCapacity(request: Request): void {
-    if (this.#counters.inFlight - this.#deps.buffer.waiting <= maxRequestsInFlight) return;
+  #throwIfOverloaded(request: RoutedRequest): void {
+    const unqueuedCount = this.#counters.inFlight - this.#deps.buffer.waiting;
+    if (unqueuedCount <= maxRequestsInFlight) return;
     const error = new OverloadedError(`${maxRequestsInFlight} requests are in flight already`);
     throw new RequestFailure('refused', error, request);
   }
 
-  /** Resolves when the request can be sent. The result must be called when that call has settled. */
-  async #wait(request: Request): Promise<() => void> {
+  /**
+   * Resolves when the request can be sent. The queue releases only a few requests at a time, so the caller must call the returned
+   * function to free its slot when the call has settled.
+   */
+  async #waitInQueue(request: RoutedRequest): Promise<() => void> {
     const bytes = Buffer.byteLength(JSON.stringify(request.args));
-    const since = this.#deps.clock.now();
+    const queuedAt = this.#deps.clock.now();
     const result = await this.#deps.buffer.wait({ ...request, bytes }).catch((error: unknown) => {
-      throw error instanceof OverloadedError
-        ? new RequestFailure('refused', error, request)
-        : stopping(request);
+      if (error instanceof OverloadedError) throw new RequestFailure('refused', error, request);
+      throw createStoppingFailure(request);
     });
-    this.#publishWait(request, since, result.kind);
+
+    this.#publishWait(request, queuedAt, result.kind);
     switch (result.kind) {
       case 'released':
         request.admission = 'admitted';
         return result.answered;
       case 'expired':
-        throw this.#expired(request);
+        throw this.#createExpiredFailure(request);
       case 'cancelled':
-        throw cancelled(request);
+        throw createCancelledFailure(request);
       default:
         return result satisfies never;
     }
   }
 
-  #call(node: string, request: Request): Promise<Reply> {
+  /** Counts an attempt and sends its call. */
+  #call(node: string, request: RoutedRequest): Promise<Reply> {
     const { nodes, calls, tracker } = this.#deps;
     const { fn, target, deadlineAt } = request;
     const connection = nodes.get(node);
     if (connection === undefined) return Promise.reject(new Error(`No connection to ${node}`));
+
     request.attempts += 1;
     request.admission = 'admitted';
-    if (target.kind === 'replica') this.#turn += 1;
-    const toLeader =
-      node === tracker.view.leader && (target.kind !== 'node' || isLeaderInstead(node, request));
-    const args = request.kind === 'write' ? this.#withDeadline(request, node) : request.args;
+    if (target.kind === 'replica') this.#replicaTurn += 1;
+
+    // A call with `toLeader` is aborted when another node leads. That must not happen if the client named the node.
+    const isNamedByClient = target.kind === 'node' && target.name === node;
+    const toLeader = node === tracker.view.leader && !isNamedByClient;
+    const args = request.kind === 'write' ? this.#buildWriteArguments(request, node) : request.args;
     return calls.run({ node, toLeader }, () => connection.call(fn, args, deadlineAt));
   }
 
   /**
-   * Adds the deadline in seconds of the node's monotonic clock, if that is known. A frozen node then does not apply a write that
-   * waited in its socket for too long. Wall clocks can differ and jump.
+   * Returns the arguments with the deadline as the second argument, in seconds of the node's monotonic clock, if that is known. A
+   * frozen node then does not apply a write that waited in its socket for too long. Wall clocks can differ and jump.
    */
-  #withDeadline({ args, deadlineAt }: Request, node: string): readonly unknown[] {
-    const ahead = this.#deps.tracker.view.nodes.find(({ name }) => name === node)?.clocksAhead;
-    return ahead == null
-      ? args
-      : args.toSpliced(1, 1, { expires_at: (deadlineAt + ahead.monotonicMs) / 1000 });
+  #buildWriteArguments({ args, deadlineAt }: RoutedRequest, node: string): readonly unknown[] {
+    const clocksAhead = this.#deps.tracker.view.nodes.find(({ name }) => name === node)?.clocksAhead;
+    if (clocksAhead == null) return args;
+
+    const nodeDeadlineSeconds = (deadlineAt + clocksAhead.monotonicMs) / 1000;
+    return args.toSpliced(1, 1, { expires_at: nodeDeadlineSeconds });
   }
 
-  #publishCall(
-    node: string,
-    { fn, attempts: attempt, isBackground }: Request,
-    { sentAt, failure }: { readonly sentAt: number; readonly failure: NodeError | null },
-  ): void {
+  #publishCall(request: RoutedRequest, { node, sentAt }: Attempt, failure: NodeError | null): void {
+    const { fn, attempts, isBackground } = request;
     if (this.#callListeners.size === 0 || isBackground) return;
-    const call = { node, fn, attempt, failure, durationMs: this.#deps.clock.now() - sentAt };
+    const call = { node, fn, attempt: attempts, failure, durationMs: this.#deps.clock.now() - sentAt };
     for (const listener of this.#callListeners) listener(call);
   }
 
-  #publishWait({ target, isBackground }: Request, since: number, result: WaitResult['kind']): void {
+  #publishWait({ target, isBackground }: RoutedRequest, queuedAt: number, result: WaitResult['kind']): void {
     if (isBackground) return;
-    const wait = { target: target.kind, result, durationMs: this.#deps.clock.now() - since };
+    const wait = { target: target.kind, result, durationMs: this.#deps.clock.now() - queuedAt };
     for (const listener of this.#waitListeners) listener(wait);
   }
 
-  /** Only a rejected write changes the view immediately; for all other failures, a poll has to confirm them. */
-  #observeFailure(error: NodeError, asOf: number): void {
-    const { tracker, probe } = this.#deps;
+  /** Records a failure in the request, and polls the node. Only a rejected write changes the view before that poll confirms it. */
+  #recordFailure(request: RoutedRequest, { sentAt, viewRevision }: Attempt, error: NodeError): void {
+    const { tracker, clock, probe } = this.#deps;
+    recordFailedAttempt(request, error, { sentAt, clock, revision: tracker.revision });
     if (error.code === 'READ_ONLY') {
-      tracker.observe({ kind: 'refused', node: error.node, asOf, reason: error.message });
+      tracker.observe({ kind: 'refused', node: error.node, asOf: viewRevision, reason: error.message });
     }
     probe(error.node);
   }
 
   /** Resolves when the request must be retried; else throws a RequestFailure. */
-  async #prepareRetry(
-    request: Request,
-    error: NodeError,
-    { wasSetUp }: { wasSetUp: boolean },
-  ): Promise<void> {
+  async #backOffOrThrow(request: RoutedRequest, { wasSetUp }: Attempt, error: NodeError): Promise<void> {
     const timeLeftMs = request.deadlineAt - this.#deps.clock.now();
     const { attempts: attempt, failuresInRow: inRow } = request;
     const decision = decideRetry({ code: error.code, attempt, inRow, timeLeftMs, wasSetUp });
@@ -277,23 +310,31 @@ export class Router implements ReplicaSet {
         if (decision.backoffMs > 0) await sleep(Math.min(decision.backoffMs, timeLeftMs));
         return;
       case 'expired':
-        throw this.#expired(request);
+        throw this.#createExpiredFailure(request);
       case 'refused':
         throw new RequestFailure('refused', new OutOfMemoryError(error.node, { cause: error }), request);
       case 'defect':
-        throw new RequestFailure('failed', finalError(error, request, this.#deps.tracker.view), request);
+        throw new RequestFailure('failed', toFinalError(error, request, this.#deps.tracker.view), request);
       default:
         return decision satisfies never;
     }
   }
 
-  #expired(request: Request): RequestFailure {
-    return this.#unavailable('expired', request, describeTimeout(request, this.#deps.tracker.view));
+  #createExpiredFailure(request: RoutedRequest): RequestFailure {
+    return this.#createUnavailableFailure(
+      'expired',
+      request,
+      describeTimeout(request, this.#deps.tracker.view),
+    );
   }
 
-  #unavailable(result: 'expired' | 'failed', request: Request, summary: string): RequestFailure {
+  #createUnavailableFailure(
+    result: 'expired' | 'failed',
+    request: RoutedRequest,
+    summary: string,
+  ): RequestFailure {
     const { tracker, clock } = this.#deps;
-    const error = clusterUnavailable(summary, request, {
+    const error = createUnavailableError(summary, request, {
       view: tracker.view,
       now: clock.now(),
       hasExpired: result === 'expired',
@@ -303,10 +344,10 @@ export class Router implements ReplicaSet {
 }
 
 /** True if the leader got the call although the client named another node, which is behind the bookmark. */
-const isLeaderInstead = (node: string, { target }: Request): boolean =>
+const isStandInForNamedNode = (node: string, { target }: RoutedRequest): boolean =>
   target.kind === 'node' && target.name !== node;
 
-const toLeader: ReadTarget = { kind: 'leader' };
+const leaderTarget: ReadTarget = { kind: 'leader' };
 
 const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => {

@@ -4,14 +4,14 @@ import type { NodeView, ReplicaSetView } from './view.js';
 
 export type Choice =
   | { readonly kind: 'use'; readonly node: string }
-  /** No node yet; a later view can have one. */
+  /** No node can serve the request yet, but that can change with the next status poll. */
   | { readonly kind: 'wait' }
   /** Waiting would not help. */
   | { readonly kind: 'fail'; readonly message: string };
 
 /** Decides between nodes that are equally good. */
-interface Preference {
-  /** Rises with each read from a replica, for round-robin. */
+interface ReplicaPreference {
+  /** A counter that rises with each read from a replica, for round-robin. */
   readonly turn: number;
   /** The node that has just failed this request: used only if there is no other. */
   readonly avoid: string | null;
@@ -23,25 +23,25 @@ const maxLagSeconds = 1;
 const lagToleranceSeconds = 0.1;
 
 /**
- * Chooses the node that serves a request. Pure.
+ * Chooses the node that serves a request, from the gateway's current view of the replica set. Pure.
  *
  * A named node is used whatever its role. If it is unreachable the request fails at once, because the client wants to know
  * about this node; the request waits only for the first connection to it.
  */
-export function chooseNode(view: ReplicaSetView, target: ReadTarget, preference: Preference): Choice {
+export function chooseNode(view: ReplicaSetView, target: ReadTarget, preference: ReplicaPreference): Choice {
   switch (target.kind) {
     case 'leader':
       return useOrWait(view.leader);
     case 'replica':
       return useOrWait(chooseReplica(view, preference));
     case 'node':
-      return chooseNamed(view, target.name);
+      return chooseNamedNode(view, target.name);
     default:
       return target satisfies never;
   }
 }
 
-function chooseNamed(view: ReplicaSetView, name: string): Choice {
+function chooseNamedNode(view: ReplicaSetView, name: string): Choice {
   const node = view.nodes.find((candidate) => candidate.name === name);
   if (node === undefined) return { kind: 'fail', message: `Node ${name} was removed` };
   if (node.reach === 'unreachable') return { kind: 'fail', message: `Node ${name} is unreachable` };
@@ -50,32 +50,45 @@ function chooseNamed(view: ReplicaSetView, name: string): Choice {
 
 const useOrWait = (node: string | null): Choice => (node === null ? { kind: 'wait' } : { kind: 'use', node });
 
-/** Chooses among the followers with the least lag. Without one, it uses the leader, then the node that has just failed. */
-function chooseReplica(view: ReplicaSetView, { turn, avoid }: Preference): string | null {
-  const healthy = view.nodes.flatMap((node) => {
-    const lag = lagOf(node, view.leader);
-    return lag === null || lag > maxLagSeconds ? [] : [{ name: node.name, lag }];
-  });
-  const others = healthy.filter(({ name }) => name !== avoid);
-  const leastLag = Math.min(...others.map(({ lag }) => lag));
-  const best = others.filter(({ lag }) => lag <= leastLag + lagToleranceSeconds);
-  return best[turn % best.length]?.name ?? view.leader ?? healthy[0]?.name ?? null;
+/**
+ * Chooses among the healthy followers with the least lag, in turn. Falls back to the leader, and then to the follower that has just
+ * failed. Returns null if no node can serve the read.
+ */
+function chooseReplica(view: ReplicaSetView, { turn, avoid }: ReplicaPreference): string | null {
+  const followers = listHealthyFollowers(view);
+  const candidates = followers.filter(({ name }) => name !== avoid);
+  if (candidates.length === 0) return view.leader ?? followers[0]?.name ?? null;
+
+  const leastLag = Math.min(...candidates.map(({ lag }) => lag));
+  const bestCandidates = candidates.filter(({ lag }) => lag <= leastLag + lagToleranceSeconds);
+  return bestCandidates[turn % bestCandidates.length]?.name ?? null;
 }
 
-/** The lag of a healthy follower in seconds; null for any other node. */
-function lagOf({ reach, status }: NodeView, leader: string | null): number | null {
+function listHealthyFollowers({ nodes, leader }: ReplicaSetView): { name: string; lag: number }[] {
+  const followers = [];
+  for (const node of nodes) {
+    const lag = getFollowerLag(node, leader);
+    if (lag !== null && lag <= maxLagSeconds) followers.push({ name: node.name, lag });
+  }
+  return followers;
+}
+
+/** Returns the replication lag of a working follower in seconds; null for any other node. */
+function getFollowerLag({ reach, status }: NodeView, leader: string | null): number | null {
   if (reach !== 'reachable' || status === null || status.role === 'leader') return null;
-  // A node that loses the quorum during an election can remain a candidate.
-  if (leader === null) return lagWithoutLeader(status);
-  return status.role === 'follower' ? lagBehind(status, leader) : null;
+  // Without a leader, Raft candidates serve reads too: a node that loses the quorum during an election can keep that role.
+  if (leader === null) return getLagWithoutLeader(status);
+  return status.role === 'follower' ? getLagBehindLeader(status, leader) : null;
 }
 
-function lagBehind({ replication }: NodeStatus, leader: string): number | null {
+function getLagBehindLeader({ replication }: NodeStatus, leader: string): number | null {
   const upstream = replication.find((link) => link.peer === leader)?.upstream;
-  return upstream?.status === 'follow' ? (upstream.lagSeconds ?? 0) : null;
+  if (upstream?.status !== 'follow') return null;
+  return upstream.lagSeconds ?? 0;
 }
 
-/** Without a leader there is no lag, but a node whose replication has stopped has diverged. */
-function lagWithoutLeader({ replication }: NodeStatus): number | null {
-  return replication.some((link) => link.upstream?.status === 'stopped') ? null : 0;
+/** Returns 0, as there is no leader to lag behind; or null if replication has stopped, which means that the node has diverged. */
+function getLagWithoutLeader({ replication }: NodeStatus): number | null {
+  const hasDiverged = replication.some((link) => link.upstream?.status === 'stopped');
+  return hasDiverged ? null : 0;
 }

@@ -11,30 +11,37 @@ import {
 } from './reducer.js';
 import type { ReplicaSetObserver } from './replica-set.js';
 import { ReplicaSetLogger } from './replica-set-logger.js';
-import { isCutOff, type LeadershipEvent, type Member, type NodeView, type ReplicaSetView } from './view.js';
+import {
+  isCutOff,
+  type LeadershipEvent,
+  type ReplicaSetMember,
+  type NodeView,
+  type ReplicaSetView,
+} from './view.js';
 
-/** A week with an election every ten minutes; about 200 kB. */
+/** The number of leadership events that are kept: a week with an election every ten minutes, in about 200 kB. */
 export const maxHistory = 1_000;
 
 /**
- * Holds the current view and publishes its changes. An observation is processed in one synchronous block: it replaces the
- * state, adds the event to the history, is logged, and notifies the listeners of the view, then those of leadership. So the view
- * and the history always agree, and no listener sees events out of order.
+ * Holds the view of a replica set (the status of each node, and which node leads) and publishes its changes.
+ *
+ * An observation, such as the result of a status poll, is processed in one synchronous block. So the view and the history always
+ * agree, and no listener sees events out of order.
  */
 export class ReplicaSetTracker implements ReplicaSetObserver {
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #logger: ReplicaSetLogger;
+  readonly #changeLogger: ReplicaSetLogger;
   #state: ReplicaSetState;
   #history: readonly LeadershipEvent[] = [];
   #cutOffSince: number | null = null;
   readonly #viewListeners = new Set<(view: ReplicaSetView) => void>();
   readonly #leadershipListeners = new Set<(event: LeadershipEvent) => void>();
 
-  constructor(options: { nodes: readonly Member[]; clock: Clock; log: Log }) {
+  constructor(options: { nodes: readonly ReplicaSetMember[]; clock: Clock; log: Log }) {
     this.#clock = options.clock;
     this.#log = options.log;
-    this.#logger = new ReplicaSetLogger(options.log);
+    this.#changeLogger = new ReplicaSetLogger(options.log);
     this.#state = initialState(options.nodes, options.clock.date());
   }
 
@@ -46,19 +53,21 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
     return this.#history;
   }
 
+  /** The monotonic time since which the gateway has reached no node, or only followers of an unreachable leader; else null. */
   get cutOffSince(): number | null {
     return this.#cutOffSince;
   }
 
-  /** The `asOf` of an observation is the revision when its question was sent. */
+  /** The number of updates so far. A caller reads it before it calls a node, and passes it as `asOf` of the resulting observation. */
   get revision(): number {
     return this.#state.revision;
   }
 
-  /** The node, if it was observed after this revision. */
-  observedAfter(revision: number, name: string): NodeView | undefined {
-    const { view, observedAt } = this.#state;
-    return (observedAt.get(name) ?? 0) > revision ? view.nodes.find((node) => node.name === name) : undefined;
+  /** Returns the named node if it was observed after `revision`; else undefined. */
+  findNodeObservedAfter(revision: number, name: string): NodeView | undefined {
+    const observedRevision = this.#state.observedAt.get(name) ?? 0;
+    if (observedRevision <= revision) return undefined;
+    return this.view.nodes.find((node) => node.name === name);
   }
 
   onView(listener: (view: ReplicaSetView) => void): () => void {
@@ -69,33 +78,36 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
     return subscribe(this.#leadershipListeners, listener);
   }
 
-  /** Must not be called by a listener. */
+  /** Applies an observation, unless it is stale. A listener must not call this method, which would reorder events. */
   observe(observation: Observation): void {
-    this.#replace(reduceReplicaSet(this.#state, observation, this.#moment()));
+    this.#commit(reduceReplicaSet(this.#state, observation, this.#readClocks()));
   }
 
-  /** Must not be called by a listener. */
-  changeMembers(members: readonly Member[]): void {
-    this.#replace(changeMembers(this.#state, members, this.#moment()));
+  /** Replaces the list of nodes. A listener must not call this method, which would reorder events. */
+  changeMembers(members: readonly ReplicaSetMember[]): void {
+    this.#commit(changeMembers(this.#state, members, this.#readClocks()));
   }
 
-  #moment(): Moment {
+  #readClocks(): Moment {
     return { now: this.#clock.now(), date: this.#clock.date() };
   }
 
-  #replace({ state, event }: Reduction): void {
-    const last = this.#state;
-    if (state === last) return;
+  /** Stores the new state, logs the change, and notifies the listeners. */
+  #commit({ state, event }: Reduction): void {
+    const previous = this.#state;
+    if (state === previous) return;
 
     this.#state = state;
-    this.#cutOffSince = isCutOff(state.view) ? (this.#cutOffSince ?? this.#clock.now()) : null;
+    if (isCutOff(state.view)) this.#cutOffSince ??= this.#clock.now();
+    else this.#cutOffSince = null;
     if (event !== null) this.#history = [...this.#history, event].slice(-maxHistory);
-    this.#logger.log({ before: last.view, after: state.view, event });
+
+    this.#changeLogger.log({ before: previous.view, after: state.view, event });
     this.#publish(this.#viewListeners, state.view);
     if (event !== null) this.#publish(this.#leadershipListeners, event);
   }
 
-  /** A listener that throws must not affect the others or the poll loop. */
+  /** Calls each listener. A listener that throws must not affect the others or the poll loop. */
   #publish<T>(listeners: ReadonlySet<(value: T) => void>, value: T): void {
     for (const listener of listeners) {
       try {
@@ -107,8 +119,9 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
   }
 }
 
-/** Each subscription has its own entry, even if a function subscribes twice. */
+/** Adds a listener, and returns a function that removes it. */
 function subscribe<T>(listeners: Set<(value: T) => void>, listener: (value: T) => void): () => void {
+  // The wrapper gives each subscription its own entry, even if a function subscribes twice.
   const entry = (value: T): void => listener(value);
   listeners.add(entry);
   return () => {

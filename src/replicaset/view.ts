@@ -1,8 +1,12 @@
+/**
+ * The view is what this gateway knows about one replica set, from polling the status of its nodes. The nodes elect their leader
+ * with Raft, and a term is the number of an election.
+ */
 import type { SicknessReason } from '../tarantool/node-health.js';
 import type { BucketStatus, DeclarationProblem, NodeClocks, NodeStatus } from '../tarantool/node-status.js';
 
 /** A node of the replica set. */
-export interface Member {
+export interface ReplicaSetMember {
   readonly name: string;
   /** `host:port` */
   readonly uri: string;
@@ -10,21 +14,22 @@ export interface Member {
   readonly isAnonymous?: boolean | undefined;
 }
 
-export const isVoter = ({ isAnonymous }: Member): boolean => isAnonymous !== true;
+export const isVoter = ({ isAnonymous }: ReplicaSetMember): boolean => isAnonymous !== true;
 
-export interface NodeView extends Member {
-  /** `unknown` until the first observation. */
+/** A node as this gateway has last observed it. */
+export interface NodeView extends ReplicaSetMember {
+  /** Whether the node answers polls; `unknown` until the first observation. */
   readonly reach: 'unknown' | 'reachable' | 'unreachable';
   /** The last status that the node sent; outdated while it is unreachable. */
   readonly status: NodeStatus | null;
   /** For an operator: why the node is unreachable, or why its claim to lead is ignored. */
   readonly problem: string | null;
-  /** True if it is `unreachable` only because it refuses the login of the gateway. */
+  /** True if the node is `unreachable` only because it refuses the login of the gateway. */
   readonly refusesPassword?: boolean | undefined;
-  /** The node through which this gateway reaches this one; absent while the direct connection works. */
+  /** The name of the follower that relays the gateway's connection to this node; absent while the direct connection works. */
   readonly via?: string | undefined;
   readonly lastSeenAt: Date | null;
-  /** How far its clocks are ahead of this process's, accurate to the duration of a poll; null if not known. */
+  /** How far the node's clocks are ahead of this process's, accurate to the duration of a poll; null if not known. */
   readonly clocksAhead: NodeClocks | null;
 }
 
@@ -45,18 +50,19 @@ export interface ReplicaSetView {
   readonly term: number;
   /** The writable leader; null unless `state` is `led`. */
   readonly leader: string | null;
-  /** The leader before this one, or the one that was lost. */
+  /** The predecessor of `leader`, or the last leader while there is no current leader. */
   readonly previousLeader: string | null;
   /** The number of nodes needed to elect a leader and to confirm a write: more than half. */
   readonly quorum: number;
   readonly nodes: readonly NodeView[];
-  /** Of the declared spaces, as the leader reports them; absent when there are none. */
+  /** The parts of the space declarations in config.yaml that the leader cannot apply; absent if it can apply all. */
   readonly declarationProblems?: readonly DeclarationProblem[] | undefined;
   readonly observedAt: Date;
 }
 
+/** A change of the leader, or of the route to the leader. */
 export interface LeadershipEvent {
-  /** Counts from 1 without gaps. */
+  /** The number of the event, counted from 1 without gaps. */
   readonly sequence: number;
   /** `ELECTED` also tells that only `via` has changed: the term is then the same, and `previousLeader` is the leader itself. */
   readonly kind: 'ELECTED' | 'LOST';
@@ -75,57 +81,82 @@ export interface LeadershipEvent {
   readonly via?: string | undefined;
 }
 
-/** As the leader reports them, or else any reachable node; null if none does. */
+/** Returns the status of a reachable node; null for any other node, whose last status is outdated. */
+export const getCurrentStatus = ({ reach, status }: NodeView): NodeStatus | null =>
+  reach === 'reachable' ? status : null;
+
+/** Returns the statuses of the reachable nodes. */
+export const listCurrentStatuses = (nodes: readonly NodeView[]): NodeStatus[] =>
+  nodes.map(getCurrentStatus).filter((status) => status !== null);
+
+/** Returns the sharding buckets that the leader reports, or else any reachable node; null if no node reports buckets. */
 export function bucketStatusOf({
   leader,
   nodes,
 }: Pick<ReplicaSetView, 'leader' | 'nodes'>): BucketStatus | null {
-  const reporting = nodes.filter(({ reach, status }) => reach === 'reachable' && status?.buckets);
-  return (reporting.find(({ name }) => name === leader) ?? reporting[0])?.status?.buckets ?? null;
+  const reportingNodes = nodes.filter((node) => getCurrentStatus(node)?.buckets);
+  const source = reportingNodes.find(({ name }) => name === leader) ?? reportingNodes[0];
+  return source?.status?.buckets ?? null;
 }
 
-/** For an operator: why a node that is not reachable cannot be used. */
+/** Tells an operator why a node that is not reachable cannot be used. */
 export const describeUnreachable = ({ refusesPassword }: NodeView): string =>
   refusesPassword === true ? 'password refused' : 'unreachable';
 
-/** The reason why no write is possible, for an operator; null while there is a writable leader. */
+/** Tells an operator why no write is possible. Returns null while there is a writable leader. */
 export function explainNotWritable({
   state,
   nodes,
   quorum,
 }: Pick<ReplicaSetView, 'state' | 'nodes' | 'quorum'>): string | null {
-  const refusing = nodes.filter((node) => node.refusesPassword).map(({ name }) => name);
-  const refusals = refusing.length === 0 ? '' : ` (password refused by ${refusing.join(', ')})`;
-  const voters = nodes.filter(isVoter);
-  const answering = `${voters.filter((node) => node.reach === 'reachable').length} of ${voters.length} nodes answer${refusals}`;
-  const reasons = {
+  const reachability = describeReachability(nodes);
+  const reasonByState = {
     led: null,
-    electing: `no writable leader: ${answering}, none of them is elected and writable`,
-    'no-quorum': `no writable leader: ${answering}, ${quorum} are needed to elect one`,
+    electing: `no writable leader: ${reachability}, none of them is elected and writable`,
+    'no-quorum': `no writable leader: ${reachability}, ${quorum} are needed to elect one`,
     split: 'two nodes claim to lead one term: neither is used until an operator repairs the cluster',
   };
-  return reasons[state];
+  return reasonByState[state];
 }
 
-/** True if a node follows the leader that it names. A node can still name a leader that has died, so it must also replicate from it. */
+function describeReachability(nodes: readonly NodeView[]): string {
+  const voters = nodes.filter(isVoter);
+  const reachableVoters = voters.filter((node) => node.reach === 'reachable');
+  const summary = `${reachableVoters.length} of ${voters.length} nodes answer`;
+
+  const refusingNames = nodes.filter((node) => node.refusesPassword).map(({ name }) => name);
+  if (refusingNames.length === 0) return summary;
+  return `${summary} (password refused by ${refusingNames.join(', ')})`;
+}
+
+/** True if a node replicates from the leader that it names. The name alone proves nothing: that leader may have died. */
 export const followsItsLeader = ({ leader, replication }: NodeStatus): boolean =>
   replication.some(({ peer, upstream }) => peer === leader && upstream?.status === 'follow');
 
-/** True if another gateway may serve what this one cannot: it reaches no node, or not the leader that its nodes follow. */
+/**
+ * True if this gateway reaches no node, or cannot reach the leader that the reachable nodes follow. The replica set may then be
+ * healthy, and another gateway may be able to serve requests.
+ */
 export function isCutOff({ leader, nodes }: ReplicaSetView): boolean {
   if (leader !== null) return false;
-  const statuses = nodes.flatMap(({ reach, status }) => (reach === 'reachable' && status ? [status] : []));
-  const isReached = (peer: string | null) => statuses.some(({ name }) => name === peer);
-  const followsUnreached = (status: NodeStatus) => followsItsLeader(status) && !isReached(status.leader);
-  return statuses.length === 0 || statuses.some(followsUnreached);
+
+  const statuses = listCurrentStatuses(nodes);
+  if (statuses.length === 0) return true;
+
+  const isReachable = (peer: string | null) => statuses.some(({ name }) => name === peer);
+  return statuses.some((status) => followsItsLeader(status) && !isReachable(status.leader));
 }
 
 /**
- * True if the node has all functions and grants that it will get, so that a missing one means that it is outdated. Older nodes do
- * not report their grants, but store the first schema version after them; an orphan is still catching up.
+ * True if the node has finished creating its stored functions and grants. If a function is still missing, the node is outdated, and
+ * waiting does not help.
  */
 export function isSetUp(node: NodeView | undefined): boolean {
   if (node?.reach !== 'reachable' || node.status === null) return false;
+
   const { awaitsGrants, schemaVersion, readOnlyReason } = node.status;
-  return awaitsGrants !== true && schemaVersion !== null && readOnlyReason !== 'orphan';
+  // Older nodes do not report `awaitsGrants`, but store their first schema version only after the grants.
+  const hasGrants = awaitsGrants !== true && schemaVersion !== null;
+  const isCatchingUp = readOnlyReason === 'orphan';
+  return hasGrants && !isCatchingUp;
 }

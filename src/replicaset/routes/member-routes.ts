@@ -1,5 +1,7 @@
 /**
- * Chooses the route to one member: docs/decisions/0033-detour.md.
+ * Chooses how the gateway reaches one member of the replica set: by the direct route, or by a detour, which is a tunnel through a
+ * follower (the relay). Only a leader gets a detour: see docs/decisions/0033-detour.md. Each route polls the status of the member.
+ * A route is overdue while an answer is missing for too long, and prompt while all answers arrive in time.
  *
  * | the route in use | while | changes to |
  * | --- | --- | --- |
@@ -7,8 +9,8 @@
  * | a detour | the direct route has been prompt for two seconds | the direct route |
  * | a detour | the member no longer leads | the direct route, although it does not work |
  *
- * Only the polls of the route in use reach the view. So a leader that is silent on all routes is unreachable as early as without
- * detours.
+ * Only the polls of the route in use reach the tracker, which holds the gateway's view of the nodes. So detours do not delay the
+ * detection of a leader that is silent on all routes.
  */
 import { timeoutAfterIo } from '../../tarantool/deadline-set.js';
 import type { Observation } from '../reducer.js';
@@ -22,16 +24,16 @@ interface MemberRoutesOptions {
   /** Creates a route without starting it. */
   readonly createRoute: (options: Pick<RouteOptions, 'via' | 'onObservation' | 'onOverdue'>) => Route;
   /** Called with the connection that requests must use from now on. */
-  readonly onSwitch: (requests: NodeConnection) => void;
+  readonly onSwitch: (connection: NodeConnection) => void;
   /** Called after each observation that was passed to the tracker. */
   readonly onObserved: () => void;
 }
 
-/** A leader that was only busy answers on all routes at about the same time. The route in use gets this long to do so. */
+/** How long the route in use may answer later than another route. A leader that was only busy answers on all routes almost at once. */
 const graceMs = 50;
-/** A link that fails again and again would otherwise cost a pause each time. */
+/** How long the direct route must be prompt before it is used again. A flapping link would otherwise stall requests each time. */
 const promptForMs = 2_000;
-/** For the calls in flight on a detour that works. Those that take longer are retried. */
+/** How long a working detour stays open for its calls in flight after a switch. Calls that take longer are retried. */
 const drainMs = 1_000;
 
 export class MemberRoutes {
@@ -40,7 +42,9 @@ export class MemberRoutes {
   #current: Route;
   /** Detours that are being tried, by the name of their relay. */
   readonly #candidates = new Map<string, Route>();
+  /** Former detours that finish their calls in flight, with the timers that close them. */
   readonly #draining = new Map<Route, NodeJS.Timeout>();
+  /** Cancels the pending switch to a better route; null if no switch is pending. */
   #cancelGrace: (() => void) | null = null;
   #isStopped = false;
 
@@ -51,8 +55,8 @@ export class MemberRoutes {
     this.#current = this.#direct;
   }
 
-  get requests(): NodeConnection {
-    return this.#current.requests;
+  get requestConnection(): NodeConnection {
+    return this.#current.requestConnection;
   }
 
   start(): void {
@@ -70,70 +74,87 @@ export class MemberRoutes {
     }
   }
 
-  /** Must be called after each observation of any member, but not by a listener of the tracker. */
-  review(): void {
+  /**
+   * Switches the route, or starts or ends the search for a better route. Must be called after each observation (poll result) of any
+   * member. A listener of the tracker must not call this method, because it can update the tracker.
+   */
+  reviewRoute(): void {
     if (this.#isStopped) return;
     const isOnDetour = this.#current !== this.#direct;
     if (isOnDetour && this.#direct.isPromptFor(promptForMs)) this.#switchTo(this.#direct);
-    else if (isOnDetour && !this.#mayLead()) this.#abandonDetour();
+    else if (isOnDetour && !this.#mayStillLead()) this.#abandonDetour();
     else if (this.#current.overdueSince === null) this.#endSearch();
-    else this.#search();
+    else this.#searchForRoute();
   }
 
   #createRoute(via: string | undefined): Route {
     return this.#options.createRoute({
       via,
       onObservation: (route, observation) => this.#observe(route, observation),
-      onOverdue: () => this.review(),
+      onOverdue: () => this.reviewRoute(),
     });
   }
 
   #observe(route: Route, observation: Observation): void {
     const { tracker, onObserved } = this.#options;
     if (route !== this.#current) {
-      this.review();
+      this.reviewRoute();
       return;
     }
-    tracker.observe(observation.kind === 'answered' ? { ...observation, via: route.via } : observation);
+
+    if (observation.kind === 'answered') tracker.observe({ ...observation, via: route.via });
+    else tracker.observe(observation);
     onObserved();
   }
 
-  #mayLead(): boolean {
+  /** True if the member leads, or still has followers that can relay, or answers polls while no node leads. */
+  #mayStillLead(): boolean {
     const { name, tracker } = this.#options;
     const { view } = tracker;
     if (view.leader === name || findRelays(view, name).length > 0) return true;
     return view.leader === null && this.#current.overdueSince === null;
   }
 
-  /** Tries all relays at once, because some can be cut off, too. */
-  #search(): void {
+  /** Looks for a route that answers. Tries all relays at once, because some relays can be cut off, too. */
+  #searchForRoute(): void {
     const { name, tracker } = this.#options;
     const relays = findRelays(tracker.view, name).filter((relay) => relay !== this.#current.via);
+    this.#updateCandidates(relays);
+
+    const isSwitchPending = this.#cancelGrace !== null;
+    if (!isSwitchPending && this.#findBetterRoute() !== undefined) this.#switchAfterGrace();
+  }
+
+  /** Keeps one trial detour open through each of the relays, and closes all other trial detours. */
+  #updateCandidates(relays: readonly string[]): void {
     for (const [relay, candidate] of this.#candidates) {
       if (relays.includes(relay)) continue;
       this.#candidates.delete(relay);
       candidate.stop();
     }
+
     for (const relay of relays) {
       if (this.#candidates.has(relay)) continue;
       const candidate = this.#createRoute(relay);
       this.#candidates.set(relay, candidate);
       candidate.start();
     }
-    if (this.#cancelGrace === null && this.#findBetterRoute() !== undefined) this.#beginGrace();
   }
 
+  /** Returns a route that has answered since the route in use became overdue. Prefers the direct route. */
   #findBetterRoute(): Route | undefined {
     const { overdueSince } = this.#current;
     if (overdueSince === null) return undefined;
-    return [this.#direct, ...this.#candidates.values()].find((route) => route.hasAnsweredSince(overdueSince));
+    const routes = [this.#direct, ...this.#candidates.values()];
+    return routes.find((route) => route.hasAnsweredSince(overdueSince));
   }
 
-  #beginGrace(): void {
+  /** Polls the route in use once more, and switches to a better route unless an answer arrives within `graceMs`. */
+  #switchAfterGrace(): void {
     this.#cancelGrace = timeoutAfterIo(graceMs, () => {
       this.#cancelGrace = null;
-      const better = this.#findBetterRoute();
-      if (better !== undefined) this.#switchTo(better);
+      const betterRoute = this.#findBetterRoute();
+      if (betterRoute !== undefined) this.#switchTo(betterRoute);
     });
     this.#current.wake();
   }
@@ -146,29 +167,33 @@ export class MemberRoutes {
   }
 
   #switchTo(route: Route): void {
-    const last = this.#current;
+    const oldRoute = this.#current;
     this.#current = route;
     if (route.via !== undefined) this.#candidates.delete(route.via);
     this.#endSearch();
-    // Before calls in flight fail, so that they are retried on the new route.
-    this.#options.onSwitch(route.requests);
-    if (last === this.#direct) last.requests.renew('The direct connection does not answer');
-    else if (last.overdueSince === null) this.#drain(last);
-    else last.stop();
+
+    // The switch is announced before the calls in flight fail, so that they are retried on the new route.
+    this.#options.onSwitch(route.requestConnection);
+    if (oldRoute === this.#direct) oldRoute.requestConnection.renew('The direct connection does not answer');
+    else if (oldRoute.overdueSince === null) this.#closeAfterDrain(oldRoute);
+    else oldRoute.stop();
     route.wake();
   }
 
+  /** Returns to the direct route even if that does not work, in which case the member is reported as unreachable. */
   #abandonDetour(): void {
     const { name, tracker } = this.#options;
     const { problem, overdueSince } = this.#direct;
     this.#switchTo(this.#direct);
-    if (problem === null && overdueSince === null) return;
+    const isDirectRouteWorking = problem === null && overdueSince === null;
+    if (isDirectRouteWorking) return;
+
     // The next failure of the direct route can take a second, in which the view would still name the relay.
     const asOf = tracker.revision;
     tracker.observe({ kind: 'unreachable', node: name, asOf, problem: problem ?? 'No reply to a poll' });
   }
 
-  #drain(route: Route): void {
+  #closeAfterDrain(route: Route): void {
     route.stopPolling();
     const close = (): void => {
       this.#draining.delete(route);

@@ -1,13 +1,16 @@
 import { followsItsLeader, type NodeView, type ReplicaSetView } from '../view.js';
 
 /**
- * The nodes through which the gateway can try to reach `leader`: it reaches them directly, and they follow that leader in the
- * highest known term. Pure.
+ * Returns the names of the followers that can relay a connection from the gateway to `leader`. The gateway must reach a relay
+ * directly, and the relay must replicate from that leader in the highest known election term.
  */
 export function findRelays({ nodes, term }: ReplicaSetView, leader: string): readonly string[] {
   const canRelay = ({ reach, via, status }: NodeView): boolean => {
-    if (reach !== 'reachable' || via !== undefined || status?.canRelay !== true) return false;
-    return status.leader === leader && status.term >= term && followsItsLeader(status);
+    const isReachedDirectly = reach === 'reachable' && via === undefined;
+    if (!isReachedDirectly || status?.canRelay !== true) return false;
+
+    const acceptsLeader = status.leader === leader && status.term >= term;
+    return acceptsLeader && followsItsLeader(status);
   };
   return nodes.filter(canRelay).map(({ name }) => name);
 }

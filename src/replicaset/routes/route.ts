@@ -13,46 +13,52 @@ export interface RouteOptions {
   readonly monitor: Monitor;
   /** Creates a connection without starting it. */
   readonly connect: (options: Pick<TarantoolNodeOptions, 'backoff' | 'onPhase'>) => NodeConnection;
+  /** Called with the result of each status poll, and when the poll connection fails. */
   readonly onObservation: (route: Route, observation: Observation) => void;
+  /** Called when the node has owed an answer for `overdueAfterMs`. */
   readonly onOverdue: () => void;
 }
 
-/** Longer than one retransmission by TCP (200 ms), and than the election after a leader was killed. */
+/** How long an answer may be missing: longer than one TCP retransmission (200 ms), and than the election after a leader was killed. */
 const overdueAfterMs = 250;
-/** Short, so that a restarted node is connected before it can be elected. */
+/** The delays between reconnects of a poll connection. They are short, so that a restarted node is connected before it can be elected. */
 const pollBackoff = { minMs: 10, maxMs: 100 };
-/** Through a relay, each attempt costs two logins. */
+/** The delays between reconnects through a relay, where each attempt costs two logins. */
 const relayedPollBackoff = { minMs: 10, maxMs: 500 };
 
 /**
- * One way to one node, direct or through a relay: a connection for requests, one for polls, and how well the polls are answered.
- * When one connection opens or breaks, the other reacts immediately.
+ * One network path to a node: direct, or through another node (the relay). A route has one connection for requests and one for status
+ * polls. When one connection opens or breaks, the other reacts immediately.
+ *
+ * The polls measure the quality of the route. It is overdue while an answer has been missing for `overdueAfterMs`, and prompt while
+ * every poll is answered in time. All times are monotonic.
  */
 export class Route {
-  readonly requests: NodeConnection;
+  readonly requestConnection: NodeConnection;
   readonly #options: RouteOptions;
   readonly #polling: Polling;
-  #polls: NodeConnection | null = null;
+  #pollConnection: NodeConnection | null = null;
   #acceptsRequests = false;
-  #polledAt = -Infinity;
+  #lastPollStartedAt = -Infinity;
   /** The start of the last poll, if the node has answered it and the connection is still open. */
-  #answeredPollAt: number | null = null;
+  #answeredPollStartedAt: number | null = null;
   #cancelOverdueTimer: (() => void) | null = null;
   #overdueSince: number | null = null;
+  /** The start of the current series of polls that were answered in time; null after a late or failed poll. */
   #promptSince: number | null = null;
   #problem: string | null = null;
 
   /** Does not connect. */
   constructor(options: RouteOptions) {
     this.#options = options;
-    this.requests = options.connect({ onPhase: (phase) => this.#onRequestPhase(phase) });
+    this.requestConnection = options.connect({ onPhase: (phase) => this.#onRequestPhase(phase) });
     this.#polling = options.monitor.add({
       connect: (notifyMonitor) => this.#connectForPolls(notifyMonitor),
       onPoll: () => {
-        this.#polledAt = options.clock.now();
-        this.#expectAnswer();
+        this.#lastPollStartedAt = options.clock.now();
+        this.#startOverdueTimer();
       },
-      onObservation: (observation) => this.#observe(observation),
+      onObservation: (observation) => this.#recordPollResult(observation),
     });
   }
 
@@ -60,7 +66,7 @@ export class Route {
     return this.#options.via;
   }
 
-  /** Monotonic: since when an answer has been missing for too long, whether the node is silent or refuses; else null. */
+  /** The time at which the route became overdue, because the node is silent or refuses connections; null if it is not overdue. */
   get overdueSince(): number | null {
     return this.#overdueSince;
   }
@@ -73,25 +79,27 @@ export class Route {
   /** True if requests can be sent, and the node has answered a poll that started at this monotonic time or later. */
   hasAnsweredSince(time: number): boolean {
     if (!this.#acceptsRequests || this.#overdueSince !== null) return false;
-    return this.#answeredPollAt !== null && this.#answeredPollAt >= time;
+    return this.#answeredPollStartedAt !== null && this.#answeredPollStartedAt >= time;
   }
 
   /** True if requests can be sent, and no poll was overdue or has failed for this long. */
   isPromptFor(durationMs: number): boolean {
     if (!this.#acceptsRequests || this.#promptSince === null) return false;
-    return this.#polledAt - this.#promptSince >= durationMs && this.#answeredPollAt === this.#polledAt;
+    const promptMs = this.#lastPollStartedAt - this.#promptSince;
+    const isLastPollAnswered = this.#answeredPollStartedAt === this.#lastPollStartedAt;
+    return promptMs >= durationMs && isLastPollAnswered;
   }
 
   /** Starts to connect and returns. */
   start(): void {
-    this.#expectAnswer();
-    this.requests.start();
+    this.#startOverdueTimer();
+    this.requestConnection.start();
     this.#polling.start();
   }
 
   /** Polls immediately, or reconnects without waiting for the backoff. */
   wake(): void {
-    this.#polls?.wake();
+    this.#pollConnection?.wake();
     this.#polling.wake();
   }
 
@@ -101,54 +109,57 @@ export class Route {
     this.#polling.stop();
   }
 
-  /** Calls in flight reject with an unknown outcome. Idempotent. */
+  /** Closes both connections. Calls in flight reject with an unknown outcome. Idempotent. */
   stop(): void {
     this.stopPolling();
-    this.requests.stop();
+    this.requestConnection.stop();
   }
 
   #connectForPolls(notifyMonitor: (phase: NodePhase) => void): NodeConnection {
-    this.#polls = this.#options.connect({
+    this.#pollConnection = this.#options.connect({
       backoff: this.via === undefined ? pollBackoff : relayedPollBackoff,
       onPhase: (phase) => {
-        if (phase.phase === 'ready') this.requests.wake();
+        if (phase.phase === 'ready') this.requestConnection.wake();
         notifyMonitor(phase);
       },
     });
-    return this.#polls;
+    return this.#pollConnection;
   }
 
   #onRequestPhase({ phase }: NodePhase): void {
     this.#acceptsRequests = phase === 'ready';
+    // `waiting` means that the connection has failed. A poll finds out whether the node is down.
     if (phase === 'waiting') this.#polling.wake();
   }
 
-  #observe(observation: Observation): void {
+  #recordPollResult(observation: Observation): void {
     if (observation.kind === 'unreachable') {
       this.#problem = observation.problem;
-      this.#answeredPollAt = null;
+      this.#answeredPollStartedAt = null;
       this.#promptSince = null;
-      // A node that refuses the password would refuse it on every route.
-      if (observation.refusesPassword) this.#endWait();
-      else this.#expectAnswer();
+      // A node that refuses the password would refuse it on every route, so this route does not count as overdue.
+      if (observation.refusesPassword) this.#clearOverdue();
+      else this.#startOverdueTimer();
     } else {
       this.#problem = null;
-      this.#answeredPollAt = this.#polledAt;
-      if (this.#overdueSince === null) this.#promptSince ??= this.#polledAt;
-      this.#endWait();
+      this.#answeredPollStartedAt = this.#lastPollStartedAt;
+      if (this.#overdueSince === null) this.#promptSince ??= this.#lastPollStartedAt;
+      this.#clearOverdue();
     }
     this.#options.onObservation(this, observation);
   }
 
-  #expectAnswer(): void {
-    this.#cancelOverdueTimer ??= timeoutAfterIo(overdueAfterMs, () => {
+  /** Does nothing if the timer is running or has fired, so the delay counts from the first missing answer. */
+  #startOverdueTimer(): void {
+    if (this.#cancelOverdueTimer !== null) return;
+    this.#cancelOverdueTimer = timeoutAfterIo(overdueAfterMs, () => {
       this.#overdueSince = this.#options.clock.now();
       this.#promptSince = null;
       this.#options.onOverdue();
     });
   }
 
-  #endWait(): void {
+  #clearOverdue(): void {
     this.#cancelOverdueTimer?.();
     this.#cancelOverdueTimer = null;
     this.#overdueSince = null;
