@@ -1,81 +1,109 @@
-import type { ReplicaSetView } from '../replicaset/view.js';
+import type { NodeView, ReplicaSetView } from '../replicaset/view.js';
 import { BucketSet } from './bucket-set.js';
 import { attachToShards, type Shard, type Shards } from './shards.js';
 
-interface Claim {
+/** The buckets that a shard has last reported as its own. */
+interface BucketClaim {
   readonly shard: Shard;
+  /** The unparsed form of `buckets`, as the node has sent it, such as `1-1500,1502`. */
   readonly ranges: unknown;
   readonly buckets: BucketSet;
 }
 
-/** Where the buckets were last seen. Only a hint: each node checks whether it has the buckets of a request. */
+/**
+ * Remembers which shard owns each bucket. A bucket is a group of rows that moves between shards as a whole. The map learns from
+ * status polls and from replies. It is only a hint: each node checks whether it has the buckets of a request.
+ */
 export class BucketMap {
+  /** All buckets of the cluster. */
   readonly all: BucketSet;
   readonly #shards: Shards;
-  /** A status is in several views, and must not undo what a reply has said since. */
-  readonly #observed = new WeakSet<object>();
-  /** The newest first. It wins if two shards claim a bucket, because a shard that is down cannot withdraw its claim. */
-  #claims: readonly Claim[] = [];
+  /** The polled statuses that were applied. A status appears in several views, and must not undo what a reply has said since. */
+  readonly #seenStatuses = new WeakSet<object>();
+  /** The claims, newest first. The newest claim to a bucket wins, because a shard that is down cannot withdraw its claim. */
+  #claims: readonly BucketClaim[] = [];
 
   constructor(shards: Shards, bucketCount: number) {
     this.all = BucketSet.range(1, bucketCount);
     this.#shards = shards;
+
     attachToShards(shards, (shard) => {
-      this.#observe(shard, shard.replicaSet.view);
-      const stop = shard.replicaSet.onView((view) => this.#observe(shard, view), { isBackground: true });
+      this.#learnFromView(shard, shard.replicaSet.view);
+      const unsubscribe = shard.replicaSet.onView((view) => this.#learnFromView(shard, view), {
+        isBackground: true,
+      });
       return () => {
-        stop();
+        unsubscribe();
         this.#claims = this.#claims.filter((claim) => claim.shard !== shard);
       };
     });
   }
 
-  /** Null while the bucket is between two shards, or no node of its shard has replied yet. */
+  /** Returns the shard that has the bucket; null while the bucket is between two shards, or no node of its shard has replied yet. */
   ownerOf(bucket: number): Shard | null {
     for (const { shard, buckets } of this.#claims) if (buckets.has(bucket)) return shard;
     return null;
   }
 
-  /** The shards that have buckets. Null while a shard that has never replied can have some. */
+  /** The shards that have buckets. Null if the list may be incomplete, because a shard has never replied. */
   get owners(): readonly Shard[] | null {
-    const hasSilent = this.#claims.length < this.#shards.all.length;
-    if (hasSilent && !this.#claims.reduce((rest, { buckets }) => rest.difference(buckets), this.all).isEmpty)
-      return null;
-    return [...this.divide(this.all).keys()];
+    const hasSilentShard = this.#claims.length < this.#shards.all.length;
+    if (hasSilentShard && this.#hasUnclaimedBuckets()) return null;
+
+    const bucketsByOwner = this.divide(this.all);
+    return [...bucketsByOwner.keys()];
   }
 
-  /** Like `BucketSet.parse`, but faster for what most replies have. */
+  /** Parses bucket ranges. Most replies repeat the ranges of a known claim, whose parsed set is then reused. */
   parse(ranges: unknown): BucketSet {
-    return this.#claims.find((claim) => claim.ranges === ranges)?.buckets ?? BucketSet.parse(ranges);
+    const equalClaim = this.#claims.find((claim) => claim.ranges === ranges);
+    return equalClaim?.buckets ?? BucketSet.parse(ranges);
   }
 
-  /** Divides buckets among their owners, and omits those without one. */
+  /** Divides buckets among their owners, and omits the buckets that have no known owner. */
   divide(wanted: BucketSet): ReadonlyMap<Shard, BucketSet> {
     const parts = new Map<Shard, BucketSet>();
-    let rest = wanted;
+    let remaining = wanted;
     for (const { shard, buckets } of this.#claims) {
-      const part = rest.intersection(buckets);
+      const part = remaining.intersection(buckets);
       if (!part.isEmpty) parts.set(shard, part);
-      rest = rest.difference(part);
+      remaining = remaining.difference(part);
     }
     return parts;
   }
 
-  /** `ranges`: all readable buckets of the shard, as a node has sent them. */
+  /** Replaces the claim of a shard. `ranges` has all readable buckets of the shard, as a node has sent them. */
   learn(shard: Shard, ranges: unknown): void {
-    const known = this.#claims.find((claim) => claim.shard === shard);
-    if (known?.ranges === ranges || !this.#shards.all.includes(shard)) return;
-    const others = this.#claims.filter((claim) => claim !== known);
-    this.#claims = [{ shard, ranges, buckets: BucketSet.parse(ranges) }, ...others];
+    const oldClaim = this.#claims.find((claim) => claim.shard === shard);
+    if (oldClaim?.ranges === ranges) return;
+    // A late reply can come from a shard that has been removed.
+    if (!this.#shards.all.includes(shard)) return;
+
+    const newClaim = { shard, ranges, buckets: BucketSet.parse(ranges) };
+    const otherClaims = this.#claims.filter((claim) => claim !== oldClaim);
+    this.#claims = [newClaim, ...otherClaims];
   }
 
-  /** Followers can lag, so they only count until something is known. */
-  #observe(shard: Shard, { leader, nodes }: ReplicaSetView): void {
-    if (leader === null && this.#claims.some((claim) => claim.shard === shard)) return;
-    const node = nodes.find(({ name, status }) => (leader === null ? status?.buckets : name === leader));
-    const buckets = node?.status?.buckets;
-    if (buckets === undefined || this.#observed.has(buckets)) return;
-    this.#observed.add(buckets);
-    this.learn(shard, buckets.readable);
+  #hasUnclaimedBuckets(): boolean {
+    let unclaimed = this.all;
+    for (const { buckets } of this.#claims) unclaimed = unclaimed.difference(buckets);
+    return !unclaimed.isEmpty;
+  }
+
+  /** Updates the claim of a shard from its view: the last polled status of each of its nodes. */
+  #learnFromView(shard: Shard, view: ReplicaSetView): void {
+    const bucketStatus = this.#findTrustedNode(shard, view)?.status?.buckets;
+    if (bucketStatus === undefined || this.#seenStatuses.has(bucketStatus)) return;
+
+    this.#seenStatuses.add(bucketStatus);
+    this.learn(shard, bucketStatus.readable);
+  }
+
+  /** Returns the leader. Followers can lag, so a follower is returned only while the shard has no leader and no claim yet. */
+  #findTrustedNode(shard: Shard, { leader, nodes }: ReplicaSetView): NodeView | undefined {
+    if (leader !== null) return nodes.find(({ name }) => name === leader);
+
+    const hasClaim = this.#claims.some((claim) => claim.shard === shard);
+    return hasClaim ? undefined : nodes.find(({ status }) => status?.buckets);
   }
 }

@@ -11,88 +11,106 @@ import { isRejected, type Reply } from '../tarantool/reply.js';
 import { BucketMap } from './bucket-map.js';
 import { firstShard, type Shard, type Shards } from './shards.js';
 
-/** Its shard has the spaces without a sharding key. */
+/** The bucket whose shard stores the spaces without a sharding key. */
 export const homeBucket = 1;
 
-/** A bucket is between two shards for some milliseconds. */
+/** The pauses between retries. They are short, because a moving bucket is between two shards for some milliseconds. */
 const pauseMs = { first: 2, longest: 50 };
-/** As many as a replica set can have in flight. */
+/** The limit of requests that wait for a bucket: as many as a replica set can have in flight. */
 const maxWaiting = 10_000;
 const refreshTimeoutMs = 1000;
 
-/** Sends requests to the shard that has their bucket. It retries only for buckets that move; all else is left to the replica sets. */
+/**
+ * Sends requests to the shard that has their bucket. A bucket is a group of rows that moves between shards as a whole. The router
+ * retries only because of such moves: the replica set of each shard handles all other failures.
+ */
 export class BucketRouter {
   readonly shards: Shards;
   readonly bucketCount: number;
   readonly map: BucketMap;
-  /** The replica set with the home bucket. */
+  /** A proxy for the replica set that currently has `homeBucket`. */
   readonly home: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly #clock: Clock;
-  readonly #refreshing = new Set<Shard>();
-  #waiting = 0;
+  readonly #refreshingShards = new Set<Shard>();
+  #waitingCount = 0;
 
   constructor(shards: Shards, bucketCount: number, clock: Clock) {
     this.shards = shards;
     this.bucketCount = bucketCount;
     this.#clock = clock;
-    const map = (this.map = new BucketMap(shards, bucketCount));
+
+    const map = new BucketMap(shards, bucketCount);
+    this.map = map;
     this.home = {
       read: (fn, args, options) =>
         this.withBucket(homeBucket, options, ({ replicaSet }) => replicaSet.read(fn, args, options)),
       write: (fn, args, options) =>
         this.withBucket(homeBucket, options, ({ replicaSet }) => replicaSet.write(fn, args, options)),
       get view() {
-        return (map.ownerOf(homeBucket) ?? firstShard(shards)).replicaSet.view;
+        const homeShard = map.ownerOf(homeBucket) ?? firstShard(shards);
+        return homeShard.replicaSet.view;
       },
     };
   }
 
-  /** Calls the owner of the bucket until the reply is not WRONG_BUCKET. Rejects like `call`, or like `retry`. */
+  /** Calls the owner of the bucket until the reply is not WRONG_BUCKET. Rejects with the errors of `call` and of `retry`. */
   withBucket(bucket: number, options: WriteOptions, call: (shard: Shard) => Promise<Reply>): Promise<Reply> {
     return this.retry(options, async () => {
       const shard = this.map.ownerOf(bucket);
       if (shard === null) return undefined;
+
       const reply = await call(shard).catch(this.ignoreIfRemoved(shard));
-      if (reply === undefined || !isRejected(reply, 'WRONG_BUCKET')) return reply;
+      if (reply === undefined) return undefined;
+      if (!isRejected(reply, 'WRONG_BUCKET')) return reply;
+
+      // The rejection lists the buckets that the shard has now.
       this.map.learn(shard, reply['buckets']);
       return undefined;
     });
   }
 
   /**
-   * Repeats an attempt until it has a result, and looks for the buckets in between. Rejects with ClusterUnavailableError at the
-   * deadline, with CancelledError or OverloadedError.
+   * Repeats `attempt` for as long as it returns undefined, and refreshes the bucket map in between. Rejects with
+   * ClusterUnavailableError at the deadline, with CancelledError if the client cancels, and with OverloadedError.
    */
   async retry<T>(options: WriteOptions, attempt: (failures: number) => Promise<T | undefined>): Promise<T> {
     const startedAt = this.#clock.now();
     for (let failures = 0; ; failures++) {
       const result = await attempt(failures);
       if (result !== undefined) return result;
-      for (const shard of this.shards.all) void this.#refresh(shard);
-      await this.#pause(Math.min(pauseMs.first * 2 ** failures, pauseMs.longest));
+
+      for (const shard of this.shards.all) void this.#refreshBuckets(shard);
+      const backoffMs = Math.min(pauseMs.first * 2 ** failures, pauseMs.longest);
+      await this.#pause(backoffMs);
+
       if (options.signal?.aborted === true) throw new CancelledError('The client disconnected');
-      if (this.#clock.now() >= options.deadlineAt) throw this.#unavailable(startedAt);
+      if (this.#clock.now() >= options.deadlineAt) throw this.#createUnavailableError(startedAt);
     }
   }
 
-  /** A handler for the failure of a call. A shard that has left config.yaml has given its buckets away. */
+  /**
+   * Returns a `catch` handler that swallows the error of a shard that was closed because it has left config.yaml. Such a shard has
+   * given its buckets away, so the request can be retried on another shard. The handler rethrows all other errors.
+   */
   ignoreIfRemoved(shard: Shard): (error: unknown) => undefined {
     return (error) => {
-      if (!(error instanceof StoppingError) || this.shards.all.includes(shard)) throw error;
+      const wasRemoved = error instanceof StoppingError && !this.shards.all.includes(shard);
+      if (!wasRemoved) throw error;
     };
   }
 
   async #pause(ms: number): Promise<void> {
-    if (this.#waiting >= maxWaiting) throw new OverloadedError(`${maxWaiting} requests wait for a bucket`);
-    this.#waiting += 1;
+    if (this.#waitingCount >= maxWaiting)
+      throw new OverloadedError(`${maxWaiting} requests wait for a bucket`);
+    this.#waitingCount += 1;
     await new Promise((resolve) => void setTimeout(resolve, ms));
-    this.#waiting -= 1;
+    this.#waitingCount -= 1;
   }
 
-  /** Faster than the next poll. No request waits for it, so a shard that is down delays nothing. */
-  async #refresh(shard: Shard): Promise<void> {
-    if (this.#refreshing.has(shard) || shard.replicaSet.view.leader === null) return;
-    this.#refreshing.add(shard);
+  /** Asks a shard for its buckets, ahead of the next status poll. No request awaits this, so a shard that is down delays nothing. */
+  async #refreshBuckets(shard: Shard): Promise<void> {
+    if (this.#refreshingShards.has(shard) || shard.replicaSet.view.leader === null) return;
+    this.#refreshingShards.add(shard);
     try {
       const deadlineAt = this.#clock.now() + refreshTimeoutMs;
       const options = { target: { kind: 'leader' }, deadlineAt, isBackground: true } as const;
@@ -101,20 +119,22 @@ export class BucketRouter {
     } catch {
       // The polls of the replica set report what is wrong with it.
     } finally {
-      this.#refreshing.delete(shard);
+      this.#refreshingShards.delete(shard);
     }
   }
 
-  #unavailable(startedAt: number): ClusterUnavailableError {
-    const leaderless = this.shards.all.find(({ replicaSet }) => replicaSet.view.leader === null);
-    const { term, leader, previousLeader } = (leaderless?.replicaSet ?? this.home).view;
+  #createUnavailableError(startedAt: number): ClusterUnavailableError {
+    const leaderlessShard = this.shards.all.find(({ replicaSet }) => replicaSet.view.leader === null);
+    const { view } = leaderlessShard?.replicaSet ?? this.home;
+    const { term, leader, previousLeader } = view;
+
     const waitedMs = Math.round(this.#clock.now() - startedAt);
-    const reason = leaderless === undefined ? '' : `: ${leaderless.name} has no leader`;
+    const reason = leaderlessShard === undefined ? '' : `: ${leaderlessShard.name} has no leader`;
     const summary = `No shard served a bucket of the request within ${waitedMs} ms${reason}`;
     return new ClusterUnavailableError({ summary, term, lastLeader: leader ?? previousLeader, waitedMs });
   }
 }
 
-/** Null without `sharding`. */
+/** Creates the router, or returns null if config.yaml has no `sharding`. */
 export const createBucketRouter = (shards: Shards, clock: Clock): BucketRouter | null =>
   shards.bucketCount === null ? null : new BucketRouter(shards, shards.bucketCount, clock);

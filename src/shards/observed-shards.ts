@@ -1,8 +1,10 @@
+/** Reads the views of all shards. A view is what the gateway knows about the nodes of one shard from polling their status. */
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import type { NodeView, ReplicaSetView } from '../replicaset/view.js';
 import type { NodeStatus } from '../tarantool/node-status.js';
 import type { Shards } from './shards.js';
 
+/** Shards that can be observed, but not called. */
 export type ObservedShards = Shards<ReplicaSetObserver>;
 
 export const viewsOf = ({ all }: Pick<ObservedShards, 'all'>): readonly ReplicaSetView[] =>
@@ -11,15 +13,22 @@ export const viewsOf = ({ all }: Pick<ObservedShards, 'all'>): readonly ReplicaS
 export const nodesOf = (shards: ObservedShards): readonly NodeView[] =>
   viewsOf(shards).flatMap(({ nodes }) => nodes);
 
-/** Null without a writable leader. */
+/** Returns the last status of the leader; null without a writable leader. */
 export const statusOfLeader = ({ leader, nodes }: ReplicaSetView): NodeStatus | null =>
   nodes.find(({ name }) => name === leader)?.status ?? null;
 
-/** The buckets of the shards that have a writable leader. Approximate while buckets move: shards are polled at different times. */
-export const countServedBuckets = (shards: ObservedShards): number =>
-  viewsOf(shards)
-    .flatMap((view) => statusOfLeader(view)?.buckets ?? [])
-    .reduce((sum, { active, sending }) => sum + active + sending, 0);
+/**
+ * Counts the buckets (groups of rows) on the shards that have a writable leader. The count is approximate while buckets move,
+ * because shards are polled at different times.
+ */
+export function countServedBuckets(shards: ObservedShards): number {
+  let count = 0;
+  for (const view of viewsOf(shards)) {
+    const buckets = statusOfLeader(view)?.buckets;
+    if (buckets) count += buckets.active + buckets.sending;
+  }
+  return count;
+}
 
 /** Resolves when each shard has had a view that satisfies `condition`. Rejects with the reason of the signal. */
 export async function waitForViews(

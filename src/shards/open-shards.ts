@@ -15,14 +15,19 @@ interface ShardMembers {
 interface ShardsOptions extends Omit<ReplicaSetOptions, 'nodes' | 'openNode'> {
   readonly cluster: {
     readonly replicaSets: readonly ShardMembers[];
+    /** The number of buckets, the groups in which rows move between shards; null without sharding. */
     readonly bucketCount: number | null;
+    /** True in select-only mode: the nodes do not run our Lua role. */
     readonly isPlain?: boolean;
   };
-  /** Called once for each shard. */
+  /** Returns a custom function that creates the connections to nodes. Called once for each shard. */
   readonly createNodeOpener?: () => NonNullable<ReplicaSetOptions['openNode']>;
 }
 
-/** The shards with their connections, of which none is opened before `start()`. Each has its own queue, so none holds up another. */
+/**
+ * Owns the shards of config.yaml, each a replica set with its connections. No connection is opened before `start()`. Each shard has
+ * its own request queue, so a shard without a leader does not delay the others.
+ */
 export class OpenShards implements Shards<OpenReplicaSet> {
   readonly bucketCount: number | null;
   readonly isPlain: boolean;
@@ -34,7 +39,7 @@ export class OpenShards implements Shards<OpenReplicaSet> {
     this.#options = options;
     this.bucketCount = options.cluster.bucketCount;
     this.isPlain = options.cluster.isPlain ?? false;
-    this.#all = options.cluster.replicaSets.map((members) => this.#open(members));
+    this.#all = options.cluster.replicaSets.map((members) => this.#createShard(members));
   }
 
   get all(): readonly Shard<OpenReplicaSet>[] {
@@ -47,62 +52,74 @@ export class OpenShards implements Shards<OpenReplicaSet> {
   }
 
   start(): void {
+    // A wave is a batch of requests that the gateway processes together. Its size grows with the number of shards.
     sizeWavesFor(this.#all.length);
     for (const { replicaSet } of this.#all) replicaSet.start();
   }
 
-  /** Opens new shards, closes removed ones, and replaces the members of the others. Only after `start()`. */
+  /** Opens new shards, closes removed ones, and replaces the members of the others. Must not be called before `start()`. */
   change(replicaSets: readonly ShardMembers[]): void {
-    const last = this.#all;
-    const next = replicaSets.map((members) => {
-      const known = last.find(({ name }) => name === members.name);
-      known?.replicaSet.changeMembers(members.nodes);
-      return known ?? this.#add(members);
-    });
-    if (next.length === last.length && next.every((shard, index) => shard === last[index])) return;
-    this.#all = next;
-    sizeWavesFor(next.length);
+    const oldShards = this.#all;
+    const newShards = replicaSets.map((members) => this.#updateOrStartShard(members));
+    const isSameList =
+      newShards.length === oldShards.length && newShards.every((shard, index) => shard === oldShards[index]);
+    if (isSameList) return;
+
+    this.#all = newShards;
+    sizeWavesFor(newShards.length);
     for (const listener of this.#listeners) listener();
-    for (const shard of last) if (!next.includes(shard)) this.#close(shard);
+
+    const removedShards = oldShards.filter((shard) => !newShards.includes(shard));
+    for (const shard of removedShards) this.#closeRemovedShard(shard);
   }
 
   async stop(): Promise<void> {
     await Promise.all(this.#all.map(({ replicaSet }) => replicaSet.stop()));
   }
 
-  #add(members: ShardMembers): Shard<OpenReplicaSet> {
+  #updateOrStartShard(members: ShardMembers): Shard<OpenReplicaSet> {
+    const shard = this.#all.find(({ name }) => name === members.name);
+    if (shard === undefined) return this.#startNewShard(members);
+
+    shard.replicaSet.changeMembers(members.nodes);
+    return shard;
+  }
+
+  #startNewShard(members: ShardMembers): Shard<OpenReplicaSet> {
     this.#options.log.info({ shard: members.name }, `Shard added: ${members.name}`);
-    const shard = this.#open(members);
+    const shard = this.#createShard(members);
     shard.replicaSet.start();
     return shard;
   }
 
-  #close({ name: shard, replicaSet }: Shard<OpenReplicaSet>): void {
+  #closeRemovedShard({ name: shard, replicaSet }: Shard<OpenReplicaSet>): void {
     const { log } = this.#options;
     const buckets = statusOfLeader(replicaSet.view)?.buckets?.active ?? 0;
-    const fix = 'add it again with "sharding: { weight: 0 }" until they have moved';
-    if (buckets === 0) log.info({ shard }, `Shard removed: ${shard}`);
-    else
-      log.error(
-        { shard, buckets },
-        `Shard removed: ${shard}. Its ${buckets} buckets are unavailable: ${fix}`,
-      );
+    if (buckets === 0) {
+      log.info({ shard }, `Shard removed: ${shard}`);
+    } else {
+      const fix = 'add it again with "sharding: { weight: 0 }" until they have moved';
+      const message = `Shard removed: ${shard}. Its ${buckets} buckets are unavailable: ${fix}`;
+      log.error({ shard, buckets }, message);
+    }
+
     void replicaSet.stop();
   }
 
-  #open({ name, nodes }: ShardMembers): Shard<OpenReplicaSet> {
+  #createShard({ name, nodes }: ShardMembers): Shard<OpenReplicaSet> {
     const { log, createNodeOpener } = this.#options;
     const replicaSet = openReplicaSet({
       ...this.#options,
       ...(createNodeOpener && { openNode: createNodeOpener() }),
       nodes,
-      log: this.bucketCount === null ? log : logOfShard(log, name),
+      log: this.bucketCount === null ? log : createShardLog(log, name),
     });
     return { name, replicaSet };
   }
 }
 
-const logOfShard = (log: Log, shard: string): Log => ({
+/** Returns a log that adds the name of the shard to each entry. */
+const createShardLog = (log: Log, shard: string): Log => ({
   info: (details, message) => log.info({ shard, ...details }, message),
   warn: (details, message) => log.warn({ shard, ...details }, message),
   error: (details, message) => log.error({ shard, ...details }, message),

@@ -1,99 +1,129 @@
+/**
+ * Scatter-gather reads. A bucket is a group of rows that moves between shards as a whole. Each result names the buckets that it
+ * covers, so the gateway can make sure that exactly one result covers each bucket, even while buckets move.
+ */
 import type { WriteOptions } from '../replicaset/replica-set.js';
 import type { BucketRouter } from './bucket-router.js';
 import type { BucketSet } from './bucket-set.js';
 import type { Shard } from './shards.js';
 
-/* Reads from several shards, so that each bucket is covered by exactly one reply, also while buckets move. */
-
+/** The part of a read that goes to one shard. */
 export interface Question {
   readonly shard: Shard;
-  /** Ranges, or true for all that the shard has. */
+  /** The buckets to read, as ranges such as `1-1500,1502`; or true for all buckets that the shard has. */
   readonly buckets: string | true;
   /** True if only the leader may reply: followers can disagree about buckets for as long as they lag. */
   readonly needsLeader: boolean;
 }
 
-interface Result {
-  /** The ranges that it covers. */
+interface ShardResult {
+  /** The buckets that the result covers, as ranges. */
   readonly buckets?: string | undefined;
 }
 
+/** The result of one shard. */
 export interface Answer<T> {
   readonly shard: Shard;
-  /** Those that the result covers. */
+  /** The buckets that the result covers. */
   readonly buckets: BucketSet;
-  /** True if it is from the first round. */
+  /** True if the shard was asked for all its buckets, not for specific ranges. */
   readonly isWholeShard: boolean;
   readonly result: T;
 }
 
-/** One read of many buckets. Methods reject like `ask`, or like `BucketRouter.retry`. */
-export class Scatter<T extends Result> {
+/** One read of many buckets. The methods reject with the errors of `readShard` and of `BucketRouter.retry`. */
+export class Scatter<T extends ShardResult> {
   readonly #router: BucketRouter;
   readonly #options: WriteOptions;
-  readonly #ask: (question: Question) => Promise<T>;
+  readonly #readShard: (request: Question) => Promise<T>;
 
-  constructor(router: BucketRouter, options: WriteOptions, ask: (question: Question) => Promise<T>) {
+  constructor(router: BucketRouter, options: WriteOptions, readShard: (request: Question) => Promise<T>) {
     this.#router = router;
     this.#options = options;
-    this.#ask = ask;
+    this.#readShard = readShard;
+  }
+
+  /** Reads all buckets of the cluster. */
+  async all(): Promise<readonly Answer<T>[]> {
+    const replies = await this.#readWholeShards();
+    return this.#readMissingBuckets(this.#router.map.all, replies);
+  }
+
+  /** Reads the wanted buckets. Starts with `shard`, on which they were last seen, or which is null if that is unknown. */
+  async some(wanted: BucketSet, shard: Shard | null): Promise<readonly Answer<T>[]> {
+    const requests = shard === null ? [] : [{ shard, buckets: String(wanted), needsLeader: false }];
+    const replies = await this.#sendAll(requests);
+    return this.#readMissingBuckets(wanted, replies);
   }
 
   /**
-   * Asks each shard for all that it has, until no two results have the same bucket. So no bucket was read on one shard and
-   * changed on another before that replied: their positions in the change logs miss nothing. Moving buckets can be absent.
+   * Asks each shard for all its buckets, and starts over if two replies cover the same bucket. Moving buckets can be absent.
+   *
+   * A bucket in two replies could have been read on its old shard, and then changed on its new shard before that shard replied. A
+   * subscriber that follows the change logs from the positions in the replies would miss this change.
    */
-  firstRound(): Promise<readonly Answer<T>[]> {
+  #readWholeShards(): Promise<readonly Answer<T>[]> {
+    // The router repeats the callback for as long as it returns undefined.
     return this.#router.retry(this.#options, async (failures) => {
       const { owners } = this.#router.map;
       if (owners === null) return undefined;
-      const answers = await this.#askEach(
-        owners.map((shard) => ({ shard, buckets: true, needsLeader: failures > 0 })),
-      );
-      const overlap = answers.some((one, at) =>
-        answers.slice(0, at).some((other) => !one.buckets.intersection(other.buckets).isEmpty),
-      );
-      return overlap || answers.length === 0 ? undefined : answers;
+
+      const requests = owners.map((shard): Question => ({ shard, buckets: true, needsLeader: failures > 0 }));
+      const replies = await this.#sendAll(requests);
+      if (replies.length === 0 || hasOverlap(replies)) return undefined;
+      return replies;
     });
   }
 
-  /** Covers all buckets. */
-  async all(): Promise<readonly Answer<T>[]> {
-    return this.#complete(this.#router.map.all, await this.firstRound());
-  }
+  /** Asks the current owners for the wanted buckets that no reply covers yet, until all are covered. Resolves to all replies. */
+  #readMissingBuckets(
+    wanted: BucketSet,
+    earlierReplies: readonly Answer<T>[],
+  ): Promise<readonly Answer<T>[]> {
+    const replies = [...earlierReplies];
+    let missing = findUncovered(wanted, earlierReplies);
 
-  /** Covers these buckets, which were last seen on `shard`. */
-  async some(wanted: BucketSet, shard: Shard | null): Promise<readonly Answer<T>[]> {
-    const questions = shard === null ? [] : [{ shard, buckets: String(wanted), needsLeader: false }];
-    return this.#complete(wanted, await this.#askEach(questions));
-  }
-
-  #complete(wanted: BucketSet, first: readonly Answer<T>[]): Promise<readonly Answer<T>[]> {
-    const answers = [...first];
-    let missing = uncovered(wanted, first);
     return this.#router.retry(this.#options, async () => {
-      if (missing.isEmpty) return answers;
-      const parts = [...this.#router.map.divide(missing)];
-      const further = await this.#askEach(
-        parts.map(([shard, part]) => ({ shard, buckets: String(part), needsLeader: true })),
-      );
-      answers.push(...further);
-      missing = uncovered(missing, further);
-      return missing.isEmpty ? answers : undefined;
+      if (missing.isEmpty) return replies;
+
+      const missingByOwner = [...this.#router.map.divide(missing)];
+      const requests = missingByOwner.map(([shard, buckets]) => ({
+        shard,
+        buckets: String(buckets),
+        needsLeader: true,
+      }));
+      const newReplies = await this.#sendAll(requests);
+
+      replies.push(...newReplies);
+      missing = findUncovered(missing, newReplies);
+      return missing.isEmpty ? replies : undefined;
     });
   }
 
-  async #askEach(questions: readonly Question[]): Promise<readonly Answer<T>[]> {
-    const answers = questions.map(async (question) => {
-      const { shard } = question;
-      const result = await this.#ask(question).catch(this.#router.ignoreIfRemoved(shard));
-      if (result === undefined || result.buckets === '') return [];
-      const buckets = this.#router.map.parse(result.buckets);
-      return [{ shard, buckets, isWholeShard: question.buckets === true, result }];
-    });
-    return (await Promise.all(answers)).flat();
+  async #sendAll(requests: readonly Question[]): Promise<readonly Answer<T>[]> {
+    const replies = await Promise.all(requests.map((request) => this.#send(request)));
+    return replies.filter((reply) => reply !== null);
+  }
+
+  /** Reads from one shard. Resolves to null if the shard was removed, or has none of the requested buckets. */
+  async #send(request: Question): Promise<Answer<T> | null> {
+    const { shard } = request;
+    const result = await this.#readShard(request).catch(this.#router.ignoreIfRemoved(shard));
+    if (result === undefined || result.buckets === '') return null;
+
+    const buckets = this.#router.map.parse(result.buckets);
+    return { shard, buckets, isWholeShard: request.buckets === true, result };
   }
 }
 
-const uncovered = (wanted: BucketSet, answers: readonly Answer<unknown>[]): BucketSet =>
-  answers.reduce((rest, { buckets }) => rest.difference(buckets), wanted);
+/** True if two replies cover the same bucket. */
+function hasOverlap(replies: readonly Answer<unknown>[]): boolean {
+  return replies.some(({ buckets }, index) => {
+    const earlierReplies = replies.slice(0, index);
+    return earlierReplies.some((earlier) => !buckets.intersection(earlier.buckets).isEmpty);
+  });
+}
+
+/** Returns the wanted buckets that no reply covers. */
+const findUncovered = (wanted: BucketSet, replies: readonly Answer<unknown>[]): BucketSet =>
+  replies.reduce((remaining, { buckets }) => remaining.difference(buckets), wanted);

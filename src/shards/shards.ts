@@ -8,41 +8,50 @@ export interface Shard<R = WholeReplicaSet> {
   readonly replicaSet: R;
 }
 
+/** The replica sets of config.yaml. `R` is the part of a replica set's interface that the consumer needs. */
 export interface Shards<R = WholeReplicaSet> {
-  /** Null without `sharding`: then there is one shard, for ever. */
+  /** The number of buckets, the groups in which rows move between shards. Null without `sharding`: there is then always one shard. */
   readonly bucketCount: number | null;
-  /** True if the nodes lack the role: the gateway then answers its calls itself. */
+  /** True in select-only mode: the nodes do not run our Lua role, so the gateway emulates its read functions with SELECT. */
   readonly isPlain?: boolean;
-  /** In the order of config.yaml; never empty. A change replaces the array. */
+  /** The shards in the order of config.yaml; never empty. A change replaces the array. */
   readonly all: readonly Shard<R>[];
   /** Notifies when `all` has changed, before removed shards are closed. Returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
 }
 
-/** Without `sharding`, it is the only one. */
-export function firstShard<R>({ all: [first] }: Pick<Shards<R>, 'all'>): Shard<R> {
+/** Returns the first shard of config.yaml, which is the only shard of a cluster without `sharding`. */
+export function firstShard<R>(shards: Pick<Shards<R>, 'all'>): Shard<R> {
+  const first = shards.all[0];
   if (first === undefined) throw new Error('There is no shard');
   return first;
 }
 
 /**
- * Calls `attach` for each shard, present or added later, and what it returns when that shard is removed. Returns a function that
- * detaches from all.
+ * Calls `attach` for each shard, present or added later. `attach` returns a cleanup function, which is called when that shard is
+ * removed. Returns a function that cleans up for all shards, and stops watching for new shards.
  */
 export function attachToShards<R>(shards: Shards<R>, attach: (shard: Shard<R>) => () => void): () => void {
-  const attached = new Map<Shard<R>, () => void>();
-  const update = (wanted: readonly Shard<R>[]): void => {
-    for (const [shard, detach] of attached) {
+  const detachByShard = new Map<Shard<R>, () => void>();
+
+  const attachOnlyTo = (wanted: readonly Shard<R>[]): void => {
+    for (const [shard, detach] of detachByShard) {
       if (wanted.includes(shard)) continue;
-      attached.delete(shard);
+      detachByShard.delete(shard);
       detach();
     }
-    for (const shard of wanted) if (!attached.has(shard)) attached.set(shard, attach(shard));
+
+    for (const shard of wanted) {
+      if (detachByShard.has(shard)) continue;
+      const detach = attach(shard);
+      detachByShard.set(shard, detach);
+    }
   };
-  update(shards.all);
-  const unsubscribe = shards.onChange(() => update(shards.all));
+
+  attachOnlyTo(shards.all);
+  const unsubscribe = shards.onChange(() => attachOnlyTo(shards.all));
   return () => {
     unsubscribe();
-    update([]);
+    attachOnlyTo([]);
   };
 }
