@@ -1,75 +1,82 @@
-/** Gets the values since the last call, oldest first: at least one. */
+/** Receives the values that were published since its last call, oldest first. The list is never empty. */
 export type Listener<T> = (values: readonly T[]) => void;
 
-/** Returns a function that removes the listener. */
-export type Subscribe<T> = (listener: Listener<T>) => () => void;
+/** Adds a listener, and returns a function that removes the listener. */
+export type SubscribeToBroadcast<T> = (listener: Listener<T>) => () => void;
 
 export interface BroadcasterOptions<T> {
-  /** Subscribed to while there are listeners. */
+  /** Starts to publish values, and returns a function that stops it. The source runs only while there are listeners. */
   readonly source: (publish: (value: T) => void) => () => void;
-  /** How many values are kept for listeners that were not notified yet; the oldest is dropped then. */
+  /** How many values are kept for listeners that were not notified yet; older values are dropped. */
   readonly maxPending: number;
 }
 
-// About 5 ms of work with the writes to their sockets, which delays requests by as much.
+/** The number of listeners per event-loop iteration. With their socket writes they take about 5 ms, in which requests wait. */
 const listenersPerIteration = 100;
 
-interface Entry<T> {
+interface Subscription<T> {
   readonly listener: Listener<T>;
-  /** The number of the first value that the listener has not received. */
-  next: number;
+  /** The total number of published values when the listener was added or last notified. */
+  seenCount: number;
 }
 
 /**
- * Distributes the values of one source to many listeners. Some are notified immediately, the others in the next event-loop
+ * Distributes the values of one source to many listeners. The first batch is notified immediately, the others in the next event-loop
  * iterations, between which requests are served. A listener that was not notified before the next value gets both in one call, so
  * that they can be sent together. Every listener gets the values in order.
  */
-export function createBroadcaster<T>({ source, maxPending }: BroadcasterOptions<T>): Subscribe<T> {
-  const entries = new Set<Entry<T>>();
-  /** The listeners to notify; the longest waiting is first. */
-  const behind = new Set<Entry<T>>();
-  let pending: readonly T[] = [];
-  /** The number of the next value. */
-  let next = 0;
+export function createBroadcaster<T>({ source, maxPending }: BroadcasterOptions<T>): SubscribeToBroadcast<T> {
+  const subscriptions = new Set<Subscription<T>>();
+  /** The subscriptions that have not received the newest value, with the longest waiting first. */
+  const notificationQueue = new Set<Subscription<T>>();
+  let pendingValues: readonly T[] = [];
+  let publishedCount = 0;
   let isNotifying = false;
-  let unsubscribe: (() => void) | null = null;
+  let stopSource: (() => void) | null = null;
 
   function publish(value: T): void {
-    pending = [...pending, value].slice(-maxPending);
-    next += 1;
-    for (const entry of entries) behind.add(entry);
+    pendingValues = [...pendingValues, value].slice(-maxPending);
+    publishedCount += 1;
+    for (const subscription of subscriptions) notificationQueue.add(subscription);
+
     if (isNotifying) return;
     isNotifying = true;
-    notifySome();
+    notifyNextBatch();
   }
 
-  function notifySome(): void {
-    let notified = 0;
-    for (const entry of behind) {
-      behind.delete(entry);
-      const missed = pending.slice(-(next - entry.next));
-      entry.next = next;
-      entry.listener(missed);
-      notified += 1;
-      if (notified === listenersPerIteration) break;
+  function notifyNextBatch(): void {
+    let notifiedCount = 0;
+    for (const subscription of notificationQueue) {
+      notificationQueue.delete(subscription);
+      deliverMissedValues(subscription);
+      notifiedCount += 1;
+      if (notifiedCount === listenersPerIteration) break;
     }
-    isNotifying = behind.size > 0;
-    if (isNotifying) setImmediate(notifySome);
-    else pending = [];
+
+    isNotifying = notificationQueue.size > 0;
+    if (isNotifying) setImmediate(notifyNextBatch);
+    else pendingValues = [];
+  }
+
+  function deliverMissedValues(subscription: Subscription<T>): void {
+    const missedCount = publishedCount - subscription.seenCount;
+    subscription.seenCount = publishedCount;
+    subscription.listener(pendingValues.slice(-missedCount));
+  }
+
+  function unsubscribe(subscription: Subscription<T>): void {
+    subscriptions.delete(subscription);
+    notificationQueue.delete(subscription);
+    if (subscriptions.size > 0) return;
+
+    stopSource?.();
+    stopSource = null;
   }
 
   return (listener) => {
-    // Each subscription has its own entry, even if a function subscribes twice.
-    const entry = { listener, next };
-    entries.add(entry);
-    unsubscribe ??= source(publish);
-    return () => {
-      entries.delete(entry);
-      behind.delete(entry);
-      if (entries.size > 0) return;
-      unsubscribe?.();
-      unsubscribe = null;
-    };
+    const subscription = { listener, seenCount: publishedCount };
+    subscriptions.add(subscription);
+    stopSource ??= source(publish);
+    return () => unsubscribe(subscription);
   };
 }

@@ -1,75 +1,76 @@
 import { createGenerator, end, type ClosableGenerator } from '../base/closable-generator.js';
-import type { Subscribe } from './broadcaster.js';
+import type { SubscribeToBroadcast } from './broadcaster.js';
+
+type ReadResult<T> = IteratorResult<T, undefined>;
+
+type ReaderState<T> =
+  /** Nothing was read yet, and there is no subscription. */
+  | { readonly phase: 'new' }
+  /** The reader processes a value. `backlog` has the values that it gets next. */
+  | { readonly phase: 'busy'; readonly backlog: readonly ReadResult<T>[] }
+  /** The reader awaits the next value. */
+  | { readonly phase: 'waiting'; readonly resolve: (result: ReadResult<T>) => void }
+  /** The reader has called `return()`. */
+  | { readonly phase: 'closed' };
 
 /**
- * The first value, then every further one in order while the reader keeps up. A reader that is busy when values arrive gets only
- * the newest of them later, so a slow reader holds one value, and the rest of the values that arrived together while it waited.
+ * Turns a subscription into an async generator that skips values for a slow reader. The generator yields the initial value, and
+ * then the published values, which arrive in batches. A batch that arrives while the reader waits is yielded in order. A batch that
+ * arrives while the reader is busy replaces all unread values by its newest value. So at most one batch is held in memory.
  *
- * `first` and `subscribe` are called in one synchronous step when the first value is read, so no value is missed between them.
- * `return()` unsubscribes immediately, even while the reader waits.
- *
- * | state | meaning |
- * | --- | --- |
- * | `new` | nothing was read, and there is no subscription |
- * | `busy` | the reader processes a value; `missed` has the next ones |
- * | `waiting` | the reader waits for the next value |
- * | `over` | the reader has returned |
+ * The first read calls `getInitialValue` and `subscribe` in one synchronous step, so no value is missed between them. `return()`
+ * unsubscribes immediately, even while the reader waits.
  */
-export function conflate<T>(first: () => T, subscribe: Subscribe<T>): ClosableGenerator<T> {
-  type Result = IteratorResult<T, undefined>;
-  type State =
-    | { readonly phase: 'new' }
-    | { readonly phase: 'over' }
-    | { readonly phase: 'busy'; readonly missed: readonly Result[]; readonly unsubscribe: () => void }
-    | {
-        readonly phase: 'waiting';
-        readonly settle: (result: Result) => void;
-        readonly unsubscribe: () => void;
-      };
+export function conflate<T>(
+  getInitialValue: () => T,
+  subscribe: SubscribeToBroadcast<T>,
+): ClosableGenerator<T> {
+  let state: ReaderState<T> = { phase: 'new' };
+  let unsubscribe: (() => void) | null = null;
 
-  let state: State = { phase: 'new' };
-
-  function push(values: readonly T[]): void {
-    const results = values.map((value): Result => ({ done: false, value }));
+  function receiveBatch(values: readonly T[]): void {
+    const results = values.map((value): ReadResult<T> => ({ done: false, value }));
     if (state.phase === 'busy') {
-      state = { ...state, missed: results.slice(-1) };
+      state = { phase: 'busy', backlog: results.slice(-1) };
     } else if (state.phase === 'waiting') {
-      const { settle, unsubscribe } = state;
-      const result = take(results, unsubscribe);
-      if (result !== null) settle(result);
+      const { resolve } = state;
+      const result = takeFirstAndKeepRest(results);
+      if (result !== null) resolve(result);
     }
   }
 
-  /** Returns the first result, and keeps the others for later. */
-  function take([result, ...missed]: readonly Result[], unsubscribe: () => void): Result | null {
-    if (result === undefined) return null;
-    state = { phase: 'busy', missed, unsubscribe };
-    return result;
+  /** Returns the first result, and marks the reader as busy with the rest as its backlog. Returns null for an empty list. */
+  function takeFirstAndKeepRest(results: readonly ReadResult<T>[]): ReadResult<T> | null {
+    const [first, ...backlog] = results;
+    if (first === undefined) return null;
+    state = { phase: 'busy', backlog };
+    return first;
   }
 
-  async function next(): Promise<Result> {
-    if (state.phase === 'over') return end;
+  async function readNext(): Promise<ReadResult<T>> {
+    if (state.phase === 'closed') return end;
     if (state.phase === 'waiting') throw new Error('Only one value can be read at a time');
     if (state.phase === 'new') {
-      const value = first();
-      state = { phase: 'busy', missed: [], unsubscribe: subscribe(push) };
+      const value = getInitialValue();
+      unsubscribe = subscribe(receiveBatch);
+      state = { phase: 'busy', backlog: [] };
       return { done: false, value };
     }
-    const { missed, unsubscribe } = state;
-    return (
-      take(missed, unsubscribe) ??
-      new Promise((settle) => {
-        state = { phase: 'waiting', settle, unsubscribe };
-      })
-    );
+
+    const result = takeFirstAndKeepRest(state.backlog);
+    if (result !== null) return result;
+    return new Promise((resolve) => {
+      state = { phase: 'waiting', resolve };
+    });
   }
 
-  function stop(): void {
-    const before = state;
-    state = { phase: 'over' };
-    if (before.phase === 'busy' || before.phase === 'waiting') before.unsubscribe();
-    if (before.phase === 'waiting') before.settle(end);
+  function close(): void {
+    if (state.phase === 'closed') return;
+    const previousState = state;
+    state = { phase: 'closed' };
+    unsubscribe?.();
+    if (previousState.phase === 'waiting') previousState.resolve(end);
   }
 
-  return createGenerator(next, stop);
+  return createGenerator(readNext, close);
 }

@@ -1,69 +1,80 @@
 import type { Clock } from '../base/clock.js';
 import { BadInputError } from '../base/errors.js';
 import { attachToShards, firstShard, type Shard, type Shards } from '../shards/shards.js';
-import { type BroadcasterOptions, createBroadcaster } from './broadcaster.js';
+import { createBroadcaster } from './broadcaster.js';
 import { conflate } from './conflate.js';
 import { snapshotHistoryLength, type TopologySnapshot } from './leadership.type.js';
 import { createShardFeed, type ShardFeed } from './shard-feed.js';
 import type { Topology } from './topology.type.js';
 
-// An idle gateway polls the nodes once a second: lag and uptime change no faster.
+/** The time between regular snapshots. An idle gateway polls the nodes once a second, so lag and uptime change no faster. */
 const snapshotIntervalMs = 1_000;
 
-/** Leadership and topology of all shards, for clients. Never calls a node. */
+/**
+ * Serves the leadership and the topology (nodes, roles, replication) of all shards to GraphQL clients. Uses only the results of
+ * past status polls, and never calls a node.
+ */
 export interface LeadershipFeed {
-  /**
-   * Without a name, the first shard.
-   * @throws BadInputError
-   */
+  /** Returns the feed of the named shard, or of the first shard without a name. Throws BadInputError for an unknown name. */
   of(shard?: string | null): ShardFeed;
   topologies(): readonly Topology[];
-  /** A snapshot now, after each change, and every second. A slow subscriber gets only the newest one. */
+  /** Yields a snapshot now, after each change, and every second. A slow subscriber gets only the newest one. */
   snapshots(): AsyncGenerator<TopologySnapshot>;
 }
 
 export function createLeadershipFeed(shards: Shards, clock: Clock): LeadershipFeed {
   const feeds = new WeakMap<Shard, ShardFeed>();
-  const topologies = () => shards.all.map((shard) => feedOf(shard).topology());
 
-  function feedOf(shard: Shard): ShardFeed {
+  function getOrCreateFeed(shard: Shard): ShardFeed {
     const feed = feeds.get(shard) ?? createShardFeed(shard, { shards, clock });
     feeds.set(shard, feed);
     return feed;
   }
 
-  function snapshot(): TopologySnapshot {
-    const history = shards.all.flatMap((shard) => feedOf(shard).history(snapshotHistoryLength));
-    // A single history is in order even if the clock was set back.
+  function listTopologies(): readonly Topology[] {
+    return shards.all.map((shard) => getOrCreateFeed(shard).topology());
+  }
+
+  function takeSnapshot(): TopologySnapshot {
+    const history = shards.all.flatMap((shard) => getOrCreateFeed(shard).history(snapshotHistoryLength));
+    // The history of a single shard is already in order, and sorting would disturb it if the clock was set back.
     if (shards.all.length > 1) history.sort((a, b) => a.at.getTime() - b.at.getTime());
+
     return {
-      topology: feedOf(firstShard(shards)).topology(),
-      topologies: topologies(),
+      topology: getOrCreateFeed(firstShard(shards)).topology(),
+      topologies: listTopologies(),
       history: history.slice(-snapshotHistoryLength),
       at: clock.date(),
     };
   }
 
-  const source: BroadcasterOptions<TopologySnapshot>['source'] = (publish) => {
-    const send = () => publish(snapshot());
-    const timer = setInterval(send, snapshotIntervalMs);
-    const detach = attachToShards(shards, (shard) => feedOf(shard).onChange(send));
+  /** Publishes a snapshot at each interval and after each change, until the returned function is called. */
+  function startPublishing(publish: (snapshot: TopologySnapshot) => void): () => void {
+    const publishSnapshot = () => publish(takeSnapshot());
+    const timer = setInterval(publishSnapshot, snapshotIntervalMs);
+    const detach = attachToShards(shards, (shard) => getOrCreateFeed(shard).onChange(publishSnapshot));
     return () => {
       clearInterval(timer);
       detach();
     };
-  };
-  const subscribeToSnapshots = createBroadcaster({ source, maxPending: 1 });
+  }
+
+  const subscribeToSnapshots = createBroadcaster({ source: startPublishing, maxPending: 1 });
 
   return {
-    of: (name) => feedOf(name == null ? firstShard(shards) : shardNamed(name, shards)),
-    topologies,
-    snapshots: () => conflate(snapshot, subscribeToSnapshots),
+    of: (name) => {
+      const shard = name == null ? firstShard(shards) : getShardByName(name, shards);
+      return getOrCreateFeed(shard);
+    },
+    topologies: listTopologies,
+    snapshots: () => conflate(takeSnapshot, subscribeToSnapshots),
   };
 }
 
-function shardNamed(name: string, { all }: Shards): Shard {
-  const shard = all.find((each) => each.name === name);
-  if (shard !== undefined) return shard;
-  throw new BadInputError('shard', `must be one of ${all.map((each) => each.name).join(', ')}`);
+function getShardByName(name: string, shards: Shards): Shard {
+  const match = shards.all.find((shard) => shard.name === name);
+  if (match !== undefined) return match;
+
+  const shardNames = shards.all.map((shard) => shard.name);
+  throw new BadInputError('shard', `must be one of ${shardNames.join(', ')}`);
 }

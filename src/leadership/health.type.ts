@@ -20,16 +20,17 @@ export interface ClusterNodeHealth {
 }
 
 /**
- * The types for the health of nodes, in the schema language. A project can already have their names, also as generated ones, so
- * they are added to the complete schema: `allocate` returns a name that is still free.
+ * Returns the GraphQL types for the health of nodes, in the schema language. A user's project can already have types with these
+ * names, so the names cannot be fixed by decorators. The types are added once the rest of the schema is complete, and
+ * `allocateName` returns a name that is still free.
  */
-export function printHealthTypes(allocate: (wanted: string) => string): string {
-  const health = allocate('NodeHealth');
-  const sickness = allocate('NodeSickness');
-  const delays = allocate('NodeDelays');
-  const resignation = allocate('LeaderResignation');
-  const reason = allocate('SicknessReason');
-  const obstacle = allocate('ResignationObstacle');
+export function printHealthTypes(allocateName: (wanted: string) => string): string {
+  const health = allocateName('NodeHealth');
+  const sickness = allocateName('NodeSickness');
+  const delays = allocateName('NodeDelays');
+  const resignation = allocateName('LeaderResignation');
+  const reason = allocateName('SicknessReason');
+  const obstacle = allocateName('ResignationObstacle');
   return `
     "Why a node is sick. A heartbeat is \`replication.timeout\`, 0.25 s by default."
     enum ${reason} {

@@ -2,26 +2,32 @@ import { Arg, Ctx, Extensions, Int, Mutation, Query, Resolver, Root, Subscriptio
 import { BadInputError } from '../base/errors.js';
 import type { Shard, Shards } from '../shards/shards.js';
 import type { LeadershipFeed } from './feed.js';
-import { costOfShards, LeadershipChange, TopologySnapshot } from './leadership.type.js';
+import { shardListCost, LeadershipChange, TopologySnapshot } from './leadership.type.js';
 import { Topology } from './topology.type.js';
 
+/** The part of the GraphQL context that the leadership resolvers use. */
 export interface LeadershipContext {
+  /** The monotonic time at which the operation expires. */
   readonly deadlineAt: number;
   readonly leadership: LeadershipFeed;
   readonly shards: Shards;
 }
 
-interface Subscriber {
+interface SubscribeParameters {
   readonly context: LeadershipContext;
   readonly args: { readonly shard?: string | null };
 }
 
+const defaultHistoryLength = 20;
+
+/** Declares the argument `shard`. A subscription method declares it only for the schema: its `subscribe` function reads the value. */
 const ShardArg = () =>
   Arg('shard', () => String, {
     nullable: true,
     description: 'Name of a replica set. Default: the first in `config.yaml`.',
   });
 
+/** The GraphQL operations that show the nodes and leaders of the shards, and that transfer leadership. */
 @Resolver()
 export class LeadershipResolver {
   @Query(() => Topology, { description: 'Nodes and replication, as last observed by this gateway.' })
@@ -32,7 +38,7 @@ export class LeadershipResolver {
   @Query(() => [Topology], {
     description: 'The topology of each shard, in the order of `config.yaml`. One entry without sharding.',
   })
-  @Extensions({ cost: costOfShards })
+  @Extensions({ cost: shardListCost })
   topologies(@Ctx() { leadership }: LeadershipContext): readonly Topology[] {
     return leadership.topologies();
   }
@@ -43,14 +49,14 @@ export class LeadershipResolver {
   leadershipHistory(
     @Arg('last', () => Int, {
       nullable: true,
-      defaultValue: 20,
+      defaultValue: defaultHistoryLength,
       description: 'Number of changes, 1 to 1000.',
     })
     last: number | null,
     @Ctx() { leadership }: LeadershipContext,
     @ShardArg() shard?: string | null,
   ): readonly LeadershipChange[] {
-    return leadership.of(shard).history(last ?? 20);
+    return leadership.of(shard).history(last ?? defaultHistoryLength);
   }
 
   @Mutation(() => Topology, {
@@ -63,7 +69,7 @@ export class LeadershipResolver {
     @Arg('to', () => String, { description: 'Name of the new leader.' }) to: string,
     @Ctx() { leadership, shards, deadlineAt }: LeadershipContext,
   ): Promise<Topology> {
-    const { name, replicaSet } = shardOfTarget(to, shards);
+    const { name, replicaSet } = getShardByNodeName(to, shards);
     const feed = leadership.of(name);
     await replicaSet.transferLeadership(to, { deadlineAt });
     return feed.topology();
@@ -73,7 +79,8 @@ export class LeadershipResolver {
     description:
       'Sends the current leader, then an event whenever a leader is lost or elected, or a detour to it begins or ends, in order. ' +
       'A slow subscriber gets only the newest event.',
-    subscribe: ({ context, args }: Subscriber) => context.leadership.of(args.shard).leadershipChanges(),
+    subscribe: ({ context, args }: SubscribeParameters) =>
+      context.leadership.of(args.shard).leadershipChanges(),
   })
   leadershipChanged(@Root() change: LeadershipChange, @ShardArg() _shard?: string | null): LeadershipChange {
     return change;
@@ -83,7 +90,8 @@ export class LeadershipResolver {
     description:
       'Sends the current topology, and sends it again whenever it changes. Changes of only `lsn`, lag or other times ' +
       'cause no event. A slow subscriber gets only the newest state.',
-    subscribe: ({ context, args }: Subscriber) => context.leadership.of(args.shard).topologyChanges(),
+    subscribe: ({ context, args }: SubscribeParameters) =>
+      context.leadership.of(args.shard).topologyChanges(),
   })
   topologyChanged(@Root() topology: Topology, @ShardArg() _shard?: string | null): Topology {
     return topology;
@@ -93,19 +101,21 @@ export class LeadershipResolver {
     description:
       'For dashboards: sends a snapshot now, after each change, and every second. Each one replaces the last, ' +
       'also after a reconnect to another gateway.',
-    subscribe: ({ context }: Subscriber) => context.leadership.snapshots(),
+    subscribe: ({ context }: SubscribeParameters) => context.leadership.snapshots(),
   })
   topologySnapshots(@Root() snapshot: TopologySnapshot): TopologySnapshot {
     return snapshot;
   }
 }
 
-/** @throws BadInputError */
-function shardOfTarget(to: string, { all }: Shards): Shard {
-  const shard = all.find((each) => nodeNamesOf(each).includes(to));
-  if (shard !== undefined) return shard;
-  throw new BadInputError('to', `must be one of ${all.flatMap(nodeNamesOf).join(', ')}`);
+/** Returns the shard that has the node `to`. Throws BadInputError for an unknown node. */
+function getShardByNodeName(to: string, shards: Shards): Shard {
+  const match = shards.all.find((shard) => listNodeNames(shard).includes(to));
+  if (match !== undefined) return match;
+
+  const nodeNames = shards.all.flatMap(listNodeNames);
+  throw new BadInputError('to', `must be one of ${nodeNames.join(', ')}`);
 }
 
-const nodeNamesOf = ({ replicaSet }: Shard): readonly string[] =>
+const listNodeNames = ({ replicaSet }: Shard): readonly string[] =>
   replicaSet.view.nodes.map(({ name }) => name);

@@ -1,3 +1,7 @@
+/**
+ * The GraphQL types for changes of leadership. On a detour, the gateway reaches the leader through a follower, because its direct
+ * connection does not work.
+ */
 import { GraphQLDateTime } from 'graphql-scalars';
 import { Extensions, Field, Int, ObjectType, registerEnumType } from 'type-graphql';
 import type { SicknessReasonValue } from './health.type.js';
@@ -78,14 +82,17 @@ export class LeadershipChange {
   })
   readonly via!: string | null;
 
-  /** health.type.ts declares this field. */
+  /** Why `previousLeader` has resigned, or null. The field has no decorator, because health.type.ts adds it to the schema. */
   readonly reason!: SicknessReasonValue | null;
 }
 
-/** An estimate: no client can make the list longer, and it needs no call to a node. */
-export const costOfShards = { items: { max: 2, otherwise: 2 } };
+/**
+ * Makes the query cost limit count a list of shards as two items. An estimate is enough: no client can make the list longer, and it
+ * needs no call to a node. `otherwise` is the length that is assumed when no argument sets it.
+ */
+export const shardListCost = { items: { max: 2, otherwise: 2 } };
 
-/** Ten failovers, each a loss and an election. */
+/** The number of leadership changes in a snapshot: ten failovers, each a loss and an election. */
 export const snapshotHistoryLength = 20;
 
 @ObjectType({ simpleResolvers: true, description: 'Topology and history of one gateway at one moment.' })
@@ -94,7 +101,7 @@ export class TopologySnapshot {
   readonly topology!: Topology;
 
   @Field(() => [Topology], { description: 'One for each shard, in the order of `config.yaml`.' })
-  @Extensions({ cost: costOfShards })
+  @Extensions({ cost: shardListCost })
   readonly topologies!: readonly Topology[];
 
   @Field(() => [LeadershipChange], {

@@ -4,117 +4,157 @@ import type { ReplicaSetObserver } from '../replicaset/replica-set.js';
 import { maxHistory } from '../replicaset/tracker.js';
 import type { LeadershipEvent } from '../replicaset/view.js';
 import type { Shard, Shards } from '../shards/shards.js';
-import { type BroadcasterOptions, createBroadcaster, type Subscribe } from './broadcaster.js';
+import { createBroadcaster, type SubscribeToBroadcast } from './broadcaster.js';
 import { conflate } from './conflate.js';
 import { isElection } from './elections.js';
 import { toReasonValue } from './health.js';
 import type { LeadershipChange } from './leadership.type.js';
-import { digestOf, nodeNamed, topologyOf } from './topology.js';
+import { computeTopologyDigest, nodeNamed, topologyOf } from './topology.js';
 import type { Topology } from './topology.type.js';
 
-// Five elections, with a loss each, within the second that it takes to notify 10,000 subscribers.
+/** The changes that are kept during the second that it takes to notify 10,000 subscribers: five elections, each after a loss. */
 const maxPendingChanges = 10;
 
-/** Leadership and topology of one replica set. Subscriptions end when it is removed from config.yaml. */
+/**
+ * Serves the leadership and the topology (nodes, roles, replication) of one shard to GraphQL clients. Subscriptions end when the
+ * shard is removed from config.yaml.
+ */
 export interface ShardFeed {
   topology(): Topology;
-  /**
-   * Newest last.
-   * @throws BadInputError
-   */
+  /** Returns the `last` most recent changes, newest last. Throws BadInputError if `last` is out of range. */
   history(last: number): readonly LeadershipChange[];
-  /** The current state, then every change in order. A slow subscriber gets only the newest one. */
+  /** Yields the current state, then every change in order. A slow subscriber gets only the newest one. */
   leadershipChanges(): AsyncGenerator<LeadershipChange>;
-  /** The current topology, then each one with another digest. A slow subscriber gets only the newest one. */
+  /** Yields the current topology, then each changed topology. A slow subscriber gets only the newest one. */
   topologyChanges(): AsyncGenerator<Topology>;
-  /** Notifies of both kinds of changes. Returns a function that removes the listener. */
+  /** Notifies of changes of leadership and of topology. Returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
 }
 
-export function createShardFeed(own: Shard, { shards, clock }: { shards: Shards; clock: Clock }): ShardFeed {
-  const observer = own.replicaSet;
-  const shard = shards.bucketCount === null ? null : own.name;
-  const topology = () => topologyOf(observer.view, shard);
-  const onTopology = topologySource(observer, shard);
-  const subscribeToTopology = createBroadcaster({ source: onTopology, maxPending: 1 });
+interface FeedSource {
+  /** Provides the history of leadership, and the view: the state of the nodes after the last status poll. */
+  readonly observer: ReplicaSetObserver;
+  /** Null without sharding. */
+  readonly shardName: string | null;
+}
+
+export function createShardFeed(
+  shard: Shard,
+  { shards, clock }: { shards: Shards; clock: Clock },
+): ShardFeed {
+  const observer = shard.replicaSet;
+  const shardName = shards.bucketCount === null ? null : shard.name;
+  const feedSource = { observer, shardName };
+
+  const getTopology = () => topologyOf(observer.view, shardName);
+  const getLeadership = () => describeCurrentLeadership(feedSource, clock.date());
+
+  const subscribeToTopology = createBroadcaster<Topology>({
+    source: (publish) => watchTopology(feedSource, publish),
+    maxPending: 1,
+  });
   const subscribeToLeadership = createBroadcaster<LeadershipChange>({
-    source: (publish) => observer.onLeadership((event) => publish(changeOf(event))),
+    source: (publish) => observer.onLeadership((event) => publish(toLeadershipChange(event, feedSource))),
     maxPending: maxPendingChanges,
   });
 
-  function untilRemoved<T>(first: () => T, subscribe: Subscribe<T>): AsyncGenerator<T> {
-    const values = conflate(first, (listener) => both(subscribe(listener), shards.onChange(endIfRemoved)));
+  /** Yields the initial value and then the published values, until the shard is removed. */
+  function streamUntilRemoved<T>(
+    getInitialValue: () => T,
+    subscribe: SubscribeToBroadcast<T>,
+  ): AsyncGenerator<T> {
+    const stream = conflate(getInitialValue, (listener) => {
+      const unsubscribeFromValues = subscribe(listener);
+      const unsubscribeFromShards = shards.onChange(endIfRemoved);
+      return combineCleanups(unsubscribeFromValues, unsubscribeFromShards);
+    });
+
     function endIfRemoved(): void {
-      if (!shards.all.includes(own)) void values.return(undefined);
+      if (!shards.all.includes(shard)) void stream.return(undefined);
     }
-    return values;
-  }
 
-  function changeOf(event: LeadershipEvent): LeadershipChange {
-    const { view, history } = observer;
-    return {
-      ...event,
-      shard,
-      leader: nodeNamed(event.leader, view),
-      previousLeader: nodeNamed(event.previousLeader, view),
-      isElection: isElection(event, history),
-      via: event.via ?? null,
-      reason: toReasonValue(event.reason),
-    };
-  }
-
-  function current(): LeadershipChange {
-    const { view, history } = observer;
-    const last = history.at(-1);
-    const at = clock.date();
-    const isKnownLoss = view.leader === null && last?.kind === 'LOST';
-    const leader = nodeNamed(view.leader, view);
-    const lastSuccession = history.findLast((event) => event.kind === 'LOST' || isElection(event, history));
-    return {
-      shard,
-      sequence: last?.sequence ?? 0,
-      kind: 'CURRENT',
-      term: view.term,
-      leader,
-      previousLeader: nodeNamed(view.previousLeader, view),
-      at,
-      leaderlessMs: isKnownLoss ? Math.max(0, at.getTime() - last.at.getTime()) : null,
-      isElection: false,
-      via: leader?.via ?? null,
-      reason: toReasonValue(lastSuccession?.reason),
-    };
+    return stream;
   }
 
   return {
-    topology,
+    topology: getTopology,
     history(last) {
       if (last < 1 || last > maxHistory) throw new BadInputError('last', `must be from 1 to ${maxHistory}`);
-      return observer.history.slice(-last).map(changeOf);
+      return observer.history.slice(-last).map((event) => toLeadershipChange(event, feedSource));
     },
-    leadershipChanges: () => untilRemoved(current, subscribeToLeadership),
-    topologyChanges: () => untilRemoved(topology, subscribeToTopology),
-    onChange: (listener) => both(onTopology(listener), observer.onLeadership(listener)),
+    leadershipChanges: () => streamUntilRemoved(getLeadership, subscribeToLeadership),
+    topologyChanges: () => streamUntilRemoved(getTopology, subscribeToTopology),
+    onChange(listener) {
+      const unsubscribeFromTopology = watchTopology(feedSource, listener);
+      const unsubscribeFromLeadership = observer.onLeadership(listener);
+      return combineCleanups(unsubscribeFromTopology, unsubscribeFromLeadership);
+    },
   };
 }
 
-/** There is a new view after every poll. They are compared once for all subscribers, and only while there are any. */
-function topologySource(
-  observer: ReplicaSetObserver,
-  shard: string | null,
-): BroadcasterOptions<Topology>['source'] {
-  return (publish) => {
-    let digest = digestOf(topologyOf(observer.view, shard));
-    return observer.onView((view) => {
-      const topology = topologyOf(view, shard);
-      const newDigest = digestOf(topology);
-      if (newDigest === digest) return;
-      digest = newDigest;
-      publish(topology);
-    });
+/** Converts an event to its GraphQL value, in which the leaders have their current state. */
+function toLeadershipChange(event: LeadershipEvent, { observer, shardName }: FeedSource): LeadershipChange {
+  const { view, history } = observer;
+  return {
+    ...event,
+    shard: shardName,
+    leader: nodeNamed(event.leader, view),
+    previousLeader: nodeNamed(event.previousLeader, view),
+    isElection: isElection(event, history),
+    via: event.via ?? null,
+    reason: toReasonValue(event.reason),
   };
 }
 
-const both = (first: () => void, second: () => void) => (): void => {
-  first();
-  second();
-};
+/** Builds the CURRENT event, with which each subscription starts. */
+function describeCurrentLeadership({ observer, shardName }: FeedSource, now: Date): LeadershipChange {
+  const { view, history } = observer;
+  const leader = nodeNamed(view.leader, view);
+
+  const lastEvent = history.at(-1);
+  const hasLostLeader = view.leader === null && lastEvent?.kind === 'LOST';
+  const leaderlessMs = hasLostLeader ? Math.max(0, now.getTime() - lastEvent.at.getTime()) : null;
+
+  // An event that only reports a new connection to the same leader does not tell why the previous leader has resigned.
+  const lastLossOrElection = history.findLast((event) => event.kind === 'LOST' || isElection(event, history));
+
+  return {
+    shard: shardName,
+    sequence: lastEvent?.sequence ?? 0,
+    kind: 'CURRENT',
+    term: view.term,
+    leader,
+    previousLeader: nodeNamed(view.previousLeader, view),
+    at: now,
+    leaderlessMs,
+    isElection: false,
+    via: leader?.via ?? null,
+    reason: toReasonValue(lastLossOrElection?.reason),
+  };
+}
+
+/**
+ * Calls `onChange` with each changed topology, until the returned function is called. Every poll makes a new view, so topologies are
+ * compared by a digest that omits values such as lag and uptime.
+ */
+function watchTopology(
+  { observer, shardName }: FeedSource,
+  onChange: (topology: Topology) => void,
+): () => void {
+  let lastDigest = computeTopologyDigest(topologyOf(observer.view, shardName));
+  return observer.onView((view) => {
+    const topology = topologyOf(view, shardName);
+    const digest = computeTopologyDigest(topology);
+    if (digest === lastDigest) return;
+
+    lastDigest = digest;
+    onChange(topology);
+  });
+}
+
+function combineCleanups(first: () => void, second: () => void): () => void {
+  return () => {
+    first();
+    second();
+  };
+}

@@ -1,13 +1,15 @@
+/** Converts a view, which is what the gateway knows about a replica set from its status polls, to the values of the GraphQL API. */
 import { bucketStatusOf, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
 import { isHomeShard } from '../shards/bucket-report.js';
 import type { ReplicationStream as StreamStatus } from '../tarantool/node-status.js';
 import { toClusterNodeHealth } from './health.js';
 import type { NodeRole, ClusterNode, ReplicationStream, Topology } from './topology.type.js';
 
-const roles = { leader: 'LEADER', follower: 'FOLLOWER', candidate: 'CANDIDATE' } as const;
+const roleEnumValues = { leader: 'LEADER', follower: 'FOLLOWER', candidate: 'CANDIDATE' } as const;
 
+/** Converts a view to a `Topology`. `shard` is the name of the replica set, or null without sharding. */
 export function topologyOf(view: ReplicaSetView, shard: string | null = null): Topology {
-  const nodes = view.nodes.map((node) => nodeOf(node, view));
+  const nodes = view.nodes.map((node) => toClusterNode(node, view));
   const buckets = bucketStatusOf(view);
   return {
     shard,
@@ -22,15 +24,24 @@ export function topologyOf(view: ReplicaSetView, shard: string | null = null): T
   };
 }
 
-/** The node of this name, or null when there is none. */
+/** Returns the GraphQL value of the named node; null if the view has no such node. */
 export function nodeNamed(name: string | null, view: ReplicaSetView): ClusterNode | null {
   const node = view.nodes.find((candidate) => candidate.name === name);
-  return node === undefined ? null : nodeOf(node, view);
+  return node === undefined ? null : toClusterNode(node, view);
 }
 
-/** Equal for views that differ only in what changes with every poll: log positions, lag, delays, durations and times of day. */
-export function digestOf({ term, leader, nodes, declarationProblems, buckets }: Topology): string {
-  const facts = nodes.map((node) => [
+/**
+ * Returns a string by which topologies are compared; it is never parsed. It omits what changes with every poll: log positions, lag,
+ * delays, durations and times of day.
+ */
+export function computeTopologyDigest({
+  term,
+  leader,
+  nodes,
+  declarationProblems,
+  buckets,
+}: Topology): string {
+  const nodeFacts = nodes.map((node) => [
     node.name,
     node.uri,
     node.role,
@@ -46,37 +57,41 @@ export function digestOf({ term, leader, nodes, declarationProblems, buckets }: 
     node.health?.resignation?.term,
     node.replication.map(({ peer, upstream, downstream }) => [peer, upstream?.status, downstream?.status]),
   ]);
-  return JSON.stringify([term, leader?.name, facts, declarationProblems, buckets]);
+  return JSON.stringify([term, leader?.name, nodeFacts, declarationProblems, buckets]);
 }
 
-function nodeOf({ name, uri, reach, status, via, lastSeenAt }: NodeView, view: ReplicaSetView): ClusterNode {
-  const heard = reach === 'reachable' ? status : null;
-  const role: NodeRole = heard === null ? 'UNREACHABLE' : roles[heard.role];
+function toClusterNode(
+  { name, uri, reach, status, via, lastSeenAt }: NodeView,
+  view: ReplicaSetView,
+): ClusterNode {
+  // `status` is the last known status. The fields that use `currentStatus` are empty while the node is unreachable.
+  const currentStatus = reach === 'reachable' ? status : null;
+  const role: NodeRole = currentStatus === null ? 'UNREACHABLE' : roleEnumValues[currentStatus.role];
   return {
     name,
     uri,
     role,
-    reachable: heard !== null,
-    via: heard === null ? null : (via ?? null),
-    health: heard?.health === undefined ? null : toClusterNodeHealth(heard.health),
+    reachable: currentStatus !== null,
+    via: currentStatus === null ? null : (via ?? null),
+    health: currentStatus?.health === undefined ? null : toClusterNodeHealth(currentStatus.health),
     writable: name === view.leader,
-    readOnlyReason: heard?.readOnlyReason ?? null,
+    readOnlyReason: currentStatus?.readOnlyReason ?? null,
     term: status?.term ?? null,
-    // Negative before the node has joined.
+    // A node reports a negative LSN until it has joined the replica set.
     lsn: status === null || status.lsn < 0 ? null : status.lsn,
     version: status?.version ?? null,
     packageVersion: status?.packageVersion ?? null,
     declarationHash: status?.declaration?.hash ?? null,
-    uptimeSeconds: heard?.uptimeSeconds ?? null,
+    uptimeSeconds: currentStatus?.uptimeSeconds ?? null,
     lastSeenAt,
-    replication: (heard?.replication ?? []).map(({ peer, upstream, downstream }) => ({
+    replication: (currentStatus?.replication ?? []).map(({ peer, upstream, downstream }) => ({
       peer,
-      upstream: withDeprecatedNames(upstream),
-      downstream: withDeprecatedNames(downstream),
+      upstream: addDeprecatedFields(upstream),
+      downstream: addDeprecatedFields(downstream),
     })),
   };
 }
 
-/** Those of version 0.1.0. */
-const withDeprecatedNames = (stream: StreamStatus | null): ReplicationStream | null =>
+/** Returns the stream with `lag` and `idle`, the field names that clients of version 0.1.0 use. */
+const addDeprecatedFields = (stream: StreamStatus | null): ReplicationStream | null =>
   stream && { ...stream, lag: stream.lagSeconds, idle: stream.idleSeconds };

@@ -1,3 +1,4 @@
+/** The GraphQL types that describe a replica set: its nodes, their replication, and its share of the sharded data. */
 import 'reflect-metadata';
 import { GraphQLDateTime } from 'graphql-scalars';
 import { Field, Float, Int, ObjectType, registerEnumType } from 'type-graphql';
@@ -84,7 +85,7 @@ export class ClusterNode {
   })
   readonly via!: string | null;
 
-  /** health.type.ts declares this field. */
+  /** The node's report about its disk and CPU time, or null. The field has no decorator, because health.type.ts adds it to the schema. */
   readonly health!: ClusterNodeHealth | null;
 
   @Field(() => Boolean, {
