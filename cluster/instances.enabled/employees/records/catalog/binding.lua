@@ -1,23 +1,8 @@
--- Binds a declaration to what is stored. A space and its fields keep their first names in Tarantool, and the fields their
--- positions; the format says which declared names lead to them. Besides Tarantool's keys, an entry of a format can have:
+-- Binds a space that config.yaml declares to the space that Tarantool stores. The declaration can rename a space, and rename or
+-- reorder its fields, but Tarantool keeps the first names and positions. The format of the space records the later names.
 --
---   names, space_names   further declared names of the field; and in the first entry, of the space
---   holds, first_type    the declared type, if `type` differs; the first one, if it has changed (values/conversions.lua)
---   implied              the default that rows without a value show, as in config.yaml
---   was_required         whether it was required at first, if that has changed: write/fingerprints.lua
---   is_pending           its position is taken, but it is not served before its index and its values are complete
---   is_removed           its name is free again. `has_values` until they are erased, then `has_no_copies`: schema/field_copies.lua
---   checked_as           only in Tarantool, where `type` is then `any`: catalog/formats.lua
---   references, has_unchecked_rows, has_unconverted_rows, compared_by, sharding   see where they are set
---
--- A bound space is a copy of a declared one. Its `name` and the `references` of its fields are stored names; it also has
--- `declared_name`, its `origin`, its declared fields as `listed`, and possibly a `conflict` that keeps it from being served.
--- With `changes_meaning`, that conflict is from catalog/meanings.lua.
--- `fields` has a field for each position; those that are not declared have `is_hidden`. A field keeps its declared `name`, and has
--- its `stored_name`, `place` in the declaration, `origin`, `entry` (nil if it is new), and `is_incompatible` with the stored type.
---
--- A rename without `renamed_from` stores a second field or space under the new name. When `renamed_from` follows, the field has the
--- position of that `namesake`, or the space `has_namesake`. It is not served before schema/alterations.lua has removed the namesake.
+-- A rename without `renamed_from` stores a second field or space under the new name. If `renamed_from` is added later, that second
+-- field or space is called the namesake. The renamed space is not served until schema/alterations.lua has removed the namesake.
 local bucket_field = require('records.catalog.bucket_field')
 local conversions = require('records.values.conversions')
 local declared_space = require('records.declaration.declared_space')
@@ -28,78 +13,151 @@ local types = require('records.values.types')
 
 local binding = {}
 
-local function is_among(name, first, others)
-    return name ~= nil and (name == first or fun.index(name, others or {}) ~= nil)
+--- One field in the format of a space. These keys are stored in addition to Tarantool's keys.
+---@class FormatEntry
+---@field names string[]? Further declared names of the field.
+---@field space_names string[]? Further declared names of the space. Only the first entry has this key.
+---@field holds string? The declared type, if it differs from the stored `type`.
+---@field first_type string? The first declared type, if the type has changed (values/conversions.lua).
+---@field has_unconverted_rows boolean? True while older gateways can still have written values of the former type.
+---@field implied any The default that rows without a value show, as config.yaml spells it.
+---@field was_required boolean? Whether the field was required at first. Nil if that has never changed (write/fingerprints.lua).
+---@field is_pending boolean? True while the field is not served, because its index or its values are incomplete.
+---@field is_removed boolean? True if the field was removed, so that its name is free again.
+---@field has_values boolean? True until the values of a removed field are erased.
+---@field has_no_copies boolean? True once the copies of the values of a removed field are erased too (schema/field_copies.lua).
+---@field checked_as string? The real type of a field that is stored as `any`. Reading by catalog/formats.lua removes this key.
+---@field references string? The stored name of the space that the field refers to.
+---@field has_unchecked_rows boolean? True until the rows that are older than the reference have been checked.
+---@field compared_by string? The collation of the field.
+---@field sharding table? The sharding rule. Only the field with the bucket id has this key (catalog/bucket_field.lua).
+
+--- A copy of a declared field, with these changes and additions.
+---@class BoundField
+---@field name string The declared name.
+---@field stored_name string
+---@field number integer The position in a stored row.
+---@field place integer? The position in the declaration.
+---@field origin table The declared field.
+---@field entry FormatEntry? Nil if the field is not stored yet.
+---@field references string? The stored name of the space that the field refers to.
+---@field is_hidden boolean? True if the field is stored, but not declared.
+---@field is_incompatible boolean? True if the stored type cannot be converted to the declared type.
+---@field namesake integer? The position of another stored field that has the declared name.
+
+--- A copy of a declared space, with these changes and additions.
+---@class BoundSpace
+---@field name string The stored name.
+---@field declared_name string
+---@field origin table The declared space.
+---@field fields BoundField[] One field for each position of a stored row.
+---@field listed BoundField[] The declared fields, in the declared order.
+---@field conflict string? The reason why the space cannot be served.
+---@field changes_meaning boolean? True if catalog/meanings.lua has found the conflict.
+---@field has_namesake boolean True if another stored space has the declared name.
+
+-- Positions in a row of the system space `_space`.
+local SPACE_NAME = 3
+local SPACE_FORMAT = 7
+
+local function matches_any_name(name, stored_name, later_names)
+    if name == nil then
+        return false
+    end
+    return name == stored_name or fun.index(name, later_names or {}) ~= nil
 end
 
--- Tarantool 2.6 has no box.info.schema_version.
+-- Returns the names that a space has got by renames, or nil if it was never renamed.
+local function get_later_space_names(format)
+    local first_entry = format[1]
+    return first_entry and first_entry.space_names
+end
+
+-- Returns a number that changes with each change of the schema. Tarantool 2.6 has no box.info.schema_version.
 function binding.schema_version()
     return box.info.schema_version or box.internal.schema_version()
 end
 
--- True if a row of `_space` has or had this name.
+-- True if a row of `_space` describes a space that has or had this name.
 function binding.is_space(row, name)
-    return is_among(name, row[3], (row[7][1] or {}).space_names)
+    return matches_any_name(name, row[SPACE_NAME], get_later_space_names(row[SPACE_FORMAT]))
 end
 
--- The position of the field that has or had this name, or nil. Skips the position `except`, if that is given.
-function binding.find_field(format, name, except)
+-- Returns the position of the field that has or had this name, or nil. `skipped_position` is optional.
+function binding.find_field(format, name, skipped_position)
     for number, entry in ipairs(format) do
-        if number ~= except and entry.sharding == nil and not entry.is_removed and is_among(name, entry.name, entry.names) then
+        local can_be_declared = entry.sharding == nil and not entry.is_removed
+        if number ~= skipped_position and can_be_declared and matches_any_name(name, entry.name, entry.names) then
             return number
         end
     end
     return nil
 end
 
--- {name -> stored name}, and the version of the schema that it is from.
-local other_names, version
+-- A cache of {later name -> stored name} for all renamed spaces.
+local renamed_spaces
+local cached_schema_version
 
+local function reload_renamed_spaces()
+    renamed_spaces = {}
+    cached_schema_version = binding.schema_version()
+    for _, row in box.space._space:pairs() do
+        for _, later_name in ipairs(get_later_space_names(row.format) or {}) do
+            renamed_spaces[later_name] = row.name
+        end
+    end
+end
+
+-- Returns the stored name of the space that has or had this name, or nil.
 local function find_space(name)
     if name == nil or box.space[name] ~= nil then
         return name
-    elseif version ~= binding.schema_version() then
-        other_names, version = {}, binding.schema_version()
-        for _, row in box.space._space:pairs() do
-            for _, other in ipairs((row.format[1] or {}).space_names or {}) do
-                other_names[other] = row.name
-            end
-        end
     end
-    return other_names[name]
+    if cached_schema_version ~= binding.schema_version() then
+        reload_renamed_spaces()
+    end
+    return renamed_spaces[name]
 end
 
--- True if a rename without `renamed_from` can have created the space, and nothing is lost with it. Another shard could have rows.
+-- True if a rename without `renamed_from` can have created the space, and dropping it loses nothing. A sharded space never counts
+-- as unused, because another shard could have rows.
 local function is_unused(name)
     local stored = box.space[name]
     if stored == nil or stored.index[0] == nil or not ownership.is_claimed(name) then
         return false
     end
-    local has_other_names = (stored:format()[1] or {}).space_names ~= nil
-    return stored:len() == 0 and not has_other_names and bucket_field.find(name) == nil
+    local was_renamed = get_later_space_names(stored:format()) ~= nil
+    return stored:len() == 0 and not was_renamed and bucket_field.find(name) == nil
 end
 
--- `space` is {name, renamed_from}.
+--- Returns the name under which a declared space is stored, or will be created.
+---@param space {name: string, renamed_from: string?}
 function binding.stored_name(space)
-    local former = find_space(space.renamed_from)
-    if former ~= nil and is_unused(space.name) then
-        return former
+    local by_former_name = find_space(space.renamed_from)
+    if by_former_name ~= nil and is_unused(space.name) then
+        return by_former_name
     end
-    return find_space(space.name) or find_space(space.renamed_from) or space.name
+    return find_space(space.name) or by_former_name or space.name
 end
 
--- Gives a field the variant of its type that fits the stored values.
+-- Gives a field the variant of its declared type that reads the stored values, or marks the field as incompatible.
 local function adapt_type(field, entry)
     local stored_as = conversions.common_type(entry.type, field.type_name)
     if stored_as == nil then
         field.is_incompatible = true
         return
-    elseif field.type_name == 'datetime' then
+    end
+
+    if field.type_name == 'datetime' then
         field.type = stored_as == 'string' and types.datetime.as_text or types.datetime
     end
-    if entry.first_type ~= nil or (entry.holds or entry.type) ~= field.type_name then
+    local recorded_type = entry.holds or entry.type
+    local has_type_changed = entry.first_type ~= nil or recorded_type ~= field.type_name
+    if has_type_changed then
         field.type = conversions.variant(field.type_name, field.type, stored_as)
     end
+
+    -- Defaults must have the same representation as the stored values.
     if field.type_name == 'datetime' and field.default ~= nil then
         field.default = field.type.parse(field.given_default)
     end
@@ -108,68 +166,114 @@ local function adapt_type(field, entry)
     end
 end
 
-local function attach(field, number, entry)
-    field.number, field.entry, field.stored_name = number, entry, entry and entry.name or field.name
+-- Gives a field its stored position, and returns the field. `entry` is nil if the field is not stored yet.
+local function bind_field(field, number, entry)
+    field.number = number
+    field.entry = entry
+    field.stored_name = entry and entry.name or field.name
     if entry ~= nil then
         adapt_type(field, entry)
     end
     return field
 end
 
--- Stands for a stored field that is not declared.
+-- Returns a BoundField for a stored field that is not declared.
 function binding.hidden_field(number, entry)
-    local type_name = types[entry.holds or entry.type] and (entry.holds or entry.type) or 'any'
-    local field = {name = entry.name, type_name = type_name, type = types[type_name], collation = entry.compared_by}
-    field.is_nullable, field.is_hidden, field.origin = true, true, field
-    return attach(field, number, entry)
+    local type_name = entry.holds or entry.type
+    if not types[type_name] then
+        type_name = 'any'
+    end
+    local field = {
+        name = entry.name,
+        type_name = type_name,
+        type = types[type_name],
+        collation = entry.compared_by,
+        is_nullable = true,
+        is_hidden = true,
+    }
+    field.origin = field
+    return bind_field(field, number, entry)
 end
 
-local function place_fields(space, format)
-    local fields, new = {}, {}
+-- Binds the declared fields that the format has. Returns them as {position -> field}, and a list of the remaining fields.
+local function bind_stored_fields(space, format)
+    local fields = {}
+    local new_fields = {}
     for _, field in ipairs(space.listed) do
         local number = binding.find_field(format, field.renamed_from) or binding.find_field(format, field.name)
-        if number == nil then
+        if number == nil and field.is_serial then
             -- Generated ids are stored first.
-            table.insert(new, field.is_serial and 1 or #new + 1, field)
+            table.insert(new_fields, 1, field)
+        elseif number == nil then
+            table.insert(new_fields, field)
         elseif fields[number] ~= nil then
             space.conflict = ('%s and %s are one stored field; use a name that it never had'):format(fields[number].name, field.name)
-            table.insert(new, field)
+            table.insert(new_fields, field)
         else
-            fields[number] = attach(field, number, format[number])
+            fields[number] = bind_field(field, number, format[number])
             field.namesake = binding.find_field(format, field.name, number)
         end
     end
+    return fields, new_fields
+end
+
+-- Sets `space.conflict` if a declared or removed name is a former name of another declared field.
+local function mark_reused_names(space, format, fields)
     for _, field in ipairs(space.listed) do
         if field.namesake ~= nil and fields[field.namesake] ~= nil then
             space.conflict = ('%s is a former name of %s; use a name that it never had'):format(field.name, fields[field.namesake].name)
         end
     end
     for _, name in ipairs(space.removed) do
-        local field = fields[binding.find_field(format, name) or 0]
-        space.conflict = field and ('removed has %s, which is a former name of %s'):format(name, field.name) or space.conflict
+        local number = binding.find_field(format, name)
+        if number ~= nil and fields[number] ~= nil then
+            space.conflict = ('removed has %s, which is a former name of %s'):format(name, fields[number].name)
+        end
     end
+end
+
+-- Sets `space.fields` to all stored fields in their order, followed by the declared fields that are not stored yet.
+local function place_fields(space, format)
+    local fields, new_fields = bind_stored_fields(space, format)
+    mark_reused_names(space, format, fields)
+
     for number, entry in ipairs(format) do
-        fields[number] = fields[number] or binding.hidden_field(number, entry)
+        if fields[number] == nil then
+            fields[number] = binding.hidden_field(number, entry)
+        end
     end
-    for _, field in ipairs(new) do
-        table.insert(fields, attach(field, #fields + 1, nil))
+    for _, field in ipairs(new_fields) do
+        table.insert(fields, bind_field(field, #fields + 1, nil))
     end
     space.fields = fields
 end
 
--- `all` has the declared spaces by name.
-function binding.bind(declared, all)
+--- Returns a copy of a declared space with its stored names and positions.
+---@param declared_spaces table All spaces of the declaration, by name.
+---@return BoundSpace
+function binding.bind(declared, declared_spaces)
     local space = declared_space.copy(declared, function(copy, field)
-        copy.origin, copy.place, copy.stored_name = field, field.number, field.renamed_from or field.name
-        copy.references = field.references and binding.stored_name(all[field.references] or {name = field.references})
+        copy.origin = field
+        copy.place = field.number
+        copy.stored_name = field.renamed_from or field.name
+        if field.references then
+            local target = declared_spaces[field.references] or {name = field.references}
+            copy.references = binding.stored_name(target)
+        end
     end)
     space.name = declared.existing and declared.name or binding.stored_name(declared)
-    space.origin, space.declared_name, space.listed = declared, declared.name, space.fields
-    if (find_space(declared.renamed_from) or space.name) ~= space.name then
+    space.origin = declared
+    space.declared_name = declared.name
+    space.listed = space.fields
+
+    local by_former_name = find_space(declared.renamed_from)
+    if by_former_name and by_former_name ~= space.name then
         space.conflict = ('both %s and %s are stored; use another name, or drop one of them. An empty %s gives way, unless it is sharded')
             :format(declared.name, declared.renamed_from, declared.name)
     end
     space.has_namesake = space.name ~= declared.name and box.space[declared.name] ~= nil
+
+    -- An "existing" space belongs to another program. Its fields must be declared in their stored order.
     if not ownership.is_existing(space) then
         place_fields(space, formats.read(space.name))
         bucket_field.add_to(space)

@@ -1,14 +1,8 @@
--- A catalog is one declaration, compared with the database: a node serves each gateway by the declaration that it has.
+-- A catalog is one declaration (`spaces` of a config.yaml), compared with the database. During a release, gateways can have other
+-- declarations than this node, so the node keeps a catalog for each declaration.
 --
---   declared, served   {stored name -> space} of catalog/binding.lua and catalog/served_space.lua
---   stored_names       by the declared names, and the former ones
---   differences        {stored name -> list of problems} of the spaces that conflict with their declaration, and are not served
---   problems           these, the mistakes, and what served spaces lack, as one sorted list
---   have_rules         true if any space has rules by row
---   is_translated      true if any name, position or type is not the first stored one: write/translation.lua
---
--- Rows travel in their stored order. If that is not the declared one, a served space has `columns`: for each declared field, its
--- position in such a row, or 0.
+-- A bound space is a declared space with its stored names and positions (catalog/binding.lua). A served space is a bound space that
+-- matches the database, so that requests can use it (catalog/served_space.lua). A hidden field is stored, but not declared.
 local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
@@ -23,82 +17,154 @@ local validation = require('records.values.validation')
 
 local catalog = {}
 
+---@class Catalog
+---@field declared table<string, BoundSpace> All bound spaces, by stored name.
+---@field served table<string, table> The served spaces, by stored name.
+---@field stored_names table<string, string> The stored name for each declared name and each former name.
+---@field mistakes table[] The problems of the declaration itself.
+---@field differences table<string, table[]> The problems of each space that conflicts with the database, by stored name.
+---@field problems table[] The mistakes, the differences, and what served spaces lack, as one sorted list.
+---@field have_rules boolean? True if any space has row-level rules.
+---@field is_translated boolean? True if any name, position or type differs from the first stored one (write/translation.lua).
 local Catalog = {}
 Catalog.__index = Catalog
 
-local function refuse_meaning(space, message)
+--- The input from which a catalog is built.
+---@class CatalogSource
+---@field declared table<string, table> The parsed spaces, by declared name.
+---@field mistakes table[] The problems that the parser has found.
+---@field changed_meanings table<string, string> A message for each space in which a name would lead to other data than before.
+---@field own Catalog? The catalog of this node's config.yaml, if `declared` is another declaration.
+---@field is_older boolean? True if `declared` is older than the declaration of this node.
+---@field outline NamedSpace[]? The names and the field order of a gateway whose full declaration is unknown (releases/gateways.lua).
+---@field outline_meanings table<string, string>? Like `changed_meanings`, for the outline.
+---@field is_in_stored_order boolean? True for gateways before version 0.5, which cannot reorder the values of a row.
+
+-- The column of a declared field that rows do not have.
+local NO_COLUMN = 0
+
+-- Keeps a space from being served if catalog/meanings.lua has a message about it.
+local function mark_changed_meaning(space, message)
     if message ~= nil then
-        space.conflict, space.changes_meaning = message, true
+        space.conflict = message
+        space.changes_meaning = true
     end
 end
 
--- Returns {stored name -> bound space}, and the problems of those that are left out. `changed_meanings` is nil, or a result of
--- catalog/meanings.lua.
+-- Binds all spaces of a declaration. Returns {stored name -> bound space}, and a problem for each space that is left out because
+-- it has the same stored name as another space. `changed_meanings` is optional: see CatalogSource.
 function catalog.bind(declared, changed_meanings)
-    local bound, found = {}, {}
-    for _, each in pairs(declared) do
-        local space = binding.bind(each, declared)
-        refuse_meaning(space, (changed_meanings or {})[each.name])
-        local other = bound[space.name]
-        if other ~= nil and space.declared_name == space.name then
-            space, other = other, space
-        end
-        bound[space.name] = space
-        found[#found + 1] = other and problems.new(other, nil, ('is a former name of %s; use another name'):format(space.declared_name))
+    changed_meanings = changed_meanings or {}
+    local bound = {}
+    local name_problems = {}
+    local function keep_one(kept, left_out)
+        bound[kept.name] = kept
+        local message = ('is a former name of %s; use another name'):format(kept.declared_name)
+        table.insert(name_problems, problems.new(left_out, nil, message))
     end
-    return bound, found
+
+    for _, declared_space in pairs(declared) do
+        local space = binding.bind(declared_space, declared)
+        mark_changed_meaning(space, changed_meanings[declared_space.name])
+
+        -- A renamed space wins over a space that reuses its former name.
+        local rival = bound[space.name]
+        if rival == nil then
+            bound[space.name] = space
+        elseif space.declared_name == space.name then
+            keep_one(rival, space)
+        else
+            keep_one(space, rival)
+        end
+    end
+    return bound, name_problems
 end
 
--- Lets the rows that another gateway writes have the defaults and times of the fields that only this node declares. An older one
--- must not store what the newer gateways cannot read, so its fields get their `newer` ones.
-local function add_own_fields(space, own, is_older)
-    space.has_rules = space.has_rules or own.has_rules
+-- Completes a space of a gateway's declaration with `node_space`, the same space as this node declares it.
+local function merge_node_declaration(space, node_space, is_gateway_older)
+    space.has_rules = space.has_rules or node_space.has_rules
     for number, field in ipairs(space.fields) do
-        local other = own.fields[number]
-        if field.entry ~= nil and not other.is_hidden and field.is_hidden then
-            space.fields[number] = table.copy(other)
-            space.fields[number].is_hidden, space.fields[number].is_nullable = true, true
-        elseif field.entry ~= nil and not other.is_hidden and not other.is_incompatible and is_older then
-            field.newer = other
+        local node_field = node_space.fields[number]
+        local is_stored = field.entry ~= nil
+        if is_stored and not node_field.is_hidden then
+            if field.is_hidden then
+                -- Only the node declares the field. The rows that the gateway writes must still get its default or timestamp.
+                local hidden_copy = table.copy(node_field)
+                hidden_copy.is_hidden = true
+                hidden_copy.is_nullable = true
+                space.fields[number] = hidden_copy
+            elseif is_gateway_older and not node_field.is_incompatible then
+                -- An older gateway must not store values that newer gateways cannot read, so values must fit both fields.
+                field.newer = node_field
+            end
         end
     end
 end
 
-local function find_listed(space, given)
+-- Returns the field of a space that a field of an outline stands for, or nil.
+local function find_outline_field(space, wanted)
     for _, field in ipairs(space.listed) do
-        if field.name == given.name or field.name == given.renamed_from or field.renamed_from == given.name then
+        if field.name == wanted.name or field.name == wanted.renamed_from or field.renamed_from == wanted.name then
             return field
         end
     end
-    local format = box.space[space.name] and box.space[space.name]:format() or {}
-    return space.fields[binding.find_field(format, given.name) or binding.find_field(format, given.renamed_from) or 0]
+
+    local stored_space = box.space[space.name]
+    local format = stored_space and stored_space:format() or {}
+    local number = binding.find_field(format, wanted.name) or binding.find_field(format, wanted.renamed_from)
+    return number and space.fields[number]
 end
 
--- Gives a space the names and the order of a gateway's outline (releases/gateways.lua). All else stays as this node declares it.
-local function rename(space, outline)
+-- Gives a space the names and the field order of a gateway's outline. All else stays as this node declares it.
+local function apply_outline(space, outline)
     local listed = {}
-    for i, given in ipairs(outline.fields) do
-        listed[i] = find_listed(space, given) or {}
+    for i, outline_field in ipairs(outline.fields) do
+        -- An empty table holds the place of a field that this node does not know.
+        listed[i] = find_outline_field(space, outline_field) or {}
     end
+    -- Renames only afterwards, because the search above compares the names.
     for i, field in ipairs(listed) do
         field.name = outline.fields[i].name
     end
-    space.declared_name, space.renamed_from, space.singular, space.listed = outline.name, outline.renamed_from, outline.singular, listed
+
+    space.declared_name = outline.name
+    space.renamed_from = outline.renamed_from
+    space.singular = outline.singular
+    space.listed = listed
 end
 
-local function columns_of(space)
-    local columns, is_in_order = {}, true
-    local bucket_number = space.bucket_number or math.huge
-    local width = #space.fields - (space.bucket_number and 1 or 0)
-    for place, field in ipairs(space.listed) do
-        local is_stored = field.entry ~= nil and not field.is_incompatible
-        columns[place] = is_stored and field.number - (field.number > bucket_number and 1 or 0) or 0
-        is_in_order = is_in_order and (columns[place] == place or (not is_stored and place > width))
+-- Returns the position of a field in the rows of a reply. These rows have the stored order, but lack the bucket id.
+local function find_column(space, field)
+    if field.entry == nil or field.is_incompatible then
+        return NO_COLUMN
+    elseif space.bucket_number and field.number > space.bucket_number then
+        return field.number - 1
     end
-    return not is_in_order and columns or nil
+    return field.number
 end
 
-local function is_translated(space)
+-- Returns the column of each declared field, or nil if the rows of a reply already have the declared order.
+local function map_columns(space)
+    local row_width = #space.fields
+    if space.bucket_number then
+        row_width = row_width - 1
+    end
+
+    local columns = {}
+    local needs_reordering = false
+    for place, field in ipairs(space.listed) do
+        local column = find_column(space, field)
+        local is_missing_at_end = column == NO_COLUMN and place > row_width
+        if column ~= place and not is_missing_at_end then
+            needs_reordering = true
+        end
+        columns[place] = column
+    end
+    return needs_reordering and columns or nil
+end
+
+-- True if a served space has any name, position or type that differs from the first stored one.
+local function needs_translation(space)
     for _, field in ipairs(space.fields) do
         if field.name ~= field.stored_name or field.renamed_from ~= nil or field.type.convert ~= nil then
             return true
@@ -107,91 +173,160 @@ local function is_translated(space)
     return space.columns ~= nil or space.name ~= space.declared_name or space.renamed_from ~= nil
 end
 
--- Why a bound space of this project cannot be served. `ignores_types` is for layout.conflicts().
-function catalog.conflicts(space, ignores_types)
-    local existing = box.space[space.name]
-    local message = space.conflict or existing and bucket_field.conflict(space)
-    if message == nil and space.has_namesake and not ignores_types then
+-- Returns the problems that keep a bound space of this project from being served. `ignores_resolvable` leaves out the problems
+-- that a step of a release can resolve, such as a changed type.
+function catalog.conflicts(space, ignores_resolvable)
+    local stored_space = box.space[space.name]
+    local message = space.conflict
+    if message == nil and stored_space ~= nil then
+        message = bucket_field.conflict(space)
+    end
+    if message == nil and space.has_namesake and not ignores_resolvable then
         message = ('the leader has not dropped the empty space %s yet'):format(space.declared_name)
     end
-    return message and {problems.new(space, nil, message)} or existing and layout.conflicts(space, existing, ignores_types) or {}
+
+    if message then
+        return {problems.new(space, nil, message)}
+    elseif stored_space == nil then
+        return {}
+    end
+    return layout.conflicts(space, stored_space, ignores_resolvable)
 end
 
+-- True if a bound space is stored with another primary key than it declares.
 function catalog.has_other_key(space)
-    return box.space[space.name] ~= nil and layout.key_conflict(space, box.space[space.name]) ~= nil
+    local stored_space = box.space[space.name]
+    return stored_space ~= nil and layout.key_conflict(space, stored_space) ~= nil
 end
 
--- Returns the served space or nil, and its problems.
-local function compare(space, source)
-    local existing = box.space[space.name]
-    if existing == nil and space.sharding_key == nil and not buckets.is_home() then
+local function compare_space_of_other_program(space, stored_space)
+    local conflicts = needs.conflicts(space, stored_space)
+    if #conflicts > 0 then
+        return nil, conflicts
+    end
+    local served = served_space.of_other_program(space, stored_space)
+    if not served then
+        return nil, {}
+    end
+    return served, needs.of_served(served, stored_space)
+end
+
+local function compare_space_of_this_project(space, stored_space, source)
+    -- If a field has got another type, a gateway with another declaration loses only that field, not the whole space.
+    local is_other_declaration = source.own ~= nil
+    local conflicts = catalog.conflicts(space, is_other_declaration)
+    if stored_space == nil or #conflicts > 0 then
+        return nil, conflicts
+    end
+
+    local served = served_space.of_this_project(space, stored_space)
+    if not served then
+        return nil, {}
+    end
+    if not source.is_in_stored_order then
+        served.columns = map_columns(served)
+    end
+    return served, {}
+end
+
+-- Returns the served space for a bound space, or nil if it cannot be served; and a list of its problems.
+local function compare_with_database(space, source)
+    local stored_space = box.space[space.name]
+    if stored_space == nil and space.sharding_key == nil and not buckets.is_home() then
+        -- A space without a sharding key is stored on one shard only, the home shard.
         return nil, {}
     elseif ownership.is_existing(space) then
-        local conflicts = needs.conflicts(space, existing)
-        local found = #conflicts == 0 and served_space.of_other_program(space, existing) or nil
-        return found, found and needs.of_served(found, existing) or conflicts
+        return compare_space_of_other_program(space, stored_space)
     end
-    -- An older gateway loses only the field that has got another type.
-    local conflicts = catalog.conflicts(space, source.own ~= nil)
-    local found = existing and #conflicts == 0 and served_space.of_this_project(space, existing) or nil
-    if found ~= nil and not source.is_in_stored_order then
-        found.columns = columns_of(found)
-    end
-    return found, conflicts
+    return compare_space_of_this_project(space, stored_space, source)
 end
 
-local function add(self, space, source)
-    -- Other programs can define unsupported spaces. That must not stop the other spaces, nor the status.
-    local done, served, found = pcall(compare, space, source)
-    served, found = done and served or nil, found or {problems.new(space, nil, tostring(served))}
-    self.served[space.name], self.differences[space.name] = served, served == nil and #found > 0 and found or nil
-    self.problems, self.have_rules = problems.sorted(self.problems, found), self.have_rules or space.has_rules
-    self.stored_names[space.declared_name], self.stored_names[space.renamed_from or space.declared_name] = space.name, space.name
+-- Turns an error into a problem. Other programs can define unsupported spaces, which must not break the other spaces or the status.
+local function compare_safely(space, source)
+    local succeeded, served_or_error, space_problems = pcall(compare_with_database, space, source)
+    if not succeeded then
+        return nil, {problems.new(space, nil, tostring(served_or_error))}
+    end
+    return served_or_error, space_problems
+end
+
+---@param self Catalog
+local function add_space(self, space, source)
+    local served, space_problems = compare_safely(space, source)
     if served ~= nil then
-        served.catalog, self.is_translated = self, self.is_translated or is_translated(served)
+        served.catalog = self
+        self.served[space.name] = served
+        self.is_translated = self.is_translated or needs_translation(served)
+    elseif #space_problems > 0 then
+        self.differences[space.name] = space_problems
+    end
+
+    self.problems = problems.sorted(self.problems, space_problems)
+    self.have_rules = self.have_rules or space.has_rules
+    self.stored_names[space.declared_name] = space.name
+    if space.renamed_from then
+        self.stored_names[space.renamed_from] = space.name
     end
 end
 
--- `source` is {declared, mistakes, changed_meanings}. It can have the `own` catalog of this node, if the declaration is another one, and
--- `is_older`; or the `outline` of a gateway, and its `outline_meanings`; or `is_in_stored_order`, for gateways before version 0.5.
+---@param source CatalogSource
+---@return Catalog
 function catalog.new(source)
-    local declared, left_out = catalog.bind(source.declared, source.changed_meanings)
-    local self = setmetatable({declared = declared, served = {}, stored_names = {}, differences = {}}, Catalog)
-    self.mistakes = problems.sorted(source.mistakes, left_out)
+    local bound, name_problems = catalog.bind(source.declared, source.changed_meanings)
+    local self = setmetatable({declared = bound, served = {}, stored_names = {}, differences = {}}, Catalog)
+    self.mistakes = problems.sorted(source.mistakes, name_problems)
     self.problems = self.mistakes
+
     for _, outline in ipairs(source.outline or {}) do
-        local space = declared[binding.stored_name(outline)]
+        local space = bound[binding.stored_name(outline)]
         if space ~= nil then
-            rename(space, outline)
-            refuse_meaning(space, source.outline_meanings[outline.name])
+            apply_outline(space, outline)
+            mark_changed_meaning(space, source.outline_meanings[outline.name])
         end
     end
-    for name, space in pairs(declared) do
-        if source.own ~= nil and source.own.declared[name] ~= nil then
-            add_own_fields(space, source.own.declared[name], source.is_older)
+
+    for name, space in pairs(bound) do
+        local node_space = source.own and source.own.declared[name]
+        if node_space ~= nil then
+            merge_node_declaration(space, node_space, source.is_older)
         end
-        add(self, space, source)
+        add_space(self, space, source)
     end
-    self.problems = problems.sorted(self.problems, referrers.add(self.served, declared))
+
+    local reference_problems = referrers.add(self.served, bound)
+    self.problems = problems.sorted(self.problems, reference_problems)
     return self
 end
 
--- Returns the served space with a stored name, or nil if it is not declared. Refuses the request if it is declared but not served.
+-- Raises the reply to a request for a space that is not served: NOT_AVAILABLE if the owner of the cluster must act, else UNSUPPORTED.
+local function refuse_unserved_space(space, differences)
+    local problem
+    local readiness_problem
+    if differences ~= nil then
+        problem = differences[1]
+    else
+        readiness_problem = readiness.problem()
+        problem = problems.new(space, nil, readiness_problem or 'the leader has not created it yet')
+    end
+
+    local owner_must_act = readiness_problem or space.changes_meaning or ownership.is_existing(space)
+    if owner_must_act then
+        validation.lack(problems.text(problem))
+    else
+        validation.explain(problems.text(problem))
+    end
+end
+
+-- Returns the served space with a stored name, or nil if it is not declared. Raises a reply if it is declared but not served.
 function Catalog:find_stored(name)
     local space = self.declared[name]
     if self.served[name] == nil and space ~= nil then
-        local need = self.differences[name] == nil and readiness.problem()
-        local problem = (self.differences[name] or {})[1] or problems.new(space, nil, need or 'the leader has not created it yet')
-        if need or space.changes_meaning or ownership.is_existing(space) then
-            validation.lack(problems.text(problem))
-        else
-            validation.explain(problems.text(problem))
-        end
+        refuse_unserved_space(space, self.differences[name])
     end
     return self.served[name]
 end
 
--- The same for a declared name.
+-- Returns the served space with a declared name, or nil if it is not declared. Raises a reply if it is declared but not served.
 function Catalog:find(name)
     for _, mistake in ipairs(self.mistakes) do
         if mistake.space == name then

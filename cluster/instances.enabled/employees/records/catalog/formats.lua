@@ -1,6 +1,8 @@
--- Reads formats. Tarantool checks all rows for a new field, unless that is nullable and of type `any`. So a field that is added to a
--- large space is stored as such, with its real type in `checked_as`, and with a constraint of that name (values/type_constraint.lua).
--- schema/format_changes.lua writes these entries. All other code sees them with their real type.
+-- Reads the formats of spaces, with the real type of each field.
+--
+-- When a field is added, Tarantool checks all rows, unless the field is nullable and of type `any`. So schema/format_changes.lua adds
+-- a field to a large space as `any`. The real type is then in the key `checked_as`, and a constraint that is named after the type
+-- enforces it (values/type_constraint.lua). This module hides that encoding from all other code.
 local type_constraint = require('records.values.type_constraint')
 
 local formats = {
@@ -8,13 +10,15 @@ local formats = {
     KNOWS_CHECKED_TYPES = 'records.knows_checked_types',
 }
 
+-- Tells the other nodes that this node understands `checked_as`. Tarantool 2.6 cannot broadcast.
 function formats.announce()
     if box.broadcast ~= nil then
         box.broadcast(formats.KNOWS_CHECKED_TYPES, true)
     end
 end
 
-local function name_constraints(format)
+-- Replaces the function id in each type constraint with the name of the function. Changes the format, and returns it.
+local function restore_function_names(format)
     for _, entry in ipairs(format) do
         if entry.constraint ~= nil and entry.constraint[entry.checked_as] ~= nil then
             entry.constraint[entry.checked_as] = type_constraint.NAME
@@ -23,6 +27,7 @@ local function name_constraints(format)
     return format
 end
 
+-- Tarantool's own box.schema.space.format, which allow_editing() wraps.
 local builtin_format
 
 --- Lets migrations and other programs edit the result of space:format(), and store it again. Tarantool 3.3 returns the id of
@@ -33,17 +38,18 @@ function formats.allow_editing()
         if new_format ~= nil then
             return builtin_format(space_id, new_format)
         end
-        return name_constraints(builtin_format(space_id))
+        return restore_function_names(builtin_format(space_id))
     end)
 end
 
+-- Returns one field of a format with its real type, and without `checked_as` and the type constraint.
 local function decode_entry(stored)
     if stored.checked_as == nil then
         return stored
     end
     local entry = table.deepcopy(stored)
     entry.checked_as = nil
-    -- A leader of an older version can have given it another type.
+    -- A leader of an older version can have given the field another type, and left `checked_as` behind.
     if entry.type == 'any' then
         entry.type = stored.checked_as
     end
@@ -57,7 +63,7 @@ local function decode_entry(stored)
 end
 
 ---@param stored table[] A format as Tarantool has it.
----@return table[] format With the real types.
+---@return table[] format The format with the real types.
 function formats.decode(stored)
     local format = {}
     for number, entry in ipairs(stored) do
@@ -67,13 +73,13 @@ function formats.decode(stored)
 end
 
 ---@param name string The stored name of a space.
----@return table[] format With the real types; empty if the space does not exist.
+---@return table[] format The format with the real types; empty if the space does not exist.
 function formats.read(name)
-    local existing = box.space[name]
-    if existing == nil then
+    local stored_space = box.space[name]
+    if stored_space == nil then
         return {}
     end
-    return formats.decode(existing:format())
+    return formats.decode(stored_space:format())
 end
 
 return formats

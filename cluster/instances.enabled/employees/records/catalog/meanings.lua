@@ -1,6 +1,11 @@
--- Finds the names that would lead to other data than in an earlier declaration, only because lines have moved, come or gone.
--- Two things depend on the order of fields: the name of a list without `inverse`, and the position of a field in an existing space.
--- Rules and the queries of clients use these names, so a space with such a change is not served.
+-- Finds the names that would silently lead to other data after fields in config.yaml were reordered, added or removed. Access rules
+-- and the queries of clients use these names, so a space with such a change is not served. Two things depend on the order of fields:
+--
+-- 1. The name of a list. If `orders.buyer_id` refers to `users`, a user gets the list `orders`. A second reference, `seller_id`, gives
+--    the list `orders_by_seller`. Swapping the two fields would turn `orders` into the sales. `inverse` sets the name explicitly.
+-- 2. The position of a field in an "existing" space, which belongs to another program. The nth declared field reads the nth value.
+--
+-- In the functions below, `space` and `earlier` are the same PlacedSpace in the new declaration and in the one released before.
 local binding = require('records.catalog.binding')
 local names = require('records.declaration.names')
 local ownership = require('records.catalog.ownership')
@@ -46,6 +51,7 @@ local function find_stored_name(space)
     return binding.stored_name(space)
 end
 
+-- Returns the stored position of the nth declared field, or nil if the field is not stored yet.
 local function find_position(space, number)
     if space.is_existing then
         return number
@@ -54,49 +60,52 @@ local function find_position(space, number)
     return binding.find_field(space.format, field.renamed_from) or binding.find_field(space.format, field.name)
 end
 
---- Names the lists as declaration/names.lua does.
+--- Returns a list for each reference of a space, named as declaration/names.lua does.
 ---@param space PlacedSpace
----@param all table<string, NamedSpace>
+---@param declaration table<string, NamedSpace>
 ---@return RelationList[]
-local function find_lists(space, all)
+local function find_lists(space, declaration)
     local lists = {}
-    local is_seen = {}
+    local is_target_seen = {}
     local declared = space.declared
     for number, field in ipairs(declared.fields) do
         if field.references ~= nil then
-            local target = find_stored_name(all[field.references] or {name = field.references})
-            local list = {field = field, position = find_position(space, number) or field.name, target = target, suffix = ''}
-            if is_seen[target] then
-                list.suffix = '_by_' .. names.snake(field.name):gsub('_id$', '')
+            local target = find_stored_name(declaration[field.references] or {name = field.references})
+            local position = find_position(space, number) or field.name
+            local list = {field = field, position = position, target = target, suffix = ''}
+            if is_target_seen[target] then
+                local relation_name = names.snake(field.name):gsub('_id$', '')
+                list.suffix = '_by_' .. relation_name
             end
-            list.name = names.snake(field.inverse or declared.plural .. list.suffix)
+            list.name = names.snake(field.inverse or (declared.plural .. list.suffix))
             if declared.renamed_from ~= nil then
                 list.former_name = names.snake(declared.renamed_from) .. list.suffix
             end
-            is_seen[target] = true
+            is_target_seen[target] = true
             table.insert(lists, list)
         end
     end
     return lists
 end
 
----@param all table<string, NamedSpace>
+---@param declaration table<string, NamedSpace>
 ---@return table<string, PlacedSpace> The spaces that this replica set has, by their stored names.
-local function place_spaces(all)
+local function place_spaces(declaration)
     local placed = {}
-    for _, declared in pairs(all) do
+    for _, declared in pairs(declaration) do
         local stored_name = find_stored_name(declared)
         if box.space[stored_name] ~= nil then
             local space = {declared = declared, stored_name = stored_name, format = box.space[stored_name]:format()}
             space.is_existing = ownership.is_existing({name = stored_name, existing = declared.existing, singular = declared.singular})
-            space.lists = find_lists(space, all)
+            space.lists = find_lists(space, declaration)
             placed[stored_name] = space
         end
     end
     return placed
 end
 
-local function find_list(space, wanted)
+-- Returns the list of a space that follows the same stored field to the same target as `wanted`, or nil.
+local function find_same_list(space, wanted)
     for _, list in ipairs(space.lists) do
         if list.target == wanted.target and list.position == wanted.position then
             return list
@@ -105,12 +114,12 @@ local function find_list(space, wanted)
     return nil
 end
 
--- The lines with which the lists of a target keep their released names, in any order.
+-- Returns the advice which `inverse` keys to add, so that the lists of a target keep their released names in any order of fields.
 local function advise_inverses(space, earlier, target)
     local lines = {}
     for _, list in ipairs(space.lists) do
         if list.target == target and list.field.inverse == nil then
-            local released = find_list(earlier, list) or {name = 'a_new_name'}
+            local released = find_same_list(earlier, list) or {name = 'a_new_name'}
             table.insert(lines, ('"inverse: %s" to %s'):format(released.name, list.field.name))
         end
     end
@@ -120,37 +129,44 @@ end
 local function describe_taken_name(space, earlier, list, released)
     local change = ('the list %s.%s follows %s, and would follow %s')
         :format(list.field.references, released.name, released.field.name, list.field.name)
-    if find_list(space, released) ~= nil then
+    if find_same_list(space, released) ~= nil then
         return ('%s; %s'):format(change, advise_inverses(space, earlier, list.target))
     end
     return ('%s; add to %s "inverse: %s" to confirm this, or another inverse; or "renamed_from: %s" if it is the same field')
         :format(change, list.field.name, released.name, released.field.name)
 end
 
+-- Returns a message if a list would take over the name that the list of another field had, or nil.
 local function find_taken_name(space, earlier, list)
     for _, released in ipairs(earlier.lists) do
-        local has_its_name = released.name == list.name or released.name == list.former_name
-        if has_its_name and released.target == list.target and released.position ~= list.position then
+        local has_same_name = released.name == list.name or released.name == list.former_name
+        if has_same_name and released.target == list.target and released.position ~= list.position then
             return describe_taken_name(space, earlier, list, released)
         end
     end
     return nil
 end
 
+-- Returns a message if a list would be renamed because another reference to its target now comes first, or nil.
 local function find_lost_name(space, earlier, list)
-    local released = find_list(earlier, list)
-    if released == nil or released.field.inverse ~= nil or (released.suffix == '') == (list.suffix == '') then
+    local released = find_same_list(earlier, list)
+    if released == nil or released.field.inverse ~= nil then
+        return nil
+    end
+    local was_first_reference = released.suffix == ''
+    local is_first_reference = list.suffix == ''
+    if was_first_reference == is_first_reference then
         return nil
     end
     return ('the list %s.%s would become %s, because the first reference to %s is another one; %s')
         :format(list.field.references, released.name, list.name, list.field.references, advise_inverses(space, earlier, list.target))
 end
 
--- A list with `inverse` is what its author has written, so only the others are compared.
+-- Returns a message about the first list whose name would change its meaning, or nil. An explicit `inverse` is taken as intended.
 local function find_changed_list(space, earlier)
-    for _, find in ipairs({find_taken_name, find_lost_name}) do
+    for _, find_problem in ipairs({find_taken_name, find_lost_name}) do
         for _, list in ipairs(space.lists) do
-            local message = list.field.inverse == nil and find(space, earlier, list)
+            local message = list.field.inverse == nil and find_problem(space, earlier, list)
             if message then
                 return message
             end
@@ -166,15 +182,18 @@ local function describe_moved_field(space, earlier, from, to)
     for _, field in ipairs(space.declared.fields) do
         is_declared[field.name] = true
     end
-    local hidden = 'a field'
+
+    -- The likely cause is that the line of a field was deleted in order to hide the field.
+    local field_to_hide = 'a field'
     local displaced = earlier.declared.fields[to]
     if displaced ~= nil and not is_declared[displaced.name] then
-        hidden = displaced.name
+        field_to_hide = displaced.name
     end
-    return ('%s. To hide %s, add "read: false, write: false" to its line'):format(change, hidden)
+    return ('%s. To hide %s, add "read: false, write: false" to its line'):format(change, field_to_hide)
 end
 
--- An owner that moves a field confirms it by the format of the space.
+-- Returns a message about the first field of an existing space that would be read from another position, or nil. A move is accepted
+-- if the format of the space has the name at the new position: then the other program has really moved the field.
 local function find_moved_field(space, earlier)
     local released_positions = {}
     for number, field in ipairs(earlier.declared.fields) do
@@ -190,26 +209,29 @@ local function find_moved_field(space, earlier)
     return nil
 end
 
+-- Returns a message about the first name in a space that would change its meaning, or nil.
+local function find_change(space, earlier)
+    if space.is_existing then
+        return find_moved_field(space, earlier) or find_changed_list(space, earlier)
+    end
+    return find_changed_list(space, earlier)
+end
+
 --- Compares each declaration with the last one before it in which the space was served.
 ---@param declarations table<string, NamedSpace>[] The oldest first.
 ---@return table<string, string> Why spaces of the last declaration cannot be served, by their declared names.
 function meanings.find_changes(declarations)
-    local served = {}
+    local last_served = {}
     local changes = {}
     for _, declaration in ipairs(declarations) do
+        -- Only the changes of the last declaration are returned.
         changes = {}
         for stored_name, space in pairs(place_spaces(declaration)) do
-            local earlier = served[stored_name]
-            local message
-            if earlier ~= nil and space.is_existing then
-                message = find_moved_field(space, earlier)
-            end
-            if earlier ~= nil and message == nil then
-                message = find_changed_list(space, earlier)
-            end
+            local earlier = last_served[stored_name]
+            local message = earlier and find_change(space, earlier)
             changes[space.declared.name] = message
             if message == nil then
-                served[stored_name] = space
+                last_served[stored_name] = space
             end
         end
     end

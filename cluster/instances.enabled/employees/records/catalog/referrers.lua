@@ -1,77 +1,115 @@
--- Completes the served spaces (catalog/served_space.lua) with the fields that refer to them. A referrer is {space, field, handle}:
--- `space` is that of Tarantool, and `handle` is nil without an index. With `on_remove`, it also has its `served` space.
+-- Gives each served space (catalog/served_space.lua) its `referrers`: the fields of any space that refer to its rows, like foreign
+-- keys. The removal of a row uses them to find the dependent rows, and to apply the declared `on_remove` action, such as a cascade.
 local buckets = require('records.catalog.buckets')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
 
 local referrers = {}
 
--- Why one transaction cannot read the rows of a declared space that refer to a row of `target`; or false.
-local function obstacle(space, field, target)
-    local own, other = box.space[space.name], box.space[target.name]
-    if own ~= nil and other ~= nil and own.engine ~= other.engine then
+---@class Referrer
+---@field space table The Tarantool space that has the referring field.
+---@field field table The referring field.
+---@field handle table? A Tarantool index that begins with the field. Nil if there is no such index.
+---@field served table? The served space that has the field. Always set if `on_remove` is set.
+---@field on_remove string? What happens to a referring row when its target is removed. Nil restricts the removal.
+
+-- Returns why one transaction cannot read both a row of `target` and the rows of `space` that refer to it; nil if it can.
+local function find_transaction_obstacle(space, field, target)
+    local stored_space = box.space[space.name]
+    local stored_target = box.space[target.name]
+    if stored_space ~= nil and stored_target ~= nil and stored_space.engine ~= stored_target.engine then
         return ('%s and %s have different engines'):format(space.name, target.name)
     end
-    local is_sharded = buckets.is_on() and (space.sharding_key or target.sharding_key) ~= nil
-    return is_sharded and not buckets.are_shared(space, field, target, target.key[1])
-        and ('a row of %s and its %s can be on different shards'):format(target.name, space.name)
+
+    local is_either_sharded = buckets.is_on() and (space.sharding_key or target.sharding_key) ~= nil
+    if is_either_sharded and not buckets.are_shared(space, field, target, target.key[1]) then
+        return ('a row of %s and its %s can be on different shards'):format(target.name, space.name)
+    end
+    return nil
 end
 
--- Returns {declared field -> why its `on_remove` cannot be applied}. A cascade must see all that refers to the rows that it removes.
-local function find_obstacles(declared)
-    local of_field, of_target = {}, {}
+-- Returns the obstacles of all references: `by_field` for each referring field, and `by_target` the first for each referenced space.
+local function collect_obstacles(declared)
+    local by_field = {}
+    local by_target = {}
     for _, space in pairs(declared) do
         for _, field in ipairs(space.fields) do
             local target = declared[field.references]
             if target ~= nil then
-                of_field[field] = obstacle(space, field, target)
-                of_target[target] = of_target[target] or of_field[field]
+                by_field[field] = find_transaction_obstacle(space, field, target)
+                by_target[target] = by_target[target] or by_field[field]
             end
         end
     end
-    for _, space in pairs(declared) do
-        for _, field in ipairs(space.fields) do
-            of_field[field] = field.on_remove and (of_field[field] or field.on_remove == 'cascade' and of_target[space])
-        end
-    end
-    return of_field
+    return {by_field = by_field, by_target = by_target}
 end
 
--- A space of this project has its references in its format, so they hold even if this node does not declare them.
-local function add_from(existing, format, served, actions)
-    local space = served[existing.name]
-    for number, given in ipairs(space and space.is_existing and space.fields or format) do
-        local target = served[given.references]
+-- Returns why the `on_remove` of a field cannot be applied, or nil.
+local function find_action_obstacle(obstacles, space, field)
+    if not field.on_remove then
+        return nil
+    elseif field.on_remove == 'cascade' then
+        -- A cascade removes rows of `space`, so it must also see all rows that refer to these rows.
+        return obstacles.by_field[field] or obstacles.by_target[space]
+    end
+    return obstacles.by_field[field]
+end
+
+-- Returns the actions that can be applied, as {space name -> {field number -> on_remove}}, and a problem for each other action.
+local function choose_actions(declared)
+    local obstacles = collect_obstacles(declared)
+    local actions = {}
+    local action_problems = {}
+    for name, space in pairs(declared) do
+        actions[name] = {}
+        for number, field in ipairs(space.fields) do
+            local obstacle = find_action_obstacle(obstacles, space, field)
+            if obstacle then
+                table.insert(action_problems, problems.new(space, number, 'on_remove acts as restrict: ' .. obstacle))
+            else
+                actions[name][number] = field.on_remove
+            end
+        end
+    end
+    return actions, action_problems
+end
+
+-- Adds each referring field of a Tarantool space to the `referrers` of its target.
+local function register_references(stored_space, format, served, actions)
+    local space = served[stored_space.name]
+    -- A space of this project has its references in its format, so they hold even if this node does not declare them.
+    local belongs_to_other_program = space ~= nil and space.is_existing
+    local entries = belongs_to_other_program and space.fields or format
+
+    for number, entry in ipairs(entries) do
+        local target = served[entry.references]
         if target ~= nil then
-            local key, on_remove = target.key[1], space and actions[existing.name][number]
-            local field = {name = given.name, number = number, type = key.type, type_name = key.type_name, is_nullable = given.is_nullable}
+            local key = target.key[1]
+            local field = {name = entry.name, number = number, type = key.type, type_name = key.type_name, is_nullable = entry.is_nullable}
+            local on_remove = space and actions[stored_space.name][number]
             table.insert(target.referrers, {
-                space = existing, field = field, handle = indexes.beginning_with(existing, {field}), served = space, on_remove = on_remove,
+                space = stored_space,
+                field = field,
+                handle = indexes.beginning_with(stored_space, {field}),
+                served = space,
+                on_remove = on_remove,
             })
             target.has_dependents = target.has_dependents or on_remove ~= nil
         end
     end
 end
 
--- Both arguments are {name -> space}. Returns the problems.
+-- Fills `referrers` and `has_dependents` of the served spaces. Both arguments are {stored name -> space}. Returns a problem for
+-- each `on_remove` that cannot be applied.
 function referrers.add(served, declared)
-    local obstacles, actions, found = find_obstacles(declared), {}, {}
-    for name, space in pairs(declared) do
-        actions[name] = {}
-        for number, field in ipairs(space.fields) do
-            if obstacles[field] then
-                table.insert(found, problems.new(space, number, 'on_remove acts as restrict: ' .. obstacles[field]))
-            else
-                actions[name][number] = field.on_remove
-            end
-        end
-    end
+    local actions, action_problems = choose_actions(declared)
     for _, row in box.space._space:pairs() do
-        if box.space[row.id] ~= nil then
-            add_from(box.space[row.id], row.format, served, actions)
+        local stored_space = box.space[row.id]
+        if stored_space ~= nil then
+            register_references(stored_space, row.format, served, actions)
         end
     end
-    return found
+    return action_problems
 end
 
 return referrers

@@ -1,50 +1,66 @@
--- A tree index compares a hint of its first part before the values. Tarantool's hint of a time overflows in 1970, so
--- the times from 1969-12-31T23:59:59.000000256Z to the end of that second are misplaced: they come last. Vinyl always
--- has hints, and the indexes of other programs are not ours to change. So such an index (catalog/indexes.lua) is read
--- in spans, each of which is in order. src/select-only/time-hints.ts does the same.
+-- Works around a bug in Tarantool's indexes on datetime fields, as src/select-only/time-hints.ts does in the gateway.
+--
+-- A tree index compares a hint, a number that is derived from its first part, before it compares the values. The hint overflows for
+-- the times from 1969-12-31T23:59:59.000000256Z to the end of that second. These times are "misplaced": they sort after all others.
+-- Hints cannot be turned off in vinyl, or in the indexes of other programs. So such an index is read in spans of time, each of
+-- which is in order. An `index` is a description from catalog/indexes.lua, and its `handle` is the Tarantool index.
 local validation = require('records.values.validation')
 local has_datetime, datetime = pcall(require, 'datetime')
 
 local time_hints = {}
 
 local LAST_NANOSECOND = 999999999
--- Of the year 5,879,611.
+-- The Unix time of the latest datetime, in the year 5,879,611.
 local LAST_SECOND = 185480451417600
 
-local function at(seconds, nanoseconds)
+-- Returns the bound of a range at a Unix time. Tarantool 2.6 has no datetime, and never uses the bounds.
+local function make_bound(seconds, nanoseconds)
     return {value = has_datetime and datetime.new({timestamp = seconds, nsec = nanoseconds})}
 end
 
-local EARLIER = {high = at(-1, 255)}
-local MISPLACED = {low = at(-1, 256), high = at(-1, LAST_NANOSECOND)}
-local LATER = {low = at(0, 0), high = at(LAST_SECOND, LAST_NANOSECOND)}
+local EARLIER = {high = make_bound(-1, 255)}
+local MISPLACED = {low = make_bound(-1, 256), high = make_bound(-1, LAST_NANOSECOND)}
+local LATER = {low = make_bound(0, 0), high = make_bound(LAST_SECOND, LAST_NANOSECOND)}
+
+local function is_tarantool_before(major, minor)
+    local running_major, running_minor = require('tarantool').version:match('^(%d+)%.(%d+)')
+    if tonumber(running_major) ~= major then
+        return tonumber(running_major) < major
+    end
+    return tonumber(running_minor) < minor
+end
 
 -- From 3.7 on, vinyl searches its pages without hints. It misses misplaced rows, and GE or GT with such a key crashes
 -- the node.
-local major, minor = require('tarantool').version:match('^(%d+)%.(%d+)')
-local CAN_VINYL_FIND = tonumber(major) * 100 + tonumber(minor) < 307
+local CAN_VINYL_FIND_MISPLACED = is_tarantool_before(3, 7)
 local UNSEARCHABLE = 'Tarantool 3.7 and later cannot search a vinyl index with a time in the last second of 1969'
 
 local function is_misplaced(value)
     return datetime.is_datetime(value) and value >= MISPLACED.low.value and value <= MISPLACED.high.value
 end
 
--- True if an index of Tarantool has such hints. `field` is that of its first part.
-function time_hints.are_in(handle, field)
-    return handle.type == 'TREE' and handle.hint ~= false and field ~= nil and field.type_name == 'datetime' and not field.type.stored_as
+-- True if a Tarantool index has hints of times. `first_field` is the field of its first part, or nil if that is not declared.
+function time_hints.are_in(handle, first_field)
+    local has_hints = handle.type == 'TREE' and handle.hint ~= false
+    if not has_hints or first_field == nil then
+        return false
+    end
+    -- `stored_as` is set if the times are stored as another type, such as strings.
+    return first_field.type_name == 'datetime' and not first_field.type.stored_as
 end
 
+-- True if an index with hints has a misplaced time. Misplaced times sort last, so the last row tells.
 function time_hints.has_misplaced_row(index)
     local last = index.handle:select({}, {iterator = 'LE', limit = 1})[1]
     return last ~= nil and is_misplaced(last[index.handle.parts[1].fieldno])
 end
 
--- Vinyl gets a misplaced key only if it has such rows.
+-- True if the index may be searched for a misplaced time. Vinyl is searched only if it can find such rows, and has some.
 local function can_seek_misplaced(index)
-    return not index.is_vinyl or (CAN_VINYL_FIND and time_hints.has_misplaced_row(index))
+    return not index.is_vinyl or (CAN_VINYL_FIND_MISPLACED and time_hints.has_misplaced_row(index))
 end
 
--- The spans of an index with hints, as ranges (read/iterators.lua).
+-- Returns the spans in which an index with hints must be read, as ascending ranges (read/iterators.lua).
 function time_hints.spans_of(index)
     return can_seek_misplaced(index) and {EARLIER, MISPLACED, LATER} or {EARLIER, LATER}
 end
@@ -54,31 +70,39 @@ function time_hints.can_seek(index, time)
     return not is_misplaced(time) or can_seek_misplaced(index)
 end
 
--- Iterates over the indexes of a space that misplaced rows break, and their first fields.
-local function fragile_indexes(space)
-    local fields = {}
-    for _, index in ipairs(space.is_vinyl and not CAN_VINYL_FIND and space.indexes or {}) do
-        fields[index] = index.has_time_hints and space.fields[index.handle.parts[1].fieldno] or nil
+-- Returns {index -> its first field} for the indexes of a space that cannot be searched once they have a misplaced time.
+local function find_fragile_indexes(space)
+    local first_fields = {}
+    if not space.is_vinyl or CAN_VINYL_FIND_MISPLACED then
+        return first_fields
     end
-    return pairs(fields)
+    for _, index in ipairs(space.indexes or {}) do
+        if index.has_time_hints then
+            first_fields[index] = space.fields[index.handle.parts[1].fieldno]
+        end
+    end
+    return first_fields
 end
 
--- Refuses a scan that could miss rows.
-function time_hints.check_scan(space, order, compiled)
-    for index, field in fragile_indexes(space) do
-        local is_used = order.slots[field.number] or compiled.by_number[field.number] or compiled.clauses
+-- Raises the reply NOT_AVAILABLE if a scan with this order and this compiled filter could miss rows.
+function time_hints.check_scan(space, order, filter)
+    for index, field in pairs(find_fragile_indexes(space)) do
+        local is_in_order = order.slots[field.number]
+        -- Nested clauses, such as `$or`, can test any field.
+        local may_be_in_filter = filter.by_number[field.number] or filter.clauses
+        local is_used = is_in_order or may_be_in_filter
         if is_used and time_hints.has_misplaced_row(index) then
             validation.lack(('%s: change it in %s.%s'):format(UNSEARCHABLE, space.name, field.name))
         end
     end
 end
 
--- Why a row must not be written, or nil.
+-- Returns a message if writing the row would make an index unsearchable, or nil.
 function time_hints.obstacle(space, row)
     if not space.is_vinyl then
         return nil
     end
-    for _, field in fragile_indexes(space) do
+    for _, field in pairs(find_fragile_indexes(space)) do
         if is_misplaced(row[field.number]) then
             return ('%s: use another %s'):format(UNSEARCHABLE, field.name)
         end

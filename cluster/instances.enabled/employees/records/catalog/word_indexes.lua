@@ -1,12 +1,9 @@
--- The indexes for `search`. Each is a space of its own, because MVCC allows no multikey index. An entry is a key of
--- values/words.lua, followed by the primary key of a row. Entries only find candidates, so one too many is harmless.
--- A row whose words are not entered yet has one entry PENDING, which makes it a candidate of every search.
+-- Describes the word indexes, which serve full-text search. Each is a separate space, because MVCC allows no multikey index.
+-- An entry is a word (values/words.lua), followed by the primary key of a row. Entries only find candidates, so a stale entry is
+-- harmless. A row whose words are not indexed yet has one entry with the word PENDING, which makes it a candidate of every search.
 --
--- The format of such a space has its definition, {space, space_id, truncations, fields}; a field is {number, default}. Every leader
--- keeps all stored indexes current (storage/word_entries.lua), whatever its config.yaml says. An older version does not, so each
--- leader stores its term (schema/word_schema.lua): after a leader that has not, no index is valid.
---
--- An index is {name, definition, space, key_definition, key_number, handle, width, by_entry}. indexes.open() borrows its entries.
+-- Every leader keeps all stored word indexes current (storage/word_entries.lua), whatever its config.yaml says. A leader of an older
+-- version does not. To detect that, each leader stores its election term: after a leader that has not done so, no index is valid.
 local binding = require('records.catalog.binding')
 local digest = require('digest')
 local fun = require('fun')
@@ -15,127 +12,232 @@ local json = require('json')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 
+--- What a word index covers. It is stored in the format of the space that has the entries.
+---@class WordIndexDefinition
+---@field space string The stored name of the indexed space.
+---@field space_id integer
+---@field truncations integer How often the indexed space had been truncated when the index was created.
+---@field fields {number: integer, default: string?}[] The indexed fields.
+
+---@class WordIndex
+---@field name string
+---@field definition WordIndexDefinition
+---@field space table The Tarantool space that has the entries.
+---@field handle table The primary index of the entries, a tree.
+---@field by_entry table The fastest index to look up one entry. A hash index, if there is one, is four times as fast as the tree.
+---@field width integer The number of key fields in an entry, including the word.
+---@field key_definition table Extracts the primary key from an indexed row.
+---@field key_number integer|false|nil The position of the primary key in an indexed row, if the key is one field of a plain type.
+---@field is_borrowing boolean True if indexes.open() returns entries without taking a reference to them.
+
+--- The primary key of an indexed row: a Lua value if the index has a `key_number`, and otherwise a tuple. Tuples take three times as
+--- long, but preserve the types that a conversion to Lua would change.
+---@alias RowKey any
+
 local word_indexes = {
-    -- `_schema` has the name of each index that is complete.
+    -- The beginning of the name of each word index.
     PREFIX = 'records.words.',
-    -- In `_schema`: the term of the last leader that has kept the indexes.
+    -- The key in `_schema` for the term of the last leader that has kept the indexes current.
     TERM = 'records_words_term',
-    -- No text has this key. Such an entry can end in the former texts of its row.
+    -- The word that marks a row as not indexed yet. Such an entry can have one more field, with the former text of its row.
     PENDING = '',
-    -- Types of primary keys that Lua does not change, and whose equal values have equal hashes.
+    -- The plain types of primary keys: a conversion to Lua does not change them, and equal values have equal hashes.
     IS_PLAIN = {unsigned = true, integer = true, string = true, uuid = true},
 }
 
-local function truncations_of(space_id)
-    return (box.space._truncate:get(space_id) or {})[2] or 0
+-- The number of hexadecimal digits at the end of the name of an index.
+local HASH_LENGTH = 8
+
+local function count_truncations(space_id)
+    local row = box.space._truncate:get(space_id)
+    return row and row[2] or 0
 end
 
--- The name and the definition of the index that a bound space needs, or nil. The spaces of other programs are scanned.
+-- Returns a name that changes with the definition, but not with the order of its fields.
+local function build_name(definition)
+    local encoded_fields = {}
+    for i, field in ipairs(definition.fields) do
+        encoded_fields[i] = json.encode({field.number, field.default})
+    end
+    table.sort(encoded_fields)
+    local hash = digest.sha1_hex(json.encode({definition.space_id, definition.truncations, encoded_fields}))
+    return ('%s%s.%s'):format(word_indexes.PREFIX, definition.space, hash:sub(1, HASH_LENGTH))
+end
+
+-- Returns the name and the definition of the word index that a bound space (catalog/binding.lua) needs, or nil if it needs no index.
+-- The spaces of other programs get no index: a search scans them.
 function word_indexes.define(space)
-    local existing = box.space[space.name]
-    if space.search == nil or existing == nil or existing.index[0] == nil or ownership.is_existing(space) then
+    local stored_space = box.space[space.name]
+    local is_created = stored_space ~= nil and stored_space.index[0] ~= nil
+    if space.search == nil or not is_created or ownership.is_existing(space) then
         return nil
     end
-    local definition = {space = space.name, space_id = existing.id, truncations = truncations_of(existing.id), fields = {}}
-    local parts = {}
+
+    local definition = {space = space.name, space_id = stored_space.id, truncations = count_truncations(stored_space.id), fields = {}}
     for i, field in ipairs(space.search) do
         definition.fields[i] = {number = field.number, default = field.default}
-        parts[i] = json.encode({field.number, field.default})
     end
-    table.sort(parts)
-    local hash = digest.sha1_hex(json.encode({existing.id, definition.truncations, parts}))
-    return ('%s%s.%s'):format(word_indexes.PREFIX, space.name, hash:sub(1, 8)), definition
+    return build_name(definition), definition
 end
 
--- The names of all, also of those that are not usable.
+-- Returns the names of all stored word indexes, including the unusable ones.
 function word_indexes.names()
-    return box.space._space.index.name:pairs(word_indexes.PREFIX, {iterator = 'GE'}):map(function(row) return row.name end)
-        :take_while(function(name) return name:startswith(word_indexes.PREFIX) end):totable()
+    local names = {}
+    for _, row in box.space._space.index.name:pairs(word_indexes.PREFIX, {iterator = 'GE'}) do
+        if not row.name:startswith(word_indexes.PREFIX) then
+            break
+        end
+        table.insert(names, row.name)
+    end
+    return names
 end
 
-local function describe(name)
+-- Returns the primary index of the indexed space. Returns nil if that space was dropped, even if another space has its name now.
+local function find_source_primary(definition)
+    local source = box.space[definition.space]
+    if source == nil or source.id ~= definition.space_id then
+        return nil
+    end
+    return source.index[0]
+end
+
+---@return WordIndex? index Nil if the index is only partly created, or if the indexed space is gone.
+local function load_index(name)
     local space = box.space[name]
-    local definition = space and space.index[0] and space:format()[1].definition
-    local source = definition and box.space[definition.space]
-    local primary = source and source.id == definition.space_id and source.index[0]
-    return primary and {
-        name = name, definition = definition, space = space, key_definition = indexes.definition_of(primary),
-        key_number = #primary.parts == 1 and word_indexes.IS_PLAIN[primary.parts[1].type] and primary.parts[1].fieldno,
-        handle = space.index[0], width = #space.index[0].parts, by_entry = space.index[1] or space.index[0],
+    if space == nil or space.index[0] == nil then
+        return nil
+    end
+    local definition = space:format()[1].definition
+    local primary = definition and find_source_primary(definition)
+    if not primary then
+        return nil
+    end
+
+    local has_plain_key = #primary.parts == 1 and word_indexes.IS_PLAIN[primary.parts[1].type]
+    return {
+        name = name,
+        definition = definition,
+        space = space,
+        handle = space.index[0],
+        by_entry = space.index[1] or space.index[0],
+        width = #space.index[0].parts,
+        key_definition = indexes.definition_of(primary),
+        key_number = has_plain_key and primary.parts[1].fieldno,
         is_borrowing = indexes.CAN_BORROW,
     }
 end
 
--- A hash index is four times as fast at this: the entries of a common word are scattered over the memory.
-function word_indexes.has(index, word, key)
-    return indexes.has(index.by_entry, word_indexes.entry_of(index, word, key))
-end
-
--- For these three, a primary key is one plain value, or else a tuple: Lua would change other types, but tuples take three times as long.
-function word_indexes.key_of_row(index, row)
-    return index.key_number and row[index.key_number] or index.key_definition:extract_key(row)
-end
-
--- Also returns the word.
-function word_indexes.key_of_entry(index, entry)
-    local word, first = box.tuple.slice(entry, 0, 2)
-    return index.key_number and first or (#entry > index.width and entry:transform(-1, 1) or entry):transform(1, 1), word
-end
-
-function word_indexes.entry_of(index, word, key)
-    return index.key_number and {word, key} or key:update({{'!', 1, word}})
-end
-
--- The result of all(), and the version of the schema that it is from.
-local cached, version
-
--- {stored name of a space -> list of its indexes}. A space has several during a release.
-function word_indexes.all()
-    if version ~= binding.schema_version() then
-        local found = {}
-        for _, name in ipairs(word_indexes.names()) do
-            local index = describe(name)
-            if index then
-                found[index.definition.space] = {index, unpack(found[index.definition.space] or {})}
-            end
-        end
-        cached, version = found, binding.schema_version()
+-- Returns the RowKey of an indexed row.
+function word_indexes.extract_row_key(index, row)
+    if index.key_number then
+        return row[index.key_number]
     end
-    return cached
+    return index.key_definition:extract_key(row)
 end
 
+-- Returns the RowKey and the word of an entry.
+function word_indexes.split_entry(index, entry)
+    local word, first_key_part = box.tuple.slice(entry, 0, 2)
+    if index.key_number then
+        return first_key_part, word
+    end
+
+    -- transform(position, 1) returns a tuple without the field at that position.
+    local ends_in_former_text = #entry > index.width
+    if ends_in_former_text then
+        entry = entry:transform(-1, 1)
+    end
+    return entry:transform(1, 1), word
+end
+
+-- Returns the entry for a word and a RowKey.
+function word_indexes.build_entry(index, word, key)
+    if index.key_number then
+        return {word, key}
+    end
+    -- The operation '!' inserts a field.
+    return key:update({{'!', 1, word}})
+end
+
+-- True if the index has an entry for this word and this RowKey.
+function word_indexes.has(index, word, key)
+    return indexes.has(index.by_entry, word_indexes.build_entry(index, word, key))
+end
+
+local function load_all_indexes()
+    local by_space = {}
+    for _, name in ipairs(word_indexes.names()) do
+        local index = load_index(name)
+        if index then
+            local space_name = index.definition.space
+            by_space[space_name] = by_space[space_name] or {}
+            table.insert(by_space[space_name], 1, index)
+        end
+    end
+    return by_space
+end
+
+local cached_indexes
+local cached_schema_version
+
+-- Returns {stored name of a space -> list of its word indexes}: the same table until the schema changes. A space can have several
+-- indexes during a release.
+function word_indexes.all()
+    if cached_schema_version ~= binding.schema_version() then
+        cached_indexes = load_all_indexes()
+        cached_schema_version = binding.schema_version()
+    end
+    return cached_indexes
+end
+
+-- Returns the term of the last leader that has kept the indexes current, or nil.
 function word_indexes.stored_term()
-    return (box.space._schema:get(word_indexes.TERM) or {})[2]
+    local row = box.space._schema:get(word_indexes.TERM)
+    return row and row[2]
 end
 
--- False if a leader has written without keeping the indexes. A follower cannot tell before the new leader has stored its term.
+-- False if a leader may have written rows without keeping the indexes current.
 function word_indexes.are_valid()
-    local stored, last, previous = word_indexes.stored_term(), leadership.led_terms()
-    return stored ~= nil and (stored == last or (stored == previous and not box.info.ro))
+    local stored_term = word_indexes.stored_term()
+    local last_led_term, previous_led_term = leadership.led_terms()
+    if stored_term == nil then
+        return false
+    elseif stored_term == last_led_term then
+        return true
+    end
+    -- The new leader has not stored its term yet. Only that leader itself knows that it keeps the indexes current.
+    return stored_term == previous_led_term and not box.info.ro
 end
 
+-- True if all rows that are older than the index have been indexed. `_schema` then has a row with the name of the index.
 function word_indexes.is_complete(name)
     return box.space._schema:get(name) ~= nil
 end
 
+-- True if the index has a PENDING entry.
 function word_indexes.has_pending(index)
     return index.handle:select(word_indexes.PENDING, {limit = 1})[1] ~= nil
 end
 
--- True if the index has the entries of rows that were removed without a trigger.
+-- True if the indexed space was truncated. That runs no trigger, so the index still has the entries of the removed rows.
 function word_indexes.is_truncated(index)
-    return truncations_of(index.definition.space_id) ~= index.definition.truncations
+    return count_truncations(index.definition.space_id) ~= index.definition.truncations
 end
 
-local function has_field(index, wanted)
-    return fun.any(function(field) return field.number == wanted.number and field.default == wanted.default end, index.definition.fields)
+local function covers_field(index, wanted)
+    for _, field in ipairs(index.definition.fields) do
+        if field.number == wanted.number and field.default == wanted.default then
+            return true
+        end
+    end
+    return false
 end
 
--- An index that has all words of these fields now, or nil.
+-- Returns a complete and valid index that covers all of these fields, or nil.
 function word_indexes.find(space, fields)
     for _, index in ipairs(word_indexes.all()[space.name] or {}) do
-        local has_all = fun.all(function(field) return has_field(index, field) end, fields)
-        if has_all and word_indexes.is_complete(index.name) and word_indexes.are_valid() then
+        local covers_all = fun.all(function(field) return covers_field(index, field) end, fields)
+        if covers_all and word_indexes.is_complete(index.name) and word_indexes.are_valid() then
             return index
         end
     end
