@@ -1,4 +1,5 @@
--- Searches the change log of a space, from its newest entry backwards.
+-- Searches the change log (changes/log.lua) of a space, from its newest entry backwards. The entries of a space have ascending
+-- numbers. A change that exceeds the size of a tuple is stored in parts, which log.joined() puts together.
 local garbage = require('records.storage.garbage')
 local log = require('records.changes.log')
 local msgpack = require('msgpack')
@@ -7,57 +8,130 @@ local values = require('records.values.values')
 local wire = require('records.values.wire')
 
 local history = {
-    -- `before` is a number of an entry; `from` and `to` are times in milliseconds, both included.
+    -- The keys that a query can have. `before` is the number of an entry. `from` and `to` are times in milliseconds, both included.
     QUERY = validation.set({'before', 'limit', 'id', 'from', 'to', 'subject', 'operation'}),
 }
 
--- Of one call: a few milliseconds of Tarantool's thread.
-local MAX_EXAMINED, MAX_BYTES = 1000, 2 ^ 20
+-- These limits keep one call within a few milliseconds of Tarantool's thread.
+local MAX_EXAMINED = 1000
+local MAX_BYTES = 2 ^ 20
 
--- What values.key_of() returns for the row with this id; nil if no row can have it.
+-- Positions in an entry of the log.
+local SPACE = 1
+local NUMBER = 2
+local AT_MICROSECONDS = 3
+local KIND = 4
+local PREVIOUS_ROW = 5
+local NEW_ROW = 6
+local SUBJECT = 8
+local OPERATION = 9
+
+-- Returns the primary key for the id of a request, as a comparable string. Returns nil if no row can have the id.
 function history.key_of_id(space, id)
-    local key, row = wire.parse_id(space, id), {}
-    for i, field in ipairs(key and space.key or {}) do
-        row[field.number] = box.tuple.new(key)[i]
+    local key = wire.parse_id(space, id)
+    local row = {}
+    if key then
+        -- The tuple gives the values the Lua types that they have in a stored row.
+        local key_tuple = box.tuple.new(key)
+        for i, field in ipairs(space.key) do
+            row[field.number] = key_tuple[i]
+        end
     end
     return values.key_of(space.key, row)
 end
 
--- The same for a result of log.joined().
+-- Returns the primary key of the changed row, as a comparable string. The parts of `change` must be joined.
 function history.key_of_change(space, change)
-    return values.key_of(space.key, change[change[6] ~= nil and 6 or 5])
+    local row = change[NEW_ROW]
+    if row == nil then
+        row = change[PREVIOUS_ROW]
+    end
+    return values.key_of(space.key, row)
 end
 
-local function is_wanted(entry, query)
-    local at = math.floor(tonumber(entry[3]) / 1000)
-    return (query.from == nil or at >= query.from) and (query.to == nil or at <= query.to) and entry[4] == 'change'
-        and (query.subject == nil or entry[8] == query.subject) and (query.operation == nil or entry[9] == query.operation)
+-- True if an entry is a change with the time, the subject and the operation that the query asks for.
+local function matches_metadata(entry, query)
+    local at_ms = math.floor(tonumber(entry[AT_MICROSECONDS]) / 1000)
+    local is_in_period = (query.from == nil or at_ms >= query.from) and (query.to == nil or at_ms <= query.to)
+    if not is_in_period or entry[KIND] ~= 'change' then
+        return false
+    end
+    local matches_subject = query.subject == nil or entry[SUBJECT] == query.subject
+    local matches_operation = query.operation == nil or entry[OPERATION] == query.operation
+    return matches_subject and matches_operation
 end
 
--- Returns the matching changes, their bytes, and `before` for the next call, or nil at `oldest`, the number where the log begins.
+-- Returns the entries before a number, newest first, or the newest entries if `before` is nil. Entries of other spaces can follow.
+local function select_entries(space, before)
+    local start_key = space.name
+    if before ~= nil then
+        start_key = {space.name, math.max(0, before - 1)}
+    end
+    return log.index():select(start_key, {iterator = 'LE', limit = MAX_EXAMINED})
+end
+
+-- Returns a function that tests an entry, given as a tuple, as a decoded table, and by its size. That function returns the change for
+-- the reply, or nil if the entry does not match; and the number of bytes that it has examined.
+local function build_matcher(space, query)
+    local wanted_key = query.id ~= nil and history.key_of_id(space, query.id)
+    local function matches_id(change)
+        return query.id == nil or history.key_of_change(space, change) == wanted_key
+    end
+
+    return function(tuple, entry, entry_bytes)
+        if not matches_metadata(entry, query) then
+            return nil, entry_bytes
+        elseif not log.is_in_parts(entry) then
+            return matches_id(entry) and tuple or nil, entry_bytes
+        end
+
+        local joined, joined_bytes = log.joined(tuple)
+        if joined == nil then
+            -- The log has already lost some of the parts.
+            return nil, 0
+        end
+        return matches_id(joined) and joined or nil, joined_bytes
+    end
+end
+
+--- Searches until it has `query.limit` changes, or has reached the limits of one call.
+---@param oldest integer The number at which the log of the space begins.
+---@return table[] changes The matching changes, newest first.
+---@return integer bytes The size of the changes.
+---@return integer? before The value of `query.before` for the next call. Nil if no older entry is left.
 function history.search(space, query, oldest)
-    local key = query.id ~= nil and history.key_of_id(space, query.id)
-    local found, bytes, found_bytes, number = {}, 0, 0, nil
-    local from = query.before ~= nil and {space.name, math.max(0, query.before - 1)} or space.name
-    for _, tuple in ipairs(log.index():select(from, {iterator = 'LE', limit = MAX_EXAMINED})) do
-        -- Several times faster than a look at single fields.
-        local text = msgpack.encode(tuple)
-        local entry, size = msgpack.decode(text), #text
-        number = entry[1] == space.name and entry[2] >= oldest and entry[2] or nil
-        local change = number ~= nil and is_wanted(entry, query) and entry or nil
-        if change ~= nil and log.is_in_parts(change) then
-            change, size = log.joined(tuple)
+    local match = build_matcher(space, query)
+    local changes = {}
+    local changes_bytes = 0
+    local examined_bytes = 0
+    local next_before
+
+    for _, tuple in ipairs(select_entries(space, query.before)) do
+        -- Decoding the whole tuple is several times faster than reading single fields.
+        local encoded = msgpack.encode(tuple)
+        local entry = msgpack.decode(encoded)
+        if entry[SPACE] ~= space.name or entry[NUMBER] < oldest then
+            next_before = nil
+            break
         end
-        if change ~= nil and (query.id == nil or history.key_of_change(space, change) == key) then
-            found[#found + 1], found_bytes = log.is_in_parts(entry) and change or tuple, found_bytes + size
+        next_before = entry[NUMBER]
+
+        local change, bytes = match(tuple, entry, #encoded)
+        if change ~= nil then
+            table.insert(changes, change)
+            changes_bytes = changes_bytes + bytes
         end
-        bytes = bytes + (size or 0)
-        if number == nil or #found >= query.limit or bytes >= MAX_BYTES then
+        examined_bytes = examined_bytes + bytes
+        if #changes >= query.limit or examined_bytes >= MAX_BYTES then
             break
         end
     end
     garbage.collect_after(MAX_EXAMINED)
-    return found, found_bytes, number ~= oldest and number or nil
+
+    if next_before == oldest then
+        next_before = nil
+    end
+    return changes, changes_bytes, next_before
 end
 
 return history

@@ -1,34 +1,50 @@
--- Tells the recorder the spaces of all declarations that gateways can have, so that a leader with an older file leaves no gap.
+-- Tells changes/recorder.lua which spaces to record in the change log. During a release, gateways can declare spaces that the
+-- config.yaml of this node lacks. These spaces are recorded too, so that a leader with an older file leaves no gap in their logs.
 local recorder = require('records.changes.recorder')
 local spaces = require('records.catalog.spaces')
 
 local recorded_spaces = {}
 
-local is_on = false
--- The names that the recorder has, as one text.
-local last
+local is_recording = false
+-- The joined names of the spaces that the recorder was last given. Nil makes the next update configure the recorder in any case.
+local configured_names
 
--- On every node: a release on the leader can add a declaration at any time.
-function recorded_spaces.update()
-    local all = {spaces.declared()}
+-- Returns {stored name -> space} for all declarations in use. If several have a space, the declaration of this node wins.
+local function collect_declared_spaces()
+    local by_name = table.copy(spaces.declared())
     for _, catalog in ipairs(spaces.other_catalogs()) do
-        table.insert(all, catalog.declared)
-    end
-    local declared, names = {}, {}
-    for _, bound in ipairs(is_on and all or {}) do
-        for name, space in pairs(bound) do
-            names[#names + 1], declared[name] = declared[name] == nil and name or nil, declared[name] or space
+        for name, space in pairs(catalog.declared) do
+            by_name[name] = by_name[name] or space
         end
     end
+    return by_name
+end
+
+local function join_sorted_names(spaces_by_name)
+    local names = {}
+    for name in pairs(spaces_by_name) do
+        table.insert(names, name)
+    end
     table.sort(names)
-    if table.concat(names, '\n') ~= last then
-        last = table.concat(names, '\n')
-        recorder.configure(declared)
+    return table.concat(names, '\n')
+end
+
+-- Configures the recorder if the set of spaces has changed. Every node repeats this, because the leader can store another
+-- declaration at any time.
+function recorded_spaces.update()
+    local declared = collect_declared_spaces()
+    local recorded = is_recording and declared or {}
+    local names = join_sorted_names(recorded)
+    if names ~= configured_names then
+        configured_names = names
+        recorder.configure(recorded)
     end
 end
 
-function recorded_spaces.configure(wanted)
-    is_on, last = wanted, nil
+-- Turns the recording on or off.
+function recorded_spaces.configure(should_record)
+    is_recording = should_record
+    configured_names = nil
     recorded_spaces.update()
 end
 
