@@ -1,50 +1,70 @@
--- The hash of a declaration, as src/records/declaration/hash.ts computes it.
+-- Computes the hash of a declaration (`spaces` of config.yaml), by which nodes and gateways tell whether their declarations are equal.
+-- The result must be the same as that of src/records/declaration/hash.ts.
 local digest = require('digest')
 local entries = require('records.declaration.entries')
 local pickle = require('pickle')
 
 local hash = {}
 
--- Hexadecimal digits.
+-- The number of hexadecimal digits in a hash.
 local LENGTH = 12
 
--- A list is like a map from its positions. Null is skipped, and so is '', which Tarantool 2.6 reads for an empty key.
-local function encode(value)
+local function encode_scalar(value)
     if type(value) == 'boolean' then
         return tostring(value)
-    elseif type(value) ~= 'table' then
-        local number = type(value) ~= 'string' and tonumber(value)
-        if not number then
-            -- Tarantool 3 reads !!binary as cdata.
-            return 's' .. digest.sha1_hex(tostring(value))
-        end
-        -- NaN and zero have several encodings.
-        return number ~= number and 'nan' or 'n' .. pickle.pack('d', number == 0 and 0 or number):hex()
     end
-    local parts = {}
-    for key, item in pairs(value) do
-        if item ~= nil and item ~= '' then
-            table.insert(parts, digest.sha1_hex(encode(tostring(key)) .. encode(item)))
-        end
+    -- Cdata can be a 64-bit integer, or a !!binary value of YAML on Tarantool 3. A binary value counts as a string.
+    local number = type(value) ~= 'string' and tonumber(value)
+    if not number then
+        return 's' .. digest.sha1_hex(tostring(value))
     end
-    table.sort(parts)
-    return '{' .. table.concat(parts) .. '}'
+
+    -- NaN and zero (0 and -0) have several bit patterns, which must get the same hash.
+    local is_nan = number ~= number
+    if is_nan then
+        return 'nan'
+    elseif number == 0 then
+        number = 0
+    end
+    return 'n' .. pickle.pack('d', number):hex()
 end
--- Compiled, tonumber rounds integers above 2^63 differently.
+-- In JIT-compiled code, tonumber() rounds integers above 2^63 differently.
+jit.off(encode_scalar)
+
+-- Returns a string for a YAML value that does not depend on the order of keys. A list is encoded as a map from its positions.
+local function encode(value)
+    if type(value) ~= 'table' then
+        return encode_scalar(value)
+    end
+    local pair_hashes = {}
+    for key, item in pairs(value) do
+        -- Skips null (box.NULL equals nil), and '', which Tarantool 2.6 reads for a key without a value.
+        if item ~= nil and item ~= '' then
+            table.insert(pair_hashes, digest.sha1_hex(encode(tostring(key)) .. encode(item)))
+        end
+    end
+    table.sort(pair_hashes)
+    return '{' .. table.concat(pair_hashes) .. '}'
+end
 jit.off(encode)
 
--- Returns `spaces` of config.yaml without the first rows, which matter only to a new space, and without labels.
-function hash.essence_of(given)
-    local copy = {}
-    for name, space in pairs(entries.table_of(given)) do
-        copy[name] = table.copy(entries.table_of(space))
-        copy[name].rows, copy[name].label = nil, nil
+-- Returns the part of a declaration that is hashed: a copy without labels, and without the initial rows, which matter only to a
+-- new space.
+function hash.essence_of(declaration)
+    local essence = {}
+    for name, space in pairs(entries.table_of(declaration)) do
+        local copy = table.copy(entries.table_of(space))
+        copy.rows = nil
+        copy.label = nil
+        essence[name] = copy
     end
-    return copy
+    return essence
 end
 
-function hash.of(given)
-    return digest.sha1_hex(encode(hash.essence_of(given))):sub(1, LENGTH)
+-- Returns the hash of a declaration.
+function hash.of(declaration)
+    local encoded = encode(hash.essence_of(declaration))
+    return digest.sha1_hex(encoded):sub(1, LENGTH)
 end
 
 return hash
