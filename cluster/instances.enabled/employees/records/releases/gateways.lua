@@ -1,50 +1,66 @@
--- The gateways whose declaration is not that of this node. Each call has the hash of theirs. If that is not stored either, a status
--- poll brings its outline: a list of the `NamedSpace` of catalog/meanings.lua, with the fields in their order.
+-- Tracks which declarations (`spaces` of config.yaml) the gateways that call this node have. Each call has the hash of the gateway's
+-- declaration. If the node knows that hash neither from its own file nor from the database, it asks for an outline in the next status
+-- poll. An outline has the names of the spaces and of their fields, in order: a list of `NamedSpace` (catalog/meanings.lua).
 local fiber = require('fiber')
 local own_file = require('records.releases.own_file')
 local stored = require('records.releases.stored')
 
 local gateways = {}
 
--- Seconds. An idle gateway polls every second.
-local QUIET_TIME = 2
--- The one that has not called for the longest time gives way.
+-- A declaration is no longer in use after this time without a call. Even an idle gateway polls every second.
+local QUIET_SECONDS = 2
 local MAX_DECLARATIONS = 20
 
--- {hash -> {called_at, outline}}
+-- {hash of a declaration -> {called_at, outline}}. All gateways with the same declaration share one entry.
 local callers = {}
 
-local function make_room()
-    local count, oldest = 0, nil
+local function has_called_recently(caller)
+    return fiber.clock() < caller.called_at + QUIET_SECONDS
+end
+
+local function evict_oldest_if_full()
+    local count = 0
+    local oldest_hash
     for hash, caller in pairs(callers) do
-        count, oldest = count + 1, (oldest == nil or caller.called_at < callers[oldest].called_at) and hash or oldest
+        count = count + 1
+        if oldest_hash == nil or caller.called_at < callers[oldest_hash].called_at then
+            oldest_hash = hash
+        end
     end
     if count >= MAX_DECLARATIONS then
-        callers[oldest] = nil
+        callers[oldest_hash] = nil
     end
 end
 
--- Returns the outline of a declaration, if any has come.
+-- Records a call, and its outline if it has one. Returns the outline for the hash, or nil if no gateway has sent it yet.
 function gateways.note_call(hash, outline)
     if callers[hash] == nil then
-        make_room()
+        evict_oldest_if_full()
         callers[hash] = {}
     end
-    callers[hash].called_at, callers[hash].outline = fiber.clock(), callers[hash].outline or outline
-    return callers[hash].outline
+    local caller = callers[hash]
+    caller.called_at = fiber.clock()
+    caller.outline = caller.outline or outline
+    return caller.outline
 end
 
--- For the argument of a status poll, {hash, outline}. Returns true if the next one must have the outline.
-function gateways.note_poll(caller)
-    return type(caller) == 'table' and gateways.note_call(tostring(caller.hash), caller.outline) == nil
-        and caller.hash ~= own_file.hash and not stored.has(caller.hash)
+-- Records a status poll, whose optional argument is {hash, outline}. Returns true if the next poll must have the outline.
+function gateways.note_poll(poll)
+    if type(poll) ~= 'table' then
+        return false
+    end
+    local outline = gateways.note_call(tostring(poll.hash), poll.outline)
+    return outline == nil and poll.hash ~= own_file.hash and not stored.has(poll.hash)
 end
 
--- The hashes of the other declarations that gateways have now.
+-- Returns the sorted hashes of the declarations that gateways use now, except the hash of this node.
 function gateways.others()
+    -- The metatable makes even an empty table a list in the reply.
     local hashes = setmetatable({}, {__serialize = 'seq'})
     for hash, caller in pairs(callers) do
-        hashes[#hashes + 1] = hash ~= own_file.hash and fiber.clock() < caller.called_at + QUIET_TIME and hash or nil
+        if hash ~= own_file.hash and has_called_recently(caller) then
+            table.insert(hashes, hash)
+        end
     end
     table.sort(hashes)
     return hashes
@@ -53,12 +69,12 @@ end
 -- True if a gateway with the declaration of this node has polled it recently.
 function gateways.any_agrees()
     local caller = callers[own_file.hash]
-    return caller ~= nil and fiber.clock() < caller.called_at + QUIET_TIME
+    return caller ~= nil and has_called_recently(caller)
 end
 
--- False also just after the start of this node, before they have polled it.
+-- True if no gateway uses another declaration than this node. False just after the start, when some gateways may not have polled yet.
 function gateways.all_agree()
-    return #gateways.others() == 0 and box.info.uptime > QUIET_TIME
+    return #gateways.others() == 0 and box.info.uptime > QUIET_SECONDS
 end
 
 return gateways

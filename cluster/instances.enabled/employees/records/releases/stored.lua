@@ -1,99 +1,121 @@
--- The declarations that gateways can have during a release. Each leader stores its own in `_schema`, so that every node can serve
--- them, whatever its config.yaml is. The others are removed when no node and no gateway has them: schema/agreement.lua.
+-- Keeps the declarations (`spaces` of config.yaml) that gateways can have during a release. Each leader stores its declaration in the
+-- replicated key-value space `_schema`, so that every node can serve it, whatever its own file says. Earlier declarations are removed
+-- when no node and no gateway has them any more (schema/agreement.lua).
 local hash = require('records.declaration.hash')
 local leadership = require('replicaset.leadership')
 local own_file = require('records.releases.own_file')
 
 local stored = {}
 
--- Keys in `_schema`. The first row has a list of {hash, names of the spaces}, oldest first; the second {id, hash}.
-local LIST, RELEASE = 'records_declarations', 'records_release'
--- While a host keeps an old file, the list only grows.
+-- The keys in `_schema` for the list of declarations, and for the last announced release.
+local LIST_KEY = 'records_declarations'
+local RELEASE_KEY = 'records_release'
+-- Limits the list, which would grow with each release for as long as one host keeps an old file.
 local MAX_DECLARATIONS = 10
 
--- One row for each space, because a tuple has a maximum size.
-local function key_of(declaration_hash, name)
-    return ('records_declaration_%s_%s'):format(declaration_hash, name)
+-- Returns the key in `_schema` for one space of a declaration. A whole declaration could exceed the maximum size of a tuple.
+local function build_space_key(declaration_hash, space_name)
+    return ('records_declaration_%s_%s'):format(declaration_hash, space_name)
 end
 
--- The hashes, each with the `names` of its spaces.
+local function read_value(key)
+    local row = box.space._schema:get(key)
+    return row and row[2]
+end
+
+--- Returns an entry for each stored declaration, oldest first. `names` are the names of its spaces.
+---@return {hash: string, names: string[]}[]
 function stored.list()
-    return (box.space._schema:get(LIST) or {})[2] or {}
+    return read_value(LIST_KEY) or {}
 end
 
-local function find(wanted)
+local function find_entry(declaration_hash)
     for _, entry in ipairs(stored.list()) do
-        if entry.hash == wanted then
+        if entry.hash == declaration_hash then
             return entry
         end
     end
     return nil
 end
 
-function stored.has(wanted)
-    return find(wanted) ~= nil
+function stored.has(declaration_hash)
+    return find_entry(declaration_hash) ~= nil
 end
 
--- True if a stored hash has come before that of this node.
-function stored.is_older(wanted)
+-- True if a declaration was stored before the declaration of this node. Nil if neither is stored.
+function stored.is_older(declaration_hash)
     for _, entry in ipairs(stored.list()) do
-        if entry.hash == wanted or entry.hash == own_file.hash then
-            return entry.hash == wanted
+        if entry.hash == declaration_hash then
+            return true
+        elseif entry.hash == own_file.hash then
+            return false
         end
     end
+    return nil
 end
 
--- `spaces` of the config.yaml with a stored hash.
-function stored.read(wanted)
-    local given = {}
-    for _, name in ipairs(find(wanted).names) do
-        given[name] = box.space._schema:get(key_of(wanted, name))[2]
+-- Returns a declaration as config.yaml had it. The hash must be stored.
+function stored.read(declaration_hash)
+    local declaration = {}
+    for _, name in ipairs(find_entry(declaration_hash).names) do
+        local row = box.space._schema:get(build_space_key(declaration_hash, name))
+        declaration[name] = row[2]
     end
-    return given
+    return declaration
 end
 
--- Commits the open transaction with the entries for which is_kept(entry, position) holds.
-local function commit_with(list, is_kept)
+-- Stores the entries of `list` for which should_keep(entry, position) is true, and deletes the declarations of the other entries.
+local function store_filtered_list(list, should_keep)
     local kept = {}
     for position, entry in ipairs(list) do
-        kept[#kept + 1] = is_kept(entry, position) and entry or nil
-        for _, name in ipairs(kept[#kept] ~= entry and entry.names or {}) do
-            box.space._schema:delete(key_of(entry.hash, name))
+        if should_keep(entry, position) then
+            table.insert(kept, entry)
+        else
+            for _, name in ipairs(entry.names) do
+                box.space._schema:delete(build_space_key(entry.hash, name))
+            end
         end
     end
-    box.space._schema:replace({LIST, kept})
-    leadership.commit()
+    box.space._schema:replace({LIST_KEY, kept})
 end
 
--- On the leader, like the next two functions. Idempotent.
+-- Stores the declaration of this node, which must be the leader. Idempotent.
 function stored.add_own()
     if stored.has(own_file.hash) then
         return
     end
-    local list, entry = stored.list(), {hash = own_file.hash, names = {}}
+    local list = stored.list()
+    local entry = {hash = own_file.hash, names = {}}
+
     box.begin({is_sync = true})
     for name, space in pairs(hash.essence_of(own_file.given)) do
-        box.space._schema:replace({key_of(entry.hash, name), space})
+        box.space._schema:replace({build_space_key(entry.hash, name), space})
         table.insert(entry.names, name)
     end
     table.insert(list, entry)
-    commit_with(list, function(_, position) return position > #list - MAX_DECLARATIONS end)
-end
-
-function stored.remove_others()
-    box.begin({is_sync = true})
-    commit_with(stored.list(), function(entry) return entry.hash == own_file.hash end)
-end
-
--- Tells the gateways that have this declaration in their file to serve it: `release` is {id, hash}.
-function stored.announce(release)
-    box.begin({is_sync = true})
-    box.space._schema:replace({RELEASE, release})
+    local excess_count = #list - MAX_DECLARATIONS
+    store_filtered_list(list, function(_, position) return position > excess_count end)
     leadership.commit()
 end
 
+-- Removes all declarations except the declaration of this node, which must be the leader.
+function stored.remove_others()
+    box.begin({is_sync = true})
+    store_filtered_list(stored.list(), function(entry) return entry.hash == own_file.hash end)
+    leadership.commit()
+end
+
+--- Tells the gateways whose file has the declaration with this hash to start serving it. Runs on the leader.
+---@param release {id: any, hash: string}
+function stored.announce(release)
+    box.begin({is_sync = true})
+    box.space._schema:replace({RELEASE_KEY, release})
+    leadership.commit()
+end
+
+-- Returns the last announced release, {id, hash}, or nil.
 function stored.announced()
-    return (box.space._schema:get(RELEASE) or {})[2]
+    return read_value(RELEASE_KEY)
 end
 
 return stored
