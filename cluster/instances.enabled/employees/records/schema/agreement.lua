@@ -1,8 +1,9 @@
--- Tells the leader which steps of a release may run. Those that only allow more run at once: any leader makes them for its own
--- config.yaml. The others would be undone by a leader with another file, or cannot be undone at all, so they wait.
+-- Tells the leader the stage of a release: how far the new declaration (`spaces` of config.yaml) has spread, and so which schema
+-- changes may run. Changes that only allow more run at once. Other changes wait, because a leader with another file would undo them,
+-- or because they cannot be undone.
 --
--- Each node puts the hash of its declaration into a temporary space, which the other nodes may read: no config.yaml needs
--- another privilege for that.
+-- Each node publishes the hash of its declaration in a temporary space, which the other nodes can read without a further privilege.
+-- This module is also a background job: storage/sweeper.lua calls sweep() regularly.
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local gateways = require('records.releases.gateways')
@@ -11,71 +12,98 @@ local own_file = require('records.releases.own_file')
 local survey = require('records.sharding.survey')
 
 local agreement = {
+    -- The first stage: only this node is known to have the declaration.
     AT_ONCE = 1,
     -- Every node of every shard has the same declaration.
     NODES_AGREE = 2,
-    -- So has every gateway.
+    -- Every node and every gateway has the same declaration.
     ALL_AGREE = 3,
-    -- For storage/sweeper.lua.
+    -- A signal ends the pause before the next sweep().
     condition = fiber.cond(),
 }
 
-local NODE = 'records.node'
--- Seconds after which the hashes of the other nodes must be read again.
-local VALID_FOR = 3
+-- The temporary space has one row: {HASH_ROW_ID, hash}.
+local HASH_SPACE = 'records.node'
+local HASH_ROW_ID = 1
+-- After this time, the hashes of the other nodes must be read again.
+local CONFIRMATION_SECONDS = 3
 
--- What to call when a later stage begins; nil while no step waits.
-local on_change
--- {hash, at}: the last time at which all nodes had that hash.
-local seen = {}
--- The stage whose steps have run.
-local reported = agreement.AT_ONCE
+-- Called when a later stage begins. Nil while no change waits.
+local on_stage_change
+-- {hash, at}: the hash that all nodes had at the last check, and the time of that check. Empty if the nodes did not agree.
+local confirmation = {}
+-- The latest stage for which the leader has already been told to run its changes.
+local reported_stage = agreement.AT_ONCE
 
+-- Returns the current stage.
 function agreement.stage()
-    if seen.hash ~= own_file.hash or fiber.clock() > seen.at + VALID_FOR then
+    local nodes_agree = confirmation.hash == own_file.hash and fiber.clock() <= confirmation.at + CONFIRMATION_SECONDS
+    if not nodes_agree then
         return agreement.AT_ONCE
     end
     return gateways.all_agree() and agreement.ALL_AGREE or agreement.NODES_AGREE
 end
 
--- On every node.
+-- Publishes the hash of this node, once the leader has created the space for it. Runs on every node.
 function agreement.publish()
-    local space = box.space[NODE]
-    if space ~= nil and space.index[0] ~= nil and (space:get(1) or {})[2] ~= own_file.hash then
-        space:replace({1, own_file.hash})
+    local space = box.space[HASH_SPACE]
+    if space == nil or space.index[0] == nil then
+        return
+    end
+    local row = space:get(HASH_ROW_ID)
+    local published_hash = row and row[2]
+    if published_hash ~= own_file.hash then
+        space:replace({HASH_ROW_ID, own_file.hash})
     end
 end
 
--- On the leader: keeps stage() current, and calls back when it is beyond `stage`. Nil ends that.
+-- Makes sweep() keep stage() current, and call `callback` when a stage after `stage` begins. A nil callback ends the watch.
+-- Runs on the leader.
 function agreement.watch(callback, stage)
-    local is_new = callback ~= nil and (on_change == nil or seen.hash ~= own_file.hash)
-    on_change, reported = callback, stage
-    -- A new shard has had no other declaration, but the others can wait for it.
-    if is_new or buckets.is_on() then
-        box.schema.space.create(NODE, {temporary = true, if_not_exists = true}):create_index('id', {if_not_exists = true})
+    local was_watching = on_stage_change ~= nil
+    local is_confirmed = was_watching and confirmation.hash == own_file.hash
+    local needs_check = callback ~= nil and not is_confirmed
+    on_stage_change = callback
+    reported_stage = stage
+
+    -- With sharding, the space is always needed: a new shard has no release of its own, but other shards can wait for its hashes.
+    if needs_check or buckets.is_on() then
+        local space = box.schema.space.create(HASH_SPACE, {temporary = true, if_not_exists = true})
+        space:create_index('id', {if_not_exists = true})
     end
-    if is_new then
+    if needs_check then
         agreement.condition:signal()
     end
 end
 
+-- True if every other node has published this hash. An error, such as for a missing row, counts as false. Yields.
 local function all_nodes_have(hash)
-    local function has_it(connection)
-        return connection.space[NODE]:get(1)[2] == hash
-    end
-    return survey.holds_everywhere(has_it)
+    return survey.holds_everywhere(function(connection)
+        local row = connection.space[HASH_SPACE]:get(HASH_ROW_ID)
+        return row[2] == hash
+    end)
 end
 
+-- Checks the hashes of all nodes, and reports a later stage. Always returns false, which makes the sweeper pause.
 function agreement.sweep()
-    if on_change == nil or not leadership.may_write() then
-        seen, reported = {}, agreement.AT_ONCE
+    if on_stage_change == nil or not leadership.may_write() then
+        confirmation = {}
+        reported_stage = agreement.AT_ONCE
         return false
     end
-    local hash, asked_at = own_file.hash, fiber.clock()
-    seen = all_nodes_have(hash) and {hash = hash, at = asked_at} or {}
-    if agreement.stage() > reported and on_change ~= nil then
-        reported = agreement.stage()
-        on_change()
+
+    local hash = own_file.hash
+    local asked_at = fiber.clock()
+    if all_nodes_have(hash) then
+        confirmation = {hash = hash, at = asked_at}
+    else
+        confirmation = {}
+    end
+
+    -- The watch can have ended while the nodes were asked.
+    if agreement.stage() > reported_stage and on_stage_change ~= nil then
+        reported_stage = agreement.stage()
+        on_stage_change()
     end
     return false
 end

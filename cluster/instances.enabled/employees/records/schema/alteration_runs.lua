@@ -1,36 +1,62 @@
--- Runs the steps of schema/alterations.lua, on the leader.
+-- Runs the steps that make a stored space match its declaration, on the leader. schema/alterations.lua plans the steps. Each step has
+-- a stage, a number that says how far a release must have spread before the step may run (schema/agreement.lua).
 local alterations = require('records.schema.alterations')
 local attempts = require('records.schema.attempts')
 local binding = require('records.catalog.binding')
 local log = require('log')
 local spaces = require('records.catalog.spaces')
 
-local function run(space, step)
+-- Runs a step, unless stored rows prevent it. Returns the message about such rows, or nil.
+local function run_step(space, step)
     local obstacle = step.find_obstacle and step.find_obstacle()
-    -- A reload can replace the declaration during a scan.
-    if obstacle == nil and spaces.parsed[space.declared_name] == space.origin then
+    -- The search for an obstacle yields, so a reload of config.yaml can have replaced the declaration.
+    local is_still_declared = spaces.parsed[space.declared_name] == space.origin
+    if obstacle == nil and is_still_declared then
         log.info('Changing %s: %s', space.declared_name, step.text)
         step.run()
     end
     return obstacle
 end
 
--- Runs the steps of a declared space up to a stage, and adds their problems to `found`. Returns the steps that remain.
-return function(declared, stage, found)
-    local is_tried, earlier = {}, spaces.other_catalogs()
-    while true do
-        -- Each step changes what the next ones find.
-        local space, next_step = binding.bind(declared, spaces.parsed), nil
-        local steps = alterations.of(space, earlier)
-        for _, step in ipairs(steps) do
-            step.name = ('%d %s'):format(step.stage, step.text)
-            step.has_failed = is_tried[step.name .. (step.number or '')]
-            next_step = next_step or step.stage <= stage and not step.has_failed and step
+local function build_step_name(step)
+    return ('%d %s'):format(step.stage, step.text)
+end
+
+-- Returns a string that identifies a step when it is planned again. Steps for different fields can have the same name.
+local function build_step_id(step)
+    return build_step_name(step) .. (step.number or '')
+end
+
+local function find_runnable_step(steps, stage)
+    for _, step in ipairs(steps) do
+        if step.stage <= stage and not step.has_failed then
+            return step
         end
-        if not next_step then
+    end
+    return nil
+end
+
+-- Tries each step of a declared space up to `stage` once, and appends the failures to the list `found_problems`. Returns the steps
+-- that remain: they wait for a later stage, or are marked with `has_failed`.
+local function run_alterations(declared, stage, found_problems)
+    local was_tried = {}
+    local earlier_catalogs = spaces.other_catalogs()
+    while true do
+        -- Each step changes the stored space, so the remaining steps are planned again.
+        local space = binding.bind(declared, spaces.parsed)
+        local steps = alterations.of(space, earlier_catalogs)
+        for _, step in ipairs(steps) do
+            -- A step that has succeeded is not planned again.
+            step.has_failed = was_tried[build_step_id(step)]
+        end
+
+        local step = find_runnable_step(steps, stage)
+        if step == nil then
             return steps
         end
-        is_tried[next_step.name .. (next_step.number or '')] = true
-        attempts.run(found, space, next_step.number, next_step.name, function() return run(space, next_step) end)
+        was_tried[build_step_id(step)] = true
+        attempts.run(found_problems, space, step.number, build_step_name(step), function() return run_step(space, step) end)
     end
 end
+
+return run_alterations

@@ -1,23 +1,27 @@
--- Erases the copies of a removed field: its values in the change log, and in the stored outcomes of writes. The entries of the log
--- and the idempotency keys stay. Runs on the leader, after the rows have lost the field. Idempotent.
+-- Erases the copies of a removed field: its values in the change log, and in outcomes. An outcome is the stored reply to a write,
+-- which a retry with the same idempotency key gets again. The log entries and the outcomes themselves stay.
+-- Runs on the leader, after the field was erased in the rows. Idempotent.
 local batches = require('records.storage.batches')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
 
 local field_copies = {}
 
+-- The position of the kind in an entry of the change log.
+local ENTRY_KIND = 4
+
 local function erase_in_log(space, number)
     if log.index() == nil then
         return
     end
     batches.change_rows(log.index(), space.name, function(entry)
-        return entry[4] == 'change' and log.erase_field(entry, number)
+        return entry[ENTRY_KIND] == 'change' and log.erase_field(entry, number)
     end)
-    -- Also if no entry has changed: an earlier leader can have failed before this.
+    -- Announces even if no entry has changed: an earlier leader can have erased the values, and failed before its announcement.
     log.announce_erasure()
 end
 
--- The rows of a reply lack the field of their bucket.
+-- Returns the position of a stored field in the rows of a reply, which lack the field with the bucket id.
 local function find_column(space, number)
     if space.bucket_number ~= nil and number > space.bucket_number then
         return number - 1
@@ -25,11 +29,12 @@ local function find_column(space, number)
     return number
 end
 
---- Lists the rows of one space in a reply.
----@param rows table[] `rows` of the reply, or a part of them.
----@param row_spaces RowSpaces
+--- Appends to `found` the rows of a reply that are from one space, and returns `found`.
+---@param rows table[] `rows` of the reply, or one of its nested lists.
+---@param row_spaces RowSpaces Where the rows are from: one space name for all, {rows} with a name for each row, or {lists} with a
+--- RowSpaces for each nested list.
 ---@param name string The stored name of the space.
----@param found table[] Gets the rows.
+---@param found table[]
 local function collect_rows(rows, row_spaces, name, found)
     for i, item in ipairs(rows) do
         if type(row_spaces) == 'string' then
@@ -46,12 +51,14 @@ local function collect_rows(rows, row_spaces, name, found)
 end
 
 -- True if a list can be a row of the space with a value in the column, or has such a row at any depth.
-local function can_have_value(list, column, width)
-    if #list <= width and list[column] ~= nil and type(list[column]) ~= 'table' then
+local function can_have_value(list, column, field_count)
+    local can_be_row = #list <= field_count
+    local value = list[column]
+    if can_be_row and value ~= nil and type(value) ~= 'table' then
         return true
     end
     for _, item in ipairs(list) do
-        if type(item) == 'table' and can_have_value(item, column, width) then
+        if type(item) == 'table' and can_have_value(item, column, field_count) then
             return true
         end
     end
@@ -63,15 +70,17 @@ local function erase_in_outcome(space, column, outcome, options)
     if reply == nil or reply.rows == nil then
         return
     end
+
     local row_spaces = outcomes.row_spaces(outcome)
     if row_spaces == nil then
-        -- Version 0.5 did not store the spaces of a transaction, so its result cannot be kept in part. If the field was
-        -- removed earlier, the result is almost certainly younger than that, and only resembles a row of the space.
+        -- An outcome of version 0.5 does not say which space each row is from, so only the whole result can be erased. That is not
+        -- done for a field that was removed long ago: the result is almost certainly newer, and only resembles a row with a value.
         if options.is_recent and can_have_value(reply.rows, column, #space.fields) then
             outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
         end
         return
     end
+
     local has_changed = false
     for _, row in ipairs(collect_rows(reply.rows, row_spaces, space.name, {})) do
         if row[column] ~= nil then
@@ -84,14 +93,15 @@ local function erase_in_outcome(space, column, outcome, options)
     end
 end
 
+--- Erases the values of a field in the change log and in all outcomes. Yields.
 ---@param space table A bound space: catalog/binding.lua.
 ---@param number integer The position of the field.
----@param options {is_recent: boolean} True if the field had values until now.
+---@param options {is_recent: boolean} `is_recent` is true if the field had values until now.
 function field_copies.erase(space, number, options)
     erase_in_log(space, number)
     local column = find_column(space, number)
-    for _, requests in ipairs(outcomes.spaces()) do
-        batches.change_rows(requests.index[0], nil, function(outcome)
+    for _, outcome_space in ipairs(outcomes.spaces()) do
+        batches.change_rows(outcome_space.index[0], nil, function(outcome)
             erase_in_outcome(space, column, outcome, options)
         end)
     end

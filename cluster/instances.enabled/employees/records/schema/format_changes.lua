@@ -1,5 +1,8 @@
--- Changes the format of a space, on the leader, if possible without a check of all rows, for which writes would have to wait.
--- A checked field is one whose type a constraint keeps: catalog/formats.lua. It gets its real type as soon as that costs nothing.
+-- Changes the format of a space on the leader. If possible, it avoids Tarantool's check of all rows, during which writes must wait.
+--
+-- Tarantool skips that check for a new field that is nullable and of type `any`. So a large space gets a new field as a "checked
+-- field": it is stored as `any`, with its real type in `checked_as`, and a constraint enforces that type (catalog/formats.lua).
+-- A checked field is given its real type as soon as that needs no additional check of the rows.
 local formats = require('records.catalog.formats')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
@@ -12,48 +15,53 @@ local write_pause = require('records.storage.write_pause')
 
 local format_changes = {}
 
--- The build of an index calls the constraint for each value, which takes longer than indexing its row. So many add about 0.2 s.
+-- Building an index calls the constraint for each value of a checked field. This number of values adds about 0.2 s.
 local MAX_CHECKED_VALUES = 30000
 
--- An older node would refuse to serve a space with a checked field.
+-- True if every node understands checked fields. An older node would refuse to serve a space that has one.
 local function all_nodes_know_checked_types()
-    local function knows_them(connection)
+    local function knows_checked_types(connection)
         return connection:watch_once(formats.KNOWS_CHECKED_TYPES) == true
     end
-    return survey.holds_everywhere(knows_them)
+    return survey.holds_everywhere(knows_checked_types)
 end
 
--- Another program can have written values behind the last field, and a new constraint does not look at stored rows.
-local function has_longer_rows(existing)
-    local width = #existing:format()
-    local pace = garbage.pacer()
-    for _, row in existing:pairs() do
+-- True if a row has values behind the last field, which another program can have written. A new constraint would not check them.
+local function has_longer_rows(space)
+    local width = #space:format()
+    local yield_if_due = garbage.pacer()
+    for _, row in space:pairs() do
         if #row > width then
             return true
         end
-        pace()
+        yield_if_due()
     end
     return false
 end
 
---- Decides how nullable fields are added to a space. Yields.
----@param existing table A space of Tarantool.
+local function has_many_rows(space)
+    return space.index[0] ~= nil and space:len() >= write_pause.MANY_ROWS
+end
+
+--- Decides whether new nullable fields are added to a space as checked fields. Yields.
+---@param space table A space of Tarantool.
 ---@return boolean can_add_checked
----@return string? obstacle Why not, if that makes writes wait for long on Tarantool 3.
-function format_changes.can_add_checked(existing)
-    if not leadership.has_synchronous_spaces() or existing.index[0] == nil or existing:len() < write_pause.MANY_ROWS then
+---@return string? obstacle The reason for false. Nil for a small space and on Tarantool 2.6, which never get checked fields.
+function format_changes.can_add_checked(space)
+    local is_tarantool_3 = leadership.has_synchronous_spaces()
+    if not is_tarantool_3 or not has_many_rows(space) then
         return false, nil
     elseif not all_nodes_know_checked_types() then
         return false, 'a node is unreachable, or older than version 0.6'
-    elseif has_longer_rows(existing) then
+    elseif has_longer_rows(space) then
         return false, 'some rows have values behind the last field'
     end
     return true, nil
 end
 
 -- True if an index makes Tarantool enforce the type already.
-local function is_typed_by_index(existing, number, type_name)
-    for _, handle in ipairs(indexes.handles(existing)) do
+local function is_typed_by_index(space, number, type_name)
+    for _, handle in ipairs(indexes.handles(space)) do
         for _, part in ipairs(handle.parts) do
             local is_field = part.fieldno == number and part.path == nil and handle.func == nil
             if is_field and indexes.type_includes(type_name, part.type) then
@@ -64,35 +72,48 @@ local function is_typed_by_index(existing, number, type_name)
     return false
 end
 
--- True if an entry accepts all values that the `stored` one did.
-local function allows_all(entry, stored)
+-- True if the new entry of a field accepts all values that its stored entry accepts.
+local function accepts_stored_values(entry, stored)
     if stored.is_nullable and not entry.is_nullable then
         return false
     end
     return indexes.type_includes(entry.type, stored.checked_as or stored.type)
 end
 
--- Returns the set of the numbers of the checked fields. It is empty if Tarantool has to check all rows in any case.
-local function choose_checked(existing, format, can_add_checked)
-    local stored_format = existing:format()
+-- True if Tarantool must check all rows for the new entry of a field. `stored` is its stored entry, or nil for a new field.
+local function needs_row_check(entry, stored, can_add_checked)
+    if stored ~= nil then
+        return not accepts_stored_values(entry, stored)
+    elseif not entry.is_nullable then
+        return true
+    end
+    return entry.type ~= 'any' and not can_add_checked
+end
+
+-- Returns the set of the positions in a new format that become or stay checked fields. The set is empty if Tarantool has to check all
+-- rows in any case, because all fields can then get their real types.
+local function choose_checked(space, format, can_add_checked)
+    local stored_format = space:format()
     local is_checked = {}
     for number, entry in ipairs(format) do
         local stored = stored_format[number]
-        local is_typed = entry.type ~= 'any'
-        if stored == nil then
-            if not entry.is_nullable or (is_typed and not can_add_checked) then
-                return {}
-            end
-            is_checked[number] = is_typed or nil
-        elseif not allows_all(entry, stored) then
+        if needs_row_check(entry, stored, can_add_checked) then
             return {}
-        elseif stored.checked_as ~= nil and stored.type == 'any' and is_typed then
-            is_checked[number] = not is_typed_by_index(existing, number, entry.type) or nil
+        end
+
+        if entry.type ~= 'any' then
+            local is_new = stored == nil
+            local was_checked = not is_new and stored.checked_as ~= nil and stored.type == 'any'
+            local stays_checked = was_checked and not is_typed_by_index(space, number, entry.type)
+            if is_new or stays_checked then
+                is_checked[number] = true
+            end
         end
     end
     return is_checked
 end
 
+-- Returns the entry that is stored for a checked field.
 local function encode_checked(entry)
     local stored = table.deepcopy(entry)
     stored.checked_as = entry.type
@@ -105,7 +126,8 @@ local function encode_checked(entry)
     return stored
 end
 
-local function write(existing, format, is_checked)
+-- Stores a format, in which the positions in the set `is_checked` become checked fields. Writes must be paused.
+local function store_format(space, format, is_checked)
     local stored = table.copy(format)
     for number in pairs(is_checked) do
         stored[number] = encode_checked(format[number])
@@ -113,69 +135,79 @@ local function write(existing, format, is_checked)
     if next(is_checked) ~= nil then
         type_constraint.create()
     end
-    existing:format(stored)
+    space:format(stored)
 end
 
-local function store(existing, format, is_checked)
-    write_pause.alter(existing.name, function() write(existing, format, is_checked) end)
+local function pause_and_store_format(space, format, is_checked)
+    write_pause.alter(space.name, function() store_format(space, format, is_checked) end)
 end
 
---- Like apply() below, for a format without new fields, inside of write_pause.alter().
----@param existing table A space of Tarantool.
+--- Gives a space a format without new fields. The caller must have paused writes with write_pause.alter().
+---@param space table A space of Tarantool.
 ---@param format table[]
-function format_changes.apply_in_pause(existing, format)
-    write(existing, format, choose_checked(existing, format, false))
+function format_changes.apply_in_pause(space, format)
+    store_format(space, format, choose_checked(space, format, false))
 end
 
-local function read_definition(existing)
-    return msgpack.encode(box.space._space:get(existing.id))
+-- Returns the definition of a space, including its format, as a comparable string.
+local function read_definition(space)
+    return msgpack.encode(box.space._space:get(space.id))
 end
 
 --- Gives a declared space a format. Raises the errors of storage/write_pause.lua.
----@param existing table A space of Tarantool.
----@param format table[] With the real types: a changed result of formats.read().
-function format_changes.apply(existing, format)
-    local definition = read_definition(existing)
-    local can_add_checked = #format > #existing:format() and format_changes.can_add_checked(existing)
-    if read_definition(existing) ~= definition then
+---@param space table A space of Tarantool.
+---@param format table[] An edited result of formats.read(), which has the real types.
+function format_changes.apply(space, format)
+    local definition = read_definition(space)
+    local has_new_fields = #format > #space:format()
+    local can_add_checked = has_new_fields and format_changes.can_add_checked(space)
+    -- can_add_checked() yields, so `format` can be outdated by now.
+    if read_definition(space) ~= definition then
         error('another leader has changed its format meanwhile', 0)
     end
-    store(existing, format, choose_checked(existing, format, can_add_checked))
+    pause_and_store_format(space, format, choose_checked(space, format, can_add_checked))
 end
 
 --- True if the checked fields of a space have so many values that they need their real types before an index is built.
----@param existing table A space of Tarantool.
+---@param space table A space of Tarantool.
 ---@return boolean
-function format_changes.delays_indexes(existing)
-    local rows
+function format_changes.delays_indexes(space)
+    local sample
     local value_count = 0
-    for number, entry in ipairs(existing:format()) do
+    for number, entry in ipairs(space:format()) do
         if entry.checked_as ~= nil and entry.sharding == nil then
-            rows = rows or row_samples.draw(existing)
-            for _, row in ipairs(rows) do
+            sample = sample or row_samples.draw(space)
+            for _, row in ipairs(sample) do
                 if row[number] ~= nil then
                     value_count = value_count + 1
                 end
             end
         end
     end
-    return value_count > 0 and value_count / #rows * existing:len() > MAX_CHECKED_VALUES
+    if value_count == 0 then
+        return false
+    end
+    local values_per_row = value_count / #sample
+    return values_per_row * space:len() > MAX_CHECKED_VALUES
 end
 
 --- Builds an index, and gives checked fields their real types where that is free or pays off.
----@param existing table A space of Tarantool.
+---@param space table A space of Tarantool.
 ---@param name string
----@param options table For create_index().
-function format_changes.create_index(existing, name, options)
-    if format_changes.delays_indexes(existing) then
-        store(existing, formats.read(existing.name), {})
+---@param options table The options of Tarantool's create_index().
+function format_changes.create_index(space, name, options)
+    if format_changes.delays_indexes(space) then
+        local no_checked_fields = {}
+        pause_and_store_format(space, formats.read(space.name), no_checked_fields)
     end
-    write_pause.alter(existing.name, function() existing:create_index(name, options) end)
-    local format = formats.read(existing.name)
-    local is_checked = choose_checked(existing, format, false)
-    for number, stored in ipairs(existing:format()) do
+    write_pause.alter(space.name, function() space:create_index(name, options) end)
+
+    -- The new index can enforce the type of a checked field, which then gets its real type for free.
+    local format = formats.read(space.name)
+    local is_checked = choose_checked(space, format, false)
+    for number, stored in ipairs(space:format()) do
         if stored.checked_as ~= nil and not is_checked[number] then
-            store(existing, format, is_checked)
+            pause_and_store_format(space, format, is_checked)
             return
         end
     end

@@ -1,5 +1,6 @@
--- vshard moves rows as they are stored, so the home shard decides the stored name of a sharded space, and the positions of
--- its fields. The other shards copy them.
+-- Keeps the format of a sharded space the same on all shards. vshard moves rows as they are stored, so the name of the space and the
+-- positions of its fields must be equal everywhere. The home shard, which has the bucket `buckets.HOME`, decides them, and the other
+-- shards copy them. `space` is a declared space with its stored names and positions (catalog/binding.lua).
 local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
@@ -14,27 +15,48 @@ local write_pause = require('records.storage.write_pause')
 
 local home_format = {}
 
--- The row of `_space` that a majority of the home shard has, if that has completed the space; else nil.
-local function find_at_home(space)
-    local by_shard = survey.ask(function(connection)
-        for _, row in ipairs(connection.space._bucket:get(buckets.HOME) and connection.space._space:select()) do
-            if binding.is_space(row, space.declared_name) or binding.is_space(row, space.renamed_from) then
-                return connection.space[row[3]].index[vshard.index_name()] and bucket_field.find_in(row[7]) and row
+-- Positions in a row of the system space `_space`.
+local SPACE_NAME = 3
+local SPACE_FORMAT = 7
+
+-- Returns {name, format} of a space on another node. Returns nil unless that node belongs to the home shard, and the space already
+-- has its bucket field and its bucket index there.
+local function read_from_home_node(connection, space)
+    if not connection.space._bucket:get(buckets.HOME) then
+        return nil
+    end
+    for _, row in ipairs(connection.space._space:select()) do
+        if binding.is_space(row, space.declared_name) or binding.is_space(row, space.renamed_from) then
+            local definition = {name = row[SPACE_NAME], format = row[SPACE_FORMAT]}
+            local bucket_index = connection.space[definition.name].index[vshard.index_name()]
+            if bucket_index and bucket_field.find_in(definition.format) then
+                return definition
             end
-        end
-    end)
-    for _, shard in pairs(by_shard) do
-        if shard.has_majority then
-            table.sort(shard.results, function(a, b) return #a[7] > #b[7] end)
-            return shard.results[math.floor(shard.size / 2) + 1]
+            return nil
         end
     end
     return nil
 end
 
-local function begins_alike(own, of_home)
-    for number, entry in ipairs(own) do
-        local other = of_home[number] or entry
+-- Returns {name, format} of a space, with the fields that a majority of the home shard has. Returns nil without such a majority.
+local function read_from_home_shard(space)
+    local by_shard = survey.ask(function(connection) return read_from_home_node(connection, space) end)
+    for _, shard in pairs(by_shard) do
+        if shard.has_majority then
+            -- Formats only grow. With the longest first, n nodes have at least the fields of the nth format.
+            table.sort(shard.results, function(a, b) return #a.format > #b.format end)
+            local majority = math.floor(shard.size / 2) + 1
+            return shard.results[majority]
+        end
+    end
+    return nil
+end
+
+-- True if two formats have the same field at each position that both have. A removed field has lost its name, and matches any field.
+local function have_same_positions(format, other_format)
+    for number = 1, math.min(#format, #other_format) do
+        local entry = format[number]
+        local other = other_format[number]
         if entry.name ~= other.name and not entry.is_removed and not other.is_removed then
             return false
         end
@@ -42,42 +64,82 @@ local function begins_alike(own, of_home)
     return true
 end
 
-local function merge(name, of_home)
-    local existing = internal_spaces.create(name)
-    local format, has_rows = formats.read(name), existing:len() > 0
-    for number, entry in ipairs(formats.decode(of_home)) do
-        if format[number] == nil then
-            entry.is_pending = entry.sharding == nil and not entry.is_removed or nil
-            entry.is_nullable, entry.references, entry.has_unchecked_rows = entry.is_nullable or has_rows or nil, nil, nil
-            format[number] = entry
-        end
-        format[number].names = entry.names or format[number].names
-        format[number].space_names = entry.space_names or format[number].space_names
+-- True if this shard stores the space with its bucket field.
+local function has_bucket_field(space)
+    return space.bucket_rule ~= nil
+end
+
+-- True if appending fields cannot make the local space equal to the space of the home shard.
+local function conflicts_with_home(space, local_space, home)
+    local format = local_space:format()
+    if not has_bucket_field(space) and #format > #home.format then
+        return true
     end
-    format_changes.apply(existing, format)
+    return local_space.name ~= home.name or not have_same_positions(format, home.format)
 end
 
--- True if a bound space must not get its next fields before the home shard has them.
+-- Changes a field of the home shard so that it only reserves its position here. schema/space_schema.lua completes the field later.
+local function reduce_to_placeholder(entry, has_rows)
+    local is_ordinary_field = entry.sharding == nil and not entry.is_removed
+    entry.is_pending = is_ordinary_field or nil
+    -- Stored rows have no value for the new field.
+    entry.is_nullable = entry.is_nullable or has_rows or nil
+    entry.references = nil
+    entry.has_unchecked_rows = nil
+end
+
+-- Creates the space if it is missing, appends the fields that only the home shard has, and copies the names from renames.
+local function merge_home_format(home)
+    local local_space = internal_spaces.create(home.name)
+    local format = formats.read(home.name)
+    local has_rows = local_space:len() > 0
+    for number, home_entry in ipairs(formats.decode(home.format)) do
+        local entry = format[number]
+        if entry == nil then
+            reduce_to_placeholder(home_entry, has_rows)
+            format[number] = home_entry
+        else
+            entry.names = home_entry.names or entry.names
+            entry.space_names = home_entry.space_names or entry.space_names
+        end
+    end
+    format_changes.apply(local_space, format)
+end
+
+-- True if a space lacks fields on this shard, and must get their positions from the home shard.
 function home_format.is_needed(space)
-    local is_follower = buckets.is_on() and space.sharding_key ~= nil and not buckets.is_home()
-    return is_follower and (space.bucket_rule == nil or space.fields[#space.fields].entry == nil)
+    local follows_home = buckets.is_on() and space.sharding_key ~= nil and not buckets.is_home()
+    if not follows_home then
+        return false
+    end
+    -- Fields that are not stored yet come last, and have no `entry`.
+    local last_field = space.fields[#space.fields]
+    return not has_bucket_field(space) or last_field.entry == nil
 end
 
--- Copies what the home shard has so far. Raises an error if this shard has rows with other positions.
+-- Copies what the home shard has so far. A conflicting local space is replaced if it is empty, and otherwise raises an error.
 function home_format.copy(space)
-    local row, own = find_at_home(space), box.space[space.name]
-    if row == nil or (space.bucket_rule == nil and not earlier_outcomes.copy(row[3])) then
+    local home = read_from_home_shard(space)
+    local local_space = box.space[space.name]
+    if home == nil then
         return
     end
-    local has_more = own ~= nil and space.bucket_rule == nil and #own:format() > #row[7]
-    if has_more or own ~= nil and (own.name ~= row[3] or not begins_alike(own:format(), row[7])) then
-        if own:len() > 0 then
+    if not has_bucket_field(space) then
+        -- A write from before the space was sharded can be retried on this shard, which then needs the stored result of that write.
+        local are_outcomes_copied = earlier_outcomes.copy(home.name)
+        if not are_outcomes_copied then
+            return
+        end
+    end
+
+    if local_space ~= nil and conflicts_with_home(space, local_space, home) then
+        if local_space:len() > 0 then
             error('its fields have other positions on the home shard, so no bucket can move', 0)
         end
-        write_pause.alter(own.name, function() own:drop() end)
+        write_pause.alter(local_space.name, function() local_space:drop() end)
     end
-    ownership.claim(row[3])
-    merge(row[3], row[7])
+    ownership.claim(home.name)
+    merge_home_format(home)
 end
 
 return home_format

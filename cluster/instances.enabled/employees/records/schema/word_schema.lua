@@ -1,5 +1,5 @@
--- Creates and drops the indexes of words (catalog/word_indexes.lua), on the leader. storage/word_backlog.lua fills them.
--- Each function is idempotent.
+-- Creates and drops the word indexes for full-text search, on the leader. A word index is a separate space whose entries are a word
+-- and the primary key of a row (catalog/word_indexes.lua). storage/word_backlog.lua fills it. Each exported function is idempotent.
 local attempts = require('records.schema.attempts')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
@@ -14,79 +14,110 @@ local word_schema = {}
 
 local NO_MEMORY = 'its index of words is incomplete, so `search` scans: raise memtx.memory'
 
-local function commit(change)
+local function run_in_transaction(change)
     box.begin({is_sync = true})
-    change(box.space._schema)
+    change()
     leadership.commit()
 end
 
-local function drop(name)
-    local source = box.space[name]:format()[1].definition.space
-    log.info('Dropping %s', name)
-    commit(function(marks) marks:delete(name) end)
-    write_pause.alter(box.space[source] and source or name, function() box.space[name]:drop() end)
+-- Keeps searches from using an index. A row with its name in `_schema` marks an index as complete.
+local function mark_incomplete(name)
+    run_in_transaction(function() box.space._schema:delete(name) end)
 end
 
-local function create(name, definition)
-    local format, parts = {{name = 'word', type = 'string', definition = definition}}, {{1, 'string'}}
-    for i, part in ipairs(box.space[definition.space].index[0].parts) do
-        parts[i + 1] = {i + 1, part.type, collation = part.collation}
+local function drop_word_index(name)
+    local indexed_name = box.space[name]:format()[1].definition.space
+    log.info('Dropping %s', name)
+    mark_incomplete(name)
+
+    -- Writes to the indexed space also write to the word index, so they must wait, if that space still exists.
+    local paused_name = box.space[indexed_name] and indexed_name or name
+    write_pause.alter(paused_name, function() box.space[name]:drop() end)
+end
+
+local function create_word_index(name, definition)
+    local format = {{name = 'word', type = 'string', definition = definition}}
+    local key_parts = box.space[definition.space].index[0].parts
+    local can_hash_key = #key_parts == 1 and word_indexes.IS_PLAIN[key_parts[1].type]
+    -- Each part is {position, type}: first the word, then the primary key of the indexed space.
+    local parts = {{1, 'string'}}
+    for i, part in ipairs(key_parts) do
+        table.insert(parts, {i + 1, part.type, collation = part.collation})
     end
+
     log.info('Building %s', name)
-    commit(function(marks) marks:delete(name) end)
+    mark_incomplete(name)
     word_backlog.start_over()
     local space = internal_spaces.create(name, {format = format})
-    commit(function()
+    run_in_transaction(function()
         space:create_index('word', {parts = parts})
-        if #parts == 2 and word_indexes.IS_PLAIN[parts[2][2]] then
+        if can_hash_key then
             space:create_index('entry', {parts = parts, type = 'hash'})
         end
     end)
 end
 
+-- Records that the leader of this election term keeps the indexes current. Leaders of older versions do not.
 local function store_term()
     local term = leadership.led_terms()
     if word_indexes.stored_term() ~= term then
         word_backlog.start_over()
-        commit(function(marks) marks:replace({word_indexes.TERM, term}) end)
+        run_in_transaction(function() box.space._schema:replace({word_indexes.TERM, term}) end)
     end
 end
 
--- The first step of a leader: if it fails before, the next one builds all indexes again.
+-- Drops all indexes if an earlier leader may not have kept them current, and stores the term of this leader. A new leader does this
+-- first: if it fails before its term is stored, the next leader must build all indexes again.
 function word_schema.take_over()
     local names = word_indexes.names()
-    for _, name in ipairs(word_indexes.are_valid() and {} or names) do
-        drop(name)
+    if not word_indexes.are_valid() then
+        for _, name in ipairs(names) do
+            drop_word_index(name)
+        end
     end
     if #names > 0 then
         store_term()
     end
 end
 
--- An index stays for as long as a gateway can have its declaration. Adds problems to `found`.
-function word_schema.ensure(found)
-    -- Other nodes can have led during the earlier steps.
-    word_schema.take_over()
+-- Returns {name of an index -> {space, definition}} for the declaration of this node, and for all that gateways can still have.
+local function collect_wanted_indexes()
+    local declarations = {spaces.declared()}
+    for _, catalog in ipairs(spaces.other_catalogs()) do
+        table.insert(declarations, catalog.declared)
+    end
+
     local wanted = {}
-    for _, catalog in ipairs({{declared = spaces.declared()}, unpack(spaces.other_catalogs())}) do
-        for _, space in pairs(catalog.declared) do
+    for _, declared_spaces in ipairs(declarations) do
+        for _, space in pairs(declared_spaces) do
             local name, definition = word_indexes.define(space)
-            if name ~= nil then
-                wanted[name] = wanted[name] or {space = space, definition = definition}
+            if name ~= nil and wanted[name] == nil then
+                wanted[name] = {space = space, definition = definition}
             end
         end
     end
+    return wanted
+end
+
+-- Creates the missing indexes, and drops the indexes that no declaration needs. Appends failures to the list `found_problems`.
+function word_schema.ensure(found_problems)
+    -- Another node can have been the leader since the first call of take_over().
+    word_schema.take_over()
+
+    local wanted = collect_wanted_indexes()
     for _, name in ipairs(word_indexes.names()) do
         if wanted[name] == nil then
-            drop(name)
+            drop_word_index(name)
         end
     end
-    for name, each in pairs(wanted) do
-        if box.space[name] == nil or box.space[name].index[0] == nil then
+
+    for name, index in pairs(wanted) do
+        local is_created = box.space[name] ~= nil and box.space[name].index[0] ~= nil
+        if not is_created then
             store_term()
-            attempts.run(found, each.space, nil, name, function() create(name, each.definition) end)
+            attempts.run(found_problems, index.space, nil, name, function() create_word_index(name, index.definition) end)
         elseif not word_indexes.is_complete(name) and word_backlog.lacks_memory() then
-            table.insert(found, problems.new(each.space, nil, NO_MEMORY))
+            table.insert(found_problems, problems.new(index.space, nil, NO_MEMORY))
         end
     end
 end
