@@ -1,35 +1,39 @@
--- Whether the followers of this leader can replicate the move of a bucket. With an older vshard, they stop or exit.
+-- Tells the leader whether its followers can replicate the move of a bucket between shards. A follower whose vshard is too old would
+-- stop replicating, or exit.
 local members = require('replicaset.members')
 local vshard = require('records.catalog.vshard')
 
 local followers = {}
 
--- {name -> true, or false if its vshard is too old}. No entry if it has not replied since it began to follow.
+-- {name of a follower -> true, or false if its vshard is too old}. Nil if the follower has not replied since it began to follow.
 local is_supported = {}
 
-local function follows(name)
-    local downstream = (members.replica_of(name) or {}).downstream
+local function is_following(name)
+    local replica = members.replica_of(name) or {}
+    local downstream = replica.downstream
     return downstream ~= nil and downstream.status == 'follow'
 end
 
--- On the leader. Yields. An absent member can return with any version, so only a result of false is kept.
+-- Asks each follower that is not yet known to have a supported vshard. Runs on the leader, and yields.
 function followers.ask_versions()
-    local found = {}
+    local results = {}
     for _, peer in ipairs(members.peers()) do
-        local known = is_supported[peer.name]
-        if follows(peer.name) then
-            found[peer.name] = known or vshard.is_supported_on(peer.name)
-        elseif known == false then
-            found[peer.name] = false
+        local last_result = is_supported[peer.name]
+        if is_following(peer.name) then
+            results[peer.name] = last_result or vshard.is_supported_on(peer.name)
+        elseif last_result == false then
+            -- A disconnected member can reconnect with any version, so only a negative result is kept for it.
+            results[peer.name] = false
         end
     end
-    is_supported = found
+    is_supported = results
 end
 
 function followers.forget_versions()
     is_supported = {}
 end
 
+-- Returns a message about a follower whose vshard is too old, or nil.
 function followers.version_problem()
     for name, is_recent in pairs(is_supported) do
         if not is_recent then
@@ -39,20 +43,20 @@ function followers.version_problem()
     return nil
 end
 
--- Why no bucket can arrive now, or nil.
+-- Returns why no bucket can arrive now, or nil.
 function followers.arrival_obstacle()
     for _, peer in ipairs(members.peers()) do
-        if follows(peer.name) and not is_supported[peer.name] then
+        if is_following(peer.name) and not is_supported[peer.name] then
             return ('%s has not confirmed its version of vshard'):format(peer.name)
         end
     end
     return nil
 end
 
--- Why no bucket can leave now, or nil. vshard makes a bucket read-only, and then waits for every member.
+-- Returns why no bucket can leave now, or nil. vshard makes a bucket read-only, and then waits for every member.
 function followers.departure_obstacle()
     for _, peer in ipairs(members.peers()) do
-        if not follows(peer.name) then
+        if not is_following(peer.name) then
             return ('%s does not follow its leader'):format(peer.name)
         end
     end

@@ -1,4 +1,5 @@
--- vshard knows a sharded space only by the name of an index, `sharding.shard_index`. Finds those that it misjudges.
+-- Finds the spaces whose rows vshard would move by mistake. vshard takes every space for sharded that has an index with the name
+-- in the setting `sharding.shard_index`, and takes the first field of that index for the bucket id.
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local ownership = require('records.catalog.ownership')
@@ -8,39 +9,57 @@ local internal_spaces = require('records.storage.internal_spaces')
 
 local shard_index = {}
 
--- The number of the field that has the bucket of a row; nil if the roles do not shard the space.
-local function bucket_number_of(space)
-    local declared = spaces.declared()[space.name] or {}
-    return (declared.bucket_field or {}).number or internal_spaces.bucket_number_of(space)
-        or bucket_field.find_in(space:format())
+-- Each name is cut to 99 bytes, because the message is part of the status of the node, whose length the gateway limits.
+local CONFLICT_MESSAGE = 'vshard would move the rows of %.99s by the index %.99s, but %s'
+
+-- Returns the position of the bucket id in the rows of a Tarantool space, or nil if this project does not shard the space.
+local function find_bucket_position(space)
+    local declared = spaces.declared()[space.name]
+    if declared and declared.bucket_field then
+        return declared.bucket_field.number
+    end
+    return internal_spaces.bucket_number_of(space) or bucket_field.find_in(space:format())
 end
 
--- An application that has created the buckets, or has routers, need not declare the spaces that it shards.
+-- True if another application may shard the space on purpose. An application that uses vshard itself need not declare its spaces.
 local function is_left_to_application(name)
-    return spaces.declared()[name] == nil and not ownership.is_claimed(name)
-        and (box.space._schema:get(buckets.FOUNDER) == nil or vshard.has_routers())
+    if spaces.declared()[name] ~= nil or ownership.is_claimed(name) then
+        return false
+    end
+    local has_application_created_buckets = box.space._schema:get(buckets.FOUNDER) == nil
+    return has_application_created_buckets or vshard.has_routers()
 end
 
-local function conflict_in(space)
-    local index, number = space.index[vshard.index_name()], bucket_number_of(space)
+-- Returns why vshard must not move the rows of a Tarantool space by its shard index, or nil if all is well.
+local function find_conflict(space)
+    local index = space.index[vshard.index_name()]
+    local bucket_position = find_bucket_position(space)
     if index == nil then
         return nil
-    elseif number ~= nil then
-        return index.parts[1].fieldno ~= number and 'it is not on the field bucket_id'
     end
-    return vshard.index_of(space) ~= nil and not is_left_to_application(space.name) and 'the space has no sharding_key'
+
+    if bucket_position == nil then
+        local would_vshard_move_rows = vshard.index_of(space) ~= nil
+        if would_vshard_move_rows and not is_left_to_application(space.name) then
+            return 'the space has no sharding_key'
+        end
+    elseif index.parts[1].fieldno ~= bucket_position then
+        return 'it is not on the field bucket_id'
+    end
+    return nil
 end
 
--- {name of a space -> message}
+-- Returns {name of a space -> message} for all spaces whose rows vshard would move by mistake.
 function shard_index.conflicts()
-    local found = {}
+    local messages = {}
     for _, row in box.space._space:pairs() do
-        local reason = box.space[row.id] and conflict_in(box.space[row.id])
-        -- The gateway limits the length of a status.
-        found[row.name] = reason and ('vshard would move the rows of %.99s by the index %.99s, but %s')
-            :format(row.name, vshard.index_name(), reason) or nil
+        local space = box.space[row.id]
+        local reason = space and find_conflict(space)
+        if reason then
+            messages[row.name] = CONFLICT_MESSAGE:format(row.name, vshard.index_name(), reason)
+        end
     end
-    return found
+    return messages
 end
 
 return shard_index
