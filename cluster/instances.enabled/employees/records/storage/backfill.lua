@@ -1,4 +1,5 @@
--- Changes one field in all rows, on the leader: mostly in those that are older than the field. Each function is idempotent.
+-- Sets one field in many rows of a space, in short transactions on the leader. The usual case is to store the default of a new field
+-- in the rows that are older than the field. Each exported function is idempotent, and yields.
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
@@ -11,120 +12,167 @@ local triggers = require('records.catalog.triggers')
 
 local backfill = {}
 
--- The most rows of a transaction.
-local BATCH = 100
--- The slice does not cover the commit, whose time grows with the bytes.
+-- The limits of one transaction, besides its slice of CPU time. The slice does not cover the commit, whose time grows with the bytes.
+local MAX_ROWS = 100
 local MAX_BYTES = 2 ^ 20
 
--- The job is {number, value_of(row), is_due(stored, new), next_batch(), is_hidden}. By default a row is due if it has no value.
--- `next_batch` returns such rows; without it, all rows are read. Subscribers see no change of a hidden job.
-local function fill(space, job)
-    local existing, last = box.space[space.name], nil
-    local key = indexes.definition_of(existing.index[0])
+---@class BackfillJob
+---@field number integer The position of the field.
+---@field compute_value fun(row: table): any Returns the new value for a row.
+---@field should_write fun(stored: any, new: any): boolean True if the new value replaces the stored value.
+---@field next_batch (fun(): table[])? Returns up to MAX_ROWS rows that still need the change. Without it, all rows are read.
+---@field is_hidden boolean? True if subscribers are not told of the changes.
+
+local function is_missing(stored)
+    return stored == nil
+end
+
+-- Changes rows until a limit of the transaction is reached. Returns the row after which the job continues, or nil if it is complete.
+local function change_batch(stored_space, rows, job)
+    local slice = slices.start()
+    local bytes = 0
+    for _, row in ipairs(rows) do
+        local value = job.compute_value(row)
+        if job.should_write(row[job.number], value) then
+            stored_space:replace(spaces.change(row, {[job.number] = value}))
+        end
+        bytes = bytes + row:bsize()
+        if bytes >= MAX_BYTES or slice:is_over() then
+            return row
+        end
+    end
+    -- Nil unless the batch was full, in which case more rows can follow.
+    return rows[MAX_ROWS]
+end
+
+---@param job BackfillJob
+local function run_job(space, job)
+    local stored_space = box.space[space.name]
+    local key_definition = indexes.definition_of(stored_space.index[0])
+    local last_row
+    local function scan_next_batch()
+        local last_key = last_row and key_definition:extract_key(last_row)
+        return stored_space:select(last_key, {iterator = 'GT', limit = MAX_ROWS})
+    end
+    local next_batch = job.next_batch or scan_next_batch
+
     repeat
-        -- Sees the writes that wait for their quorum, which would otherwise abort it.
+        -- This isolation level sees the writes that wait for their quorum, which would otherwise abort the transaction.
         box.begin({txn_isolation = 'read-committed'})
         if job.is_hidden then
             triggers.skip_transaction()
         end
-        local rows = job.next_batch and job.next_batch()
-            or existing:select(last and key:extract_key(last), {iterator = 'GT', limit = BATCH})
-        local slice = slices.start()
-        local bytes = 0
-        last = rows[BATCH]
-        for _, row in ipairs(rows) do
-            local value = job.value_of(row)
-            if job.is_due and job.is_due(row[job.number], value) or not job.is_due and row[job.number] == nil then
-                existing:replace(spaces.change(row, {[job.number] = value}))
-            end
-            bytes = bytes + row:bsize()
-            if bytes >= MAX_BYTES or slice:is_over() then
-                last = row
-                break
-            end
-        end
+        last_row = change_batch(stored_space, next_batch(), job)
         leadership.commit()
-        if last ~= nil then
-            garbage.collect_after(BATCH)
+
+        if last_row ~= nil then
+            garbage.collect_after(MAX_ROWS)
             fiber.yield()
         end
-    until last == nil
+    until last_row == nil
 end
 
-local function job_for_default(field, next_batch, is_hidden)
-    local function value_of()
-        return stamps.default_of(field)
-    end
-    return {number = field.number, value_of = value_of, next_batch = next_batch, is_hidden = is_hidden}
-end
-
--- Lets indexes sort older rows correctly, and gives them their time. With an `index` that begins with the field, it reads only
--- the rows without a value.
-function backfill.default(space, field, index)
-    if field.has_default then
-        local next_batch = index and function() return index:select({box.NULL}, {limit = BATCH}) end
-        fill(space, job_for_default(field, next_batch, field.defaults_to_now))
-    end
-end
-
--- Stores the default that the rows without a value have shown, before it changes.
-function backfill.implied(space, field)
-    fill(space, job_for_default(field, nil, true))
-end
-
--- Replaces each value with change(value): nil to keep it, or null.
-function backfill.rewrite(space, number, change)
-    fill(space, {
-        number = number, is_hidden = true,
-        value_of = function(row) return row[number] ~= nil and change(row[number]) or nil end,
-        is_due = function(stored, new) return type(new) ~= 'nil' and new ~= stored end,
+-- Stores the default of a field in the rows without a value. `options` has `next_batch` and `is_hidden` of a BackfillJob.
+local function store_default(space, field, options)
+    run_job(space, {
+        number = field.number,
+        compute_value = function() return stamps.default_of(field) end,
+        should_write = is_missing,
+        next_batch = options.next_batch,
+        is_hidden = options.is_hidden,
     })
 end
 
--- Fills the field of catalog/bucket_field.lua.
+-- Stores the default of a field, if it has one, in the rows without a value. An index needs that to sort these rows correctly, and a
+-- default of "now" to become a fixed time. With the optional `index`, which begins with the field, no other rows are read.
+function backfill.default(space, field, index)
+    if not field.has_default then
+        return
+    end
+    local options = {is_hidden = field.defaults_to_now}
+    if index then
+        options.next_batch = function() return index:select({box.NULL}, {limit = MAX_ROWS}) end
+    end
+    store_default(space, field, options)
+end
+
+-- Stores the default that the rows without a value have shown so far, so that they keep it when the declared default changes.
+function backfill.store_implied_default(space, field)
+    store_default(space, field, {is_hidden = true})
+end
+
+-- Replaces each value at a position with change(value). A result of nil keeps the value, and box.NULL clears it.
+function backfill.rewrite(space, number, change)
+    local function compute_value(row)
+        if row[number] == nil then
+            return nil
+        end
+        return change(row[number]) or nil
+    end
+    local function is_changed(stored, new)
+        -- Only type() tells nil from box.NULL.
+        return type(new) ~= 'nil' and new ~= stored
+    end
+    run_job(space, {number = number, compute_value = compute_value, should_write = is_changed, is_hidden = true})
+end
+
+-- Stores the bucket id in each row of a space that becomes sharded. Raises an error if a row has another value at that position.
 function backfill.buckets(space)
-    fill(space, {number = space.bucket_number, is_hidden = true, value_of = function(row)
-        local bucket, stored = buckets.of_row(space, row), row[space.bucket_number]
+    local function compute_bucket(row)
+        local bucket = buckets.of_row(space, row)
+        local stored = row[space.bucket_number]
         if stored ~= nil and stored ~= bucket then
             error(('a row has a value of its own in field %d, which bucket_id needs'):format(space.bucket_number), 0)
         end
         return bucket
-    end})
+    end
+    run_job(space, {number = space.bucket_number, compute_value = compute_bucket, should_write = is_missing, is_hidden = true})
 end
 
--- A bucket can have any number of rows, so the search for those without a value yields, outside of a transaction.
-local function fill_bucket(space, field, bucket)
-    if not field.has_default then
-        return
-    end
+-- Returns the primary keys of the rows of a bucket that have no value in a field. A bucket can have any number of rows, so this
+-- yields, and must run outside of a transaction.
+local function find_keys_without_value(space, field, bucket)
     local keys = {}
-    local pace = garbage.pacer()
+    local yield_if_due = garbage.pacer()
     for _, row in space.bucket_index:pairs(bucket) do
         if row[field.number] == nil then
             table.insert(keys, space.key_definition:extract_key(row))
         end
-        pace()
+        yield_if_due()
     end
-    for first = 1, #keys, BATCH do
+    return keys
+end
+
+local function store_default_in_bucket(space, field, bucket)
+    if not field.has_default then
+        return
+    end
+    local keys = find_keys_without_value(space, field, bucket)
+    for first = 1, #keys, MAX_ROWS do
+        local last = math.min(#keys, first + MAX_ROWS - 1)
+        -- Reads the rows again, because they can have been changed or removed since their keys were found.
         local function next_batch()
             local rows = {}
-            for place = first, math.min(#keys, first + BATCH - 1) do
-                local row = indexes.get(space.name, keys[place])
+            for i = first, last do
+                local row = indexes.get(space.name, keys[i])
                 if row ~= nil and row[field.number] == nil then
                     table.insert(rows, row)
                 end
             end
             return rows
         end
-        fill(space, job_for_default(field, next_batch, true))
+        store_default(space, field, {next_batch = next_batch, is_hidden = true})
     end
 end
 
--- A bucket can come from a shard with an older declaration. Indexes sort its rows correctly only with their defaults.
+-- Stores the missing defaults in the rows of a bucket, which can have arrived from a shard with an older declaration.
 function backfill.defaults_in(bucket)
     for _, space in pairs(spaces.catalog().served) do
-        for field in pairs(space.bucket_index and space.is_filled or {}) do
-            fill_bucket(space, field, bucket)
+        if space.bucket_index then
+            -- `is_filled` is the set of the fields whose default must be stored in every row, such as for an index.
+            for field in pairs(space.is_filled) do
+                store_default_in_bucket(space, field, bucket)
+            end
         end
     end
 end

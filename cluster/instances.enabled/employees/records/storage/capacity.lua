@@ -1,4 +1,4 @@
--- How close this node is to refusing writes for lack of memory or disk space. Sizes are in bytes.
+-- Measures how close this node is to refusing writes for lack of memory or disk space. Sizes are in bytes.
 local ffi = require('ffi')
 local fiber = require('fiber')
 local outcomes = require('records.storage.outcomes')
@@ -10,29 +10,47 @@ ffi.cdef([[
 ]])
 local HAS_STATVFS = ffi.os == 'Linux' and ffi.abi('64bit')
 
--- Seconds. The call blocks the node, and each gateway polls up to 100 times a second.
+-- The seconds for which a measurement of the disk is cached. statvfs() blocks the node, and each gateway polls up to 100 times a second.
 local DISK_INTERVAL = 1
 
 local capacity = {}
 
+-- Returns the memory use of memtx, the in-memory storage engine.
 function capacity.memory()
     local slab = box.slab.info()
     return {
-        -- Whole slabs: the free part of one takes only rows of its size.
+        -- Counts the slabs for rows as a whole, because the free part of a slab can take only rows of one size.
         used = slab.arena_used - slab.items_used + slab.items_size,
         -- Includes freed slabs, which can be too small and scattered for a large row.
         reserved = slab.quota_used,
         limit = slab.quota_size,
+        -- The share of their own memory limit that the stored results of writes use.
         outcomes = outcomes.used_ratio(),
     }
 end
 
-local function measure_disk()
-    -- Old files are removed only after the next snapshot. By default, the size of the logs has no limit.
-    local needed = box.slab.info().items_used + math.min(tonumber(box.cfg.checkpoint_wal_threshold), box.cfg.memtx_memory)
-    local stat, fullest = ffi.new('struct records_statvfs'), nil
+-- Returns the free space in the file system of a directory, or nil if the system call fails.
+local function measure_free_bytes(directory)
+    local stat = ffi.new('struct records_statvfs')
+    if ffi.C.records_statvfs(directory, stat) ~= 0 then
+        return nil
+    end
+    return tonumber(stat.bavail * stat.frsize)
+end
+
+-- Estimates the disk space for the next snapshot and the write-ahead logs until then. Old files are removed only after that snapshot.
+local function estimate_needed_bytes()
+    local snapshot_bytes = box.slab.info().items_used
+    -- By default, the threshold is practically unlimited, so the size of the memory caps the estimate.
+    local log_bytes = math.min(tonumber(box.cfg.checkpoint_wal_threshold), box.cfg.memtx_memory)
+    return snapshot_bytes + log_bytes
+end
+
+local function find_fullest_directory()
+    local needed = estimate_needed_bytes()
+    local fullest
     for _, directory in ipairs({box.cfg.wal_dir, box.cfg.memtx_dir, box.cfg.vinyl_dir}) do
-        local free = ffi.C.records_statvfs(directory, stat) == 0 and tonumber(stat.bavail * stat.frsize)
+        local free = measure_free_bytes(directory)
         if free and (fullest == nil or free < fullest.free) then
             fullest = {directory = directory, free = free, needed = needed}
         end
@@ -40,14 +58,16 @@ local function measure_disk()
     return fullest
 end
 
-local disk, measured_at = nil, -math.huge
+local last_measurement
+local measured_at = -math.huge
 
--- {directory, free, needed} of the data directory with the least free space; nil if that is unknown.
+-- Returns {directory, free, needed} for the data directory with the least free space, or nil if that is unknown.
 function capacity.disk()
     if HAS_STATVFS and fiber.clock() >= measured_at + DISK_INTERVAL then
-        disk, measured_at = measure_disk(), fiber.clock()
+        last_measurement = find_fullest_directory()
+        measured_at = fiber.clock()
     end
-    return disk
+    return last_measurement
 end
 
 return capacity

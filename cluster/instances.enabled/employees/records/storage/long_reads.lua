@@ -1,5 +1,8 @@
--- Keeps a read from holding the node where it cannot stop and continue in the next call: in the middle of one long string, and
--- anywhere in a linearizable read.
+-- Lets a long read yield, so that it does not block the node. Most reads simply stop at a limit, and the gateway continues them in
+-- its next call. That is impossible in the middle of one long string, and anywhere in a linearizable read.
+--
+-- yield_points.pcall(handler, read, limits) runs the read, and calls the handler after each slice of CPU time. The handler can yield,
+-- or end the read by raising a reply: a table that is thrown as an error.
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
@@ -9,10 +12,11 @@ local yield_points = require('records.values.yield_points')
 
 local long_reads = {}
 
--- A linearizable read first runs without a transaction, which would keep a version of each row. 10,000 short rows fit in this time.
+-- A linearizable read first gets this many slices without a transaction, because a transaction would keep a version of each row.
+-- That is enough for 10,000 short rows.
 local SLICES_WITHOUT_TRANSACTION = 2
--- Tracking the rows of a transaction can take as long as reading them.
-local TRANSACTION_COST = 2
+-- Multiplies the time limit of a read in a transaction: tracking its rows can take as long as reading them.
+local TRANSACTION_TIME_FACTOR = 2
 -- Seconds. Replaces `database.txn_timeout`, which an application can have set to less than a read takes.
 local TRANSACTION_TIMEOUT = 60
 
@@ -40,18 +44,19 @@ local function yield()
     long_reads.pause(fiber.sleep, 0)
 end
 
--- The snapshot of a transaction lacks the rows of a bucket that arrives later.
+-- Yields, and raises a reply if the readable buckets have changed: the snapshot of the transaction lacks the rows of a new bucket.
 local function yield_in_transaction()
-    local readable = buckets.is_on() and buckets.readable()
+    local buckets_before = buckets.is_on() and buckets.readable()
     yield()
-    if readable and buckets.readable() ~= readable then
+    if buckets_before and buckets.readable() ~= buckets_before then
         error(build_retry_reply('A bucket has moved during the read'), 0)
     end
 end
 
--- Takes the results of a protected call of a LimitedRead. A raised reply becomes its result.
-local function unwrap(done, result, examined, exceeded)
-    if done then
+-- Turns the results of pcall() into the results of a LimitedRead. A raised reply is returned, and a transient error of Tarantool
+-- becomes the reply TRY_AGAIN, both with 0 examined rows. Any other error is raised again.
+local function unwrap_pcall(succeeded, result, examined, exceeded)
+    if succeeded then
         return result, examined, exceeded
     elseif type(result) == 'table' then
         return result, 0, result.exceeded
@@ -65,15 +70,15 @@ end
 ---@param read LimitedRead
 ---@param limits ReadLimits
 function long_reads.run(read, limits)
-    return unwrap(yield_points.pcall(yield, read, limits))
+    return unwrap_pcall(yield_points.pcall(yield, read, limits))
 end
 
 local function run_in_transaction(read, limits)
-    local extended_limits = {rows = limits.rows, bytes = limits.bytes, seconds = TRANSACTION_COST * limits.seconds}
+    local extended_limits = {rows = limits.rows, bytes = limits.bytes, seconds = TRANSACTION_TIME_FACTOR * limits.seconds}
     box.begin({txn_isolation = 'read-confirmed', timeout = TRANSACTION_TIMEOUT})
-    local done, result, examined, exceeded = yield_points.pcall(yield_in_transaction, read, extended_limits)
+    local succeeded, result, examined, exceeded = yield_points.pcall(yield_in_transaction, read, extended_limits)
     box.rollback()
-    return unwrap(done, result, examined, exceeded)
+    return unwrap_pcall(succeeded, result, examined, exceeded)
 end
 
 --- Runs a read of memtx that must see one snapshot. Needs MVCC. A read that takes long is repeated in a transaction, which keeps
@@ -88,14 +93,17 @@ function long_reads.run_on_snapshot(read, limits)
             error({exceeded = 'rows'}, 0)
         end
     end
-    local reply, examined, exceeded = unwrap(yield_points.pcall(abandon_if_long, read, limits))
+
+    local reply, examined, exceeded = unwrap_pcall(yield_points.pcall(abandon_if_long, read, limits))
     local has_time_left = limits.seconds > SLICES_WITHOUT_TRANSACTION * slices.SECONDS
     if not is_abandoned or not has_time_left then
         return reply, examined, exceeded
     end
+
+    -- The first attempt has not yielded, so other requests run before the second attempt.
     local can_continue, refusal = pcall(yield)
     if not can_continue then
-        return unwrap(false, refusal)
+        return unwrap_pcall(false, refusal)
     end
     return run_in_transaction(read, limits)
 end

@@ -1,7 +1,7 @@
 -- Lets the transaction of a long write yield, so that the leader goes on sending heartbeats and serving reads.
 --
--- The checks of a write assume that nothing changes until its commit. So other writes wait meanwhile. If any transaction commits all
--- the same, such as one of another program, the write is disturbed, and must be rolled back and repeated.
+-- The checks of a write assume that nothing changes until its commit, so other writes of this project wait meanwhile. If another
+-- transaction commits anyway, for example from another program, the long write is "disturbed": it must be rolled back and repeated.
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
 local triggers = require('records.catalog.triggers')
@@ -15,35 +15,38 @@ local long_writes = {
 local TRIGGER_NAME = 'records.long_writes'
 -- After this many disturbances, a write runs without a yield. Otherwise a program that writes all the time would starve it.
 local MAX_DISTURBANCES = 3
--- Seconds. The limits of a write keep it far below this time.
+-- The most seconds that wait() blocks. The limits on the size of a write keep a long write far below this time.
 local LONGEST_WAIT = 5
 
--- The state of the one write that has yielded, until its statements are complete.
+-- A long write is open from its first yield until its statements are complete. At most one long write is open at a time.
 local is_open = false
 local is_disturbed = false
-local closed = fiber.cond()
+local closed_condition = fiber.cond()
 
 --- Marks the open long write, if any, as disturbed.
 function long_writes.disturb()
     is_disturbed = true
 end
 
-local function open()
+-- Makes other writes wait, and lets each commit on this node disturb the long write.
+local function open_long_write()
     is_open = true
     is_disturbed = false
     require('trigger').set('box.before_commit', TRIGGER_NAME, long_writes.disturb)
 end
 
-local function close()
+local function close_long_write()
     require('trigger').del('box.before_commit', TRIGGER_NAME)
     is_open = false
-    closed:broadcast()
+    closed_condition:broadcast()
 end
 
-local function yield()
+-- Yields, and then raises DISTURBED if the write cannot safely continue.
+local function yield_and_check()
     local term = leadership.term()
     local statement_count = triggers.count()
     fiber.sleep(0)
+
     local has_other_statements = triggers.count() ~= statement_count
     local is_deposed = leadership.term() ~= term or not leadership.may_write()
     -- Any read fails if Tarantool has aborted the transaction, for example at `database.txn_timeout`.
@@ -56,42 +59,45 @@ local function yield()
     end
 end
 
---- Returns when a transaction can commit without disturbing a long write.
+--- Waits until a transaction can commit without disturbing a long write, or for LONGEST_WAIT seconds.
 function long_writes.wait()
     local deadline = fiber.clock() + LONGEST_WAIT
     while is_open and fiber.clock() < deadline do
-        closed:wait(deadline - fiber.clock())
+        closed_condition:wait(deadline - fiber.clock())
     end
 end
 
---- Calls `apply(write, argument)` in the open transaction of memtx, and yields at its yield points. Returns its result, or raises its
---- error or DISTURBED. The caller must commit without a yield.
----@param write {disturbances: integer?}
+--- Calls `apply(write, argument)` in the open transaction of memtx, and yields after each slice of CPU time. Returns the result of
+--- `apply`, or raises its error or DISTURBED. The caller must commit without a yield.
+---@param write {disturbances: integer?} `disturbances` counts the disturbed attempts; this function increments it.
 ---@param apply function
 function long_writes.apply(write, apply, argument)
     local disturbances = write.disturbances or 0
     if disturbances >= MAX_DISTURBANCES or not box.cfg.memtx_use_mvcc_engine then
         return apply(write, argument)
     end
+
+    -- True once this write is the open long write. While another long write is open, this write runs without yielding.
     local has_yielded = false
-    local function after_slice()
+    local function yield_after_slice()
         if not is_open then
             has_yielded = true
-            open()
+            open_long_write()
         end
         if has_yielded then
-            yield()
+            yield_and_check()
         end
     end
-    local done, result = yield_points.pcall(after_slice, apply, write, argument)
+    local succeeded, result = yield_points.pcall(yield_after_slice, apply, write, argument)
     if has_yielded then
-        close()
+        close_long_write()
     end
-    -- Code in between can have caught the error of the handler, and turned it into a rejection.
+
+    -- Tests the flag and not the result, because `apply` can have caught DISTURBED and turned it into a rejection.
     if has_yielded and is_disturbed then
         write.disturbances = disturbances + 1
         error(long_writes.DISTURBED, 0)
-    elseif not done then
+    elseif not succeeded then
         error(result, 0)
     end
     return result

@@ -1,53 +1,72 @@
--- The ages of outcomes (storage/outcomes.lua), without the wall clock, which can jump. Every node samples the newest
--- `applied_at` with its monotonic clock. An age can be too low, but never too high.
+-- Estimates the ages of outcomes, the stored results of writes (storage/outcomes.lua), without the wall clock, which can jump.
+-- Each outcome has an `applied_at` that increases from write to write. Every node regularly notes the newest `applied_at` with the
+-- time of its monotonic clock. An outcome is at least as old as the first sample that includes it, so an age is never too high.
 local clock = require('clock')
 
 local ages = {}
 
--- {seen_at, applied_at}, both ascending: the newest `applied_at` at the monotonic time `seen_at`.
+-- A list of {seen_at, applied_at}, ascending in both: `applied_at` was the newest at the monotonic time `seen_at`.
 local samples = {}
 
--- `interval` is the shortest time between two samples, and `longest` the highest age that matters; both in seconds.
-function ages.sample(applied_at, interval, longest)
-    local now, last = clock.monotonic(), samples[#samples]
-    if last == nil or (applied_at > last.applied_at and now - last.seen_at >= interval) then
+--- Notes the newest `applied_at`, and drops the samples that are no longer needed.
+---@param min_interval number The shortest time between two samples, in seconds.
+---@param max_age number The highest age that matters, in seconds.
+function ages.sample(applied_at, min_interval, max_age)
+    local now = clock.monotonic()
+    local last = samples[#samples]
+    local is_due = last == nil or (applied_at > last.applied_at and now - last.seen_at >= min_interval)
+    if is_due then
         table.insert(samples, {seen_at = now, applied_at = applied_at})
     end
-    while samples[2] ~= nil and now - samples[2].seen_at > longest do
+
+    -- One sample above the highest age stays, to show that the outcomes before it have exceeded that age.
+    while samples[2] ~= nil and now - samples[2].seen_at > max_age do
         table.remove(samples, 1)
     end
 end
 
--- Returns a function from `applied_at`, in ascending order, to seconds; or to nil for an outcome after the last sample.
+-- Returns a function that gives the age in seconds for an `applied_at`, or nil for an outcome that is newer than the last sample.
+-- The function must be called with ascending values.
 function ages.reader()
-    local now, i = clock.monotonic(), 1
+    local now = clock.monotonic()
+    local position = 1
     return function(applied_at)
-        while samples[i] ~= nil and samples[i].applied_at < applied_at do
-            i = i + 1
+        while samples[position] ~= nil and samples[position].applied_at < applied_at do
+            position = position + 1
         end
-        return samples[i] and now - samples[i].seen_at
+        local sample = samples[position]
+        return sample and now - sample.seen_at
     end
 end
 
--- A list of {age, applied_at}, for ages.merge() of another process.
+-- Returns the samples as a list of pairs {age, applied_at}, for ages.merge() in a process with another monotonic clock.
 function ages.export()
-    local now, list = clock.monotonic(), {}
+    local now = clock.monotonic()
+    local exported = {}
     for i, sample in ipairs(samples) do
-        list[i] = {now - sample.seen_at, sample.applied_at}
+        local age = now - sample.seen_at
+        exported[i] = {age, sample.applied_at}
     end
-    return list
+    return exported
 end
 
--- Keeps the higher age for each outcome.
+-- Adds the samples that another process has exported. Each outcome gets the higher of its two ages.
 function ages.merge(exported)
-    local now, all = clock.monotonic(), samples
-    for _, sample in ipairs(exported) do
-        table.insert(all, {seen_at = now - sample[1], applied_at = tonumber(sample[2])})
+    local now = clock.monotonic()
+    local candidates = samples
+    for _, pair in ipairs(exported) do
+        local age, applied_at = unpack(pair)
+        table.insert(candidates, {seen_at = now - age, applied_at = tonumber(applied_at)})
     end
-    table.sort(all, function(a, b) return a.seen_at < b.seen_at end)
+    table.sort(candidates, function(a, b) return a.seen_at < b.seen_at end)
+
+    -- A sample is useless if an earlier sample already includes its outcomes.
     samples = {}
-    for _, sample in ipairs(all) do
-        samples[#samples + 1] = (#samples == 0 or sample.applied_at > samples[#samples].applied_at) and sample or nil
+    for _, candidate in ipairs(candidates) do
+        local last = samples[#samples]
+        if last == nil or candidate.applied_at > last.applied_at then
+            table.insert(samples, candidate)
+        end
     end
 end
 

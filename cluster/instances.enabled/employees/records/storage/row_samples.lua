@@ -1,17 +1,17 @@
 -- Draws rows from a space, for estimates.
 local row_samples = {}
 
-local SIZE = 300
+local SAMPLE_SIZE = 300
 local MAX_SEED = 2 ^ 30
 
---- Returns random rows, of which some can be the same. Returns none for vinyl, which cannot draw them.
----@param existing table A space of Tarantool.
+--- Returns random rows, of which some can be the same. The list is empty for an empty space, and for vinyl, which has no random().
+---@param space table A space of Tarantool.
 ---@return table[]
-function row_samples.draw(existing)
+function row_samples.draw(space)
     local rows = {}
-    if existing.engine == 'memtx' then
-        for _ = 1, SIZE do
-            rows[#rows + 1] = existing.index[0]:random(math.random(MAX_SEED))
+    if space.engine == 'memtx' then
+        for _ = 1, SAMPLE_SIZE do
+            rows[#rows + 1] = space.index[0]:random(math.random(MAX_SEED))
         end
     end
     return rows

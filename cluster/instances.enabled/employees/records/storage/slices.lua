@@ -1,32 +1,35 @@
--- A slice is the CPU time that a loop may take before it yields or stops. A number of rows is no such bound: one row can take a
--- thousand times as long as another, because of its texts or of storage/row_versions.lua.
+-- A slice is the CPU time that a loop may take before it yields or stops. A limit on rows is not enough: one row can take a
+-- thousand times as long as another, because of long strings or many MVCC versions (storage/row_versions.lua).
 local clock = require('clock')
 local yield_points = require('records.values.yield_points')
 
 local slices = {
-    -- Seconds of a loop that can continue later. A few of them in a row, with their commit, stay below 50 ms.
+    -- The default length of a slice. A few consecutive slices, with their commit, stay below 50 ms.
     SECONDS = yield_points.SLICE_SECONDS,
 }
 
 ---@class Slice
----@field ends_at number On the CPU clock of the thread, so that a busy machine cuts no work short.
----@field check_at number On the monotonic clock: the earliest time at which the slice can be over.
+---@field ends_at number The end of the slice on the CPU clock of the thread, so that a busy machine cuts no work short.
+---@field check_at number The earliest time on the monotonic clock at which the slice can be over.
 local Slice = {}
 Slice.__index = Slice
 
+--- Returns a slice that ends at a given CPU time.
 ---@param ends_at number A value of yield_points.cpu_time().
 ---@return Slice
 function slices.ending_at(ends_at)
     return setmetatable({ends_at = ends_at, check_at = 0}, Slice)
 end
 
+--- Returns a slice that begins now.
 ---@param seconds number? The default is SECONDS.
 ---@return Slice
 function slices.start(seconds)
     return slices.ending_at(yield_points.cpu_time() + (seconds or slices.SECONDS))
 end
 
---- Cheap enough for each row: the CPU clock needs a system call, and the monotonic clock does not.
+--- True if the CPU time is used up. Cheap enough to call for each row: the CPU clock needs a system call, so it is read only when
+--- the monotonic clock shows that enough time can have passed.
 ---@return boolean
 function Slice:is_over()
     local now = clock.monotonic()

@@ -1,4 +1,4 @@
--- Background work in batches, mostly the removal of rows that are no longer needed.
+-- Runs background jobs that work in small batches. Most of these jobs remove rows that are no longer needed.
 local admission = require('replicaset.joins.admission')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
@@ -13,32 +13,55 @@ local sweeper = {
     BATCH = 100,
 }
 
--- Removes rows, in a transaction for each slice. That is no change for subscribers.
+---@class SweeperJob
+---@field sweep fun(): boolean Does one batch of work. Returns true if more work may be due.
+---@field busy_pause number? The seconds to wait after sweep() has returned true.
+---@field idle_pause number? The seconds to wait after sweep() has returned false.
+---@field condition table? A fiber.cond() whose signal ends the wait early.
+
+local DEFAULT_BUSY_PAUSE = 0
+local DEFAULT_IDLE_PAUSE = 1
+
+-- Removes the rows with these primary keys, in one transaction for each slice of CPU time. Subscribers are not told of the removal.
 function sweeper.remove(space, keys)
     local removed = 0
     while removed < #keys do
+        -- A commit would force a long write that has yielded to start again.
         long_writes.wait()
         box.begin()
         triggers.skip_transaction()
+
         local slice = slices.start()
         local bytes = 0
         repeat
             removed = removed + 1
             local row = space:delete(keys[removed])
-            bytes = bytes + (row and box.tuple.bsize(row) or 0)
+            if row then
+                bytes = bytes + box.tuple.bsize(row)
+            end
         until removed == #keys or slice:is_over()
+
         leadership.commit()
         garbage.collect_removed(bytes)
     end
 end
 
--- Repeats `job.sweep()`, which returns true if more may be due, in a fiber. Returns a function that ends this. The job can
--- have a `busy_pause` and an `idle_pause` in seconds, and a `condition` that ends them.
+--- Calls `job.sweep()` repeatedly in a new fiber with this name. Returns a function that stops the fiber.
+---@param job SweeperJob
 function sweeper.start(name, job)
     return fibers.loop(name, function()
+        -- Waits while a node joins the replica set, and while a long write is open.
         admission.wait()
         long_writes.wait()
-        local pause = job.sweep() and (job.busy_pause or 0) or job.idle_pause or 1
+
+        local has_more = job.sweep()
+        local pause
+        if has_more then
+            pause = job.busy_pause or DEFAULT_BUSY_PAUSE
+        else
+            pause = job.idle_pause or DEFAULT_IDLE_PAUSE
+        end
+
         if job.condition ~= nil then
             job.condition:wait(pause)
         else

@@ -1,5 +1,8 @@
--- Enters words in the background, on the leader: those that storage/word_entries.lua has postponed, and those of the rows that
--- are older than their index. It is a job of storage/sweeper.lua.
+-- Completes the word indexes for full-text search (catalog/word_indexes.lua) in the background, on the leader. An entry of such an
+-- index is a word and the primary key of a row. There are two kinds of work:
+--
+-- 1. Pending rows. A write with too much text adds only one entry with the word PENDING, which also has the former text of the row.
+-- 2. Rows that are older than their index. The index is incomplete until all of these rows are indexed.
 local fiber = require('fiber')
 local garbage = require('records.storage.garbage')
 local leadership = require('replicaset.leadership')
@@ -10,104 +13,146 @@ local word_entries = require('records.storage.word_entries')
 local word_indexes = require('records.catalog.word_indexes')
 local words = require('records.values.words')
 
+-- A job of storage/sweeper.lua, which calls sweep(), and waits `idle_pause` seconds when nothing is left to do.
 local backlog = {idle_pause = 0.1}
 
--- Of one transaction.
-local MAX_ROWS, MAX_ENTRIES = 50, 500
--- Of memtx, for a new index. The rest is left for writes.
+-- The limits of one transaction.
+local MAX_ROWS = 50
+local MAX_ENTRIES = 500
+-- A new index is filled only while memtx uses less than this share of its memory. The rest is left for writes.
 local MAX_MEMORY_SHARE = 0.9
--- Seconds after an allocation has failed. Fragments can leave no room below that share.
+-- The seconds for which filling stops after an allocation has failed. Fragmentation can cause that even below MAX_MEMORY_SHARE.
 local MEMORY_PAUSE = 10
 
--- {name of an index -> {last_key, job}} of the confirmed transactions. Replaced, so that one in flight changes nothing.
-local progress = {}
--- Asks the leader to look at the schema again.
-local ensure_again
+--- The work on one pending row. A long text takes several transactions.
+---@class PendingRowTask
+---@field id string Changes if the text of the row or its PENDING entry changes.
+---@field changes table<string, boolean> True for each word to add, and false for each word to remove.
+---@field last_word string? The last key of `changes` that is done.
+
+---@class WordIndexProgress
+---@field last_key any The primary key of the last older row that was indexed.
+---@field unfinished_task PendingRowTask?
+
+---@type table<string, WordIndexProgress> The progress of the committed transactions, by the name of the index.
+local progress_by_index = {}
+local request_schema_check
+local was_blocked = false
 local lacks_memory_until = 0
 
-function backlog.configure(on_outdated)
-    ensure_again = on_outdated
+-- Starts keeping the indexes current. `on_blocked` must make the leader check the schema again: it is called when an index must be
+-- rebuilt, or cannot be completed for lack of memory.
+function backlog.configure(on_blocked)
+    request_schema_check = on_blocked
     word_entries.start()
 end
 
--- For a new index or a new term.
+-- Forgets all progress. Needed for a new index, and in a new election term.
 function backlog.start_over()
-    progress = {}
+    progress_by_index = {}
 end
 
+-- True if too little memory is left to fill a new index.
 function backlog.lacks_memory()
     local slab = box.slab.info()
     return slab.arena_used > MAX_MEMORY_SHARE * slab.quota_size or fiber.clock() < lacks_memory_until
 end
 
--- Runs step(index, source, state) in a transaction. It can change `state`.
-local function commit(index, step)
-    local known = progress
-    local state = table.copy(known[index.name] or {})
-    -- Sees the writes that wait for their quorum: they have not added the words that a row had before.
+-- Runs step(index, indexed_space, progress) in a transaction. The changes that it makes to `progress` are kept only after the commit.
+local function run_in_transaction(index, step)
+    -- If start_over() replaces the table during the commit, the outdated progress goes into the discarded table.
+    local progress_table = progress_by_index
+    local progress = table.copy(progress_table[index.name] or {})
+
+    -- The step must see the writes that wait for their quorum: these have indexed only the words that they added to a row.
     box.begin({txn_isolation = 'read-committed', is_sync = true})
     triggers.skip_all()
-    local done, err = pcall(step, index, box.space[index.definition.space], state)
-    if not done then
-        lacks_memory_until = type(err) == 'cdata' and err.type == 'OutOfMemory' and fiber.clock() + MEMORY_PAUSE or 0
+    local succeeded, err = pcall(step, index, box.space[index.definition.space], progress)
+    if not succeeded then
+        local is_out_of_memory = type(err) == 'cdata' and err.type == 'OutOfMemory'
+        lacks_memory_until = is_out_of_memory and fiber.clock() + MEMORY_PAUSE or 0
         error(err, 0)
     end
     leadership.commit()
-    known[index.name] = state
+
+    progress_table[index.name] = progress
     garbage.collect_after(MAX_ENTRIES)
 end
 
--- {word -> true to add it, false to remove it}
-local function changes_of(former, text)
+-- Returns {word -> true} for the words of `text`, and {word -> false} for the words that only `former_text` has, in one table.
+local function compute_word_changes(former_text, text)
     local changes = words.keys_of(text)
-    for word in pairs(words.keys_of(former)) do
-        changes[word] = changes[word] or false
+    for word in pairs(words.keys_of(former_text)) do
+        if changes[word] == nil then
+            changes[word] = false
+        end
     end
     return changes
 end
 
--- A long text takes several transactions. Its job starts again if the row or its entry has changed meanwhile.
-local function catch_up(index, source, state)
-    local space, left = index.space, MAX_ENTRIES
+-- Returns the task for a PENDING entry and its row, which is nil if it was removed. The unfinished task is resumed only if neither
+-- the entry nor the text has changed.
+local function resume_or_create_task(index, entry, row, unfinished_task)
+    local text = row and words.text_of(index.definition.fields, row) or ''
+    local id = msgpack.encode({entry, text})
+    if unfinished_task and unfinished_task.id == id then
+        return unfinished_task
+    end
+    local former_text = entry[index.width + 1] or ''
+    return {id = id, changes = compute_word_changes(former_text, text)}
+end
+
+-- Replaces PENDING entries with the words of their rows, up to the limits of one transaction.
+local function index_pending_rows(index, indexed_space, progress)
+    local entries_left = MAX_ENTRIES
     local slice = slices.start()
-    for _, entry in ipairs(space:select(word_indexes.PENDING, {limit = MAX_ROWS})) do
-        local key = word_indexes.key_of_entry(index, entry)
-        local row = source:get(key)
-        local text = row and words.text_of(index.definition.fields, row) or ''
-        local id = msgpack.encode({entry, text})
-        local job = state.job and state.job.id == id and state.job or {changes = changes_of(entry[index.width + 1] or '', text)}
-        for word, is_added in next, job.changes, job.last_word do
-            (is_added and space.replace or space.delete)(space, word_indexes.entry_of(index, word, key))
-            left = left - 1
-            if left == 0 then
-                state.job = {id = id, changes = job.changes, last_word = word}
+    for _, pending_entry in ipairs(index.space:select(word_indexes.PENDING, {limit = MAX_ROWS})) do
+        local key = word_indexes.split_entry(index, pending_entry)
+        local row = indexed_space:get(key)
+        local task = resume_or_create_task(index, pending_entry, row, progress.unfinished_task)
+
+        -- Iterates like pairs(), but begins after `last_word`.
+        for word, is_added in next, task.changes, task.last_word do
+            local entry = word_indexes.build_entry(index, word, key)
+            if is_added then
+                index.space:replace(entry)
+            else
+                index.space:delete(entry)
+            end
+            entries_left = entries_left - 1
+            if entries_left == 0 then
+                progress.unfinished_task = {id = task.id, changes = task.changes, last_word = word}
                 return
             end
         end
-        space:delete(word_indexes.entry_of(index, word_indexes.PENDING, key))
-        state.job = nil
+
+        index.space:delete(word_indexes.build_entry(index, word_indexes.PENDING, key))
+        progress.unfinished_task = nil
         if slice:is_over() then
             return
         end
     end
 end
 
-local function fill(index, source, state)
-    local rows = source:select(state.last_key, {iterator = 'GT', limit = MAX_ROWS})
+-- Indexes the next rows that are older than the index. If no row is left, marks the index as complete by a row in `_schema`.
+local function index_older_rows(index, indexed_space, progress)
+    local rows = indexed_space:select(progress.last_key, {iterator = 'GT', limit = MAX_ROWS})
     if #rows == 0 then
         box.space._schema:replace({index.name})
     end
     for _, row in ipairs(rows) do
-        state.last_key = word_indexes.key_of_row(index, row)
-        if not word_entries.update(index, nil, row) then
+        progress.last_key = word_indexes.extract_row_key(index, row)
+        local is_indexed = word_entries.update(index, nil, row)
+        if not is_indexed then
+            -- The transaction has reached its limit of text, and the row is pending now.
             break
         end
     end
 end
 
 local function find_index(is_wanted)
-    for _, list in pairs(word_indexes.all()) do
-        for _, index in ipairs(list) do
+    for _, space_indexes in pairs(word_indexes.all()) do
+        for _, index in ipairs(space_indexes) do
             if is_wanted(index) then
                 return index
             end
@@ -120,29 +165,41 @@ local function is_incomplete(index)
     return not word_indexes.is_complete(index.name)
 end
 
--- True until all indexes are complete, or cannot be completed.
+-- True while an index is incomplete, and there is enough memory to fill it.
 function backlog.is_filling()
     return find_index(is_incomplete) ~= nil and not backlog.lacks_memory()
 end
 
-local was_outdated = false
+-- True if this node is the writable leader, and has taken over the indexes by storing its term (schema/word_schema.lua).
+local function may_change_indexes()
+    return leadership.may_write() and word_indexes.stored_term() == leadership.led_terms()
+end
 
+-- Runs at most one transaction, for pending rows first. Returns true if it has run one, so that more work may be due.
 function backlog.sweep()
     word_entries.attach()
-    if next(word_indexes.all()) == nil or not leadership.may_write() or word_indexes.stored_term() ~= leadership.led_terms() then
+    local has_indexes = next(word_indexes.all()) ~= nil
+    if not has_indexes or not may_change_indexes() then
         return false
     end
-    local behind, incomplete = find_index(word_indexes.has_pending), find_index(is_incomplete)
-    local is_outdated = find_index(word_indexes.is_truncated) ~= nil or (incomplete ~= nil and backlog.lacks_memory())
-    if is_outdated and not was_outdated then
-        ensure_again()
+
+    local pending_index = find_index(word_indexes.has_pending)
+    local incomplete_index = find_index(is_incomplete)
+    local needs_rebuild = find_index(word_indexes.is_truncated) ~= nil
+    local is_blocked = needs_rebuild or (incomplete_index ~= nil and backlog.lacks_memory())
+    if is_blocked and not was_blocked then
+        request_schema_check()
     end
-    was_outdated = is_outdated
-    local index = behind or not is_outdated and incomplete
-    if index then
-        commit(index, behind and catch_up or fill)
+    was_blocked = is_blocked
+
+    if pending_index ~= nil then
+        run_in_transaction(pending_index, index_pending_rows)
+        return true
+    elseif incomplete_index ~= nil and not is_blocked then
+        run_in_transaction(incomplete_index, index_older_rows)
+        return true
     end
-    return index and true or false
+    return false
 end
 
 return backlog

@@ -1,5 +1,6 @@
--- Keeps the indexes of words (catalog/word_indexes.lua) current in each transaction that changes a row, from any client. vshard
--- moves a bucket by such transactions, too. What would take too long there is left to storage/word_backlog.lua.
+-- Keeps the word indexes for full-text search (catalog/word_indexes.lua) current. An entry of such an index is a word and the primary
+-- key of a row. Triggers update the entries in each transaction that changes a row, from any client, including vshard when it moves a
+-- bucket. If a transaction has too much text, its further rows are only marked as pending, for storage/word_backlog.lua.
 local fibers = require('replicaset.fibers')
 local triggers = require('records.catalog.triggers')
 local word_indexes = require('records.catalog.word_indexes')
@@ -7,73 +8,103 @@ local words = require('records.values.words')
 
 local word_entries = {}
 
--- Of the texts of one transaction, before and after. Their words take about 10 ms of Tarantool's thread; a mutation of 2 MiB
--- would stop the heartbeats of the leader.
+-- The most bytes of old and new text that one transaction indexes itself. They take about 10 ms of Tarantool's thread. Indexing a
+-- mutation of 2 MiB at once would stop the heartbeats of the leader.
 local MAX_BYTES = 10000
 
--- The last transaction, and the bytes of its texts so far.
-local transaction, spent = nil, 0
+local counted_transaction_id
+local counted_bytes = 0
 
--- The former texts only tell which entries can go, so they are dropped if there is no room. A removal never fails.
-local function postpone(index, key, before, row)
-    local space, entry = index.space, word_indexes.entry_of(index, word_indexes.PENDING, key)
-    local former = ((index.handle:get(entry) or {})[index.width + 1] or '') .. before
-    if not pcall(space.replace, space, box.tuple.new(entry):update({{'!', -1, former}})) and row ~= nil then
-        space:replace(entry)
+-- Adds to the bytes of text in the open transaction, and returns their total.
+local function add_transaction_bytes(bytes)
+    local id = triggers.transaction_id()
+    if id ~= counted_transaction_id then
+        counted_bytes = 0
+    end
+    counted_transaction_id = id
+    counted_bytes = counted_bytes + bytes
+    return counted_bytes
+end
+
+-- Gives a row a PENDING entry. An extra field at its end collects the former texts of the row, whose words must be removed later.
+-- `row` is nil if the row was removed.
+local function mark_pending(index, key, old_text, row)
+    local entry = word_indexes.build_entry(index, word_indexes.PENDING, key)
+    local stored_entry = index.handle:get(entry)
+    local earlier_texts = stored_entry and stored_entry[index.width + 1] or ''
+    local append_texts = {'!', -1, earlier_texts .. old_text}
+    local entry_with_texts = box.tuple.new(entry):update({append_texts})
+
+    -- If there is no room for the former texts, they are left out: stale entries are harmless. A removed row then needs no entry at
+    -- all, so a removal never fails here.
+    local is_stored = pcall(index.space.replace, index.space, entry_with_texts)
+    if not is_stored and row ~= nil then
+        index.space:replace(entry)
     end
 end
 
--- In the open transaction. Either row can be nil. Returns false if the words are postponed.
+local function replace_words(index, key, old_text, new_text)
+    local old_words = words.keys_of(old_text)
+    local new_words = words.keys_of(new_text)
+    for word in pairs(old_words) do
+        if not new_words[word] then
+            index.space:delete(word_indexes.build_entry(index, word, key))
+        end
+    end
+    for word in pairs(new_words) do
+        if not old_words[word] then
+            index.space:replace(word_indexes.build_entry(index, word, key))
+        end
+    end
+end
+
+-- Updates the entries for a changed row, in the open transaction. `previous` is nil for a new row, and `row` is nil for a removed
+-- row. Returns false if the row was only marked as pending.
 function word_entries.update(index, previous, row)
     local fields = index.definition.fields
-    local before, after = previous and words.text_of(fields, previous) or '', row and words.text_of(fields, row) or ''
-    if before == after then
+    local old_text = previous and words.text_of(fields, previous) or ''
+    local new_text = row and words.text_of(fields, row) or ''
+    if old_text == new_text then
         return true
     end
-    local key, id = word_indexes.key_of_row(index, row or previous), triggers.transaction_id()
-    transaction, spent = id, (id == transaction and spent or 0) + #before + #after
-    if spent > MAX_BYTES then
-        postpone(index, key, before, row)
+
+    local key = word_indexes.extract_row_key(index, row or previous)
+    local total_bytes = add_transaction_bytes(#old_text + #new_text)
+    if total_bytes > MAX_BYTES then
+        mark_pending(index, key, old_text, row)
         return false
     end
-    local had, has = words.keys_of(before), words.keys_of(after)
-    for word in pairs(had) do
-        if not has[word] then
-            index.space:delete(word_indexes.entry_of(index, word, key))
-        end
-    end
-    for word in pairs(has) do
-        if not had[word] then
-            index.space:replace(word_indexes.entry_of(index, word, key))
-        end
-    end
+    replace_words(index, key, old_text, new_text)
     return true
 end
 
--- The result of word_indexes.all() that has its triggers.
-local attached = {}
+-- The result of word_indexes.all() for which the triggers are set. That function returns the same table until the schema changes.
+local attached_indexes = {}
 
--- Sets the triggers of the stored indexes. Idempotent.
+-- Sets a trigger on each space that has a word index, and removes it from the other spaces. Idempotent.
 function word_entries.attach()
-    local all = word_indexes.all()
-    if all == attached then
+    local indexes_by_space = word_indexes.all()
+    if indexes_by_space == attached_indexes then
         return
     end
-    for name in pairs(attached) do
-        triggers.set_indexer(name, nil)
+
+    for space_name in pairs(attached_indexes) do
+        triggers.set_indexer(space_name, nil)
     end
-    for name in pairs(all) do
-        triggers.set_indexer(name, function(previous, row)
-            for _, index in ipairs(word_indexes.all()[name] or {}) do
+    for space_name in pairs(indexes_by_space) do
+        triggers.set_indexer(space_name, function(previous, row)
+            for _, index in ipairs(word_indexes.all()[space_name] or {}) do
                 word_entries.update(index, previous, row)
             end
         end)
     end
-    attached = all
+    attached_indexes = indexes_by_space
 end
 
+-- A trigger on the system space `_index`: sets the triggers again when a word index is created or dropped.
 local function attach_when_changed(previous, row)
-    local space = box.space[(row or previous).id]
+    local space_id = (row or previous).id
+    local space = box.space[space_id]
     if space ~= nil and space.name:startswith(word_indexes.PREFIX) then
         fibers.start('word_triggers', word_entries.attach)
     end
@@ -81,9 +112,12 @@ end
 
 local index_trigger
 
--- On every node: any can lead next. The triggers stay if the role stops, because the term that it has stored still holds.
+-- Sets all triggers. Runs on every node, because any node can be the next leader. The triggers stay even if the role stops: the
+-- leader has recorded that it keeps the indexes current for its whole term (schema/word_schema.lua).
 function word_entries.start()
-    index_trigger = index_trigger or box.space._index:on_replace(attach_when_changed)
+    if index_trigger == nil then
+        index_trigger = box.space._index:on_replace(attach_when_changed)
+    end
     word_entries.attach()
 end
 

@@ -1,5 +1,9 @@
--- Finds rows in an index of words (catalog/word_indexes.lua). A walk is {space, index, lookups, lookup}: it reads the entries of one
--- lookup (values/words.lua), and asks the index for the others, which is cheaper than reading a row.
+-- Finds the candidate rows of a full-text search in a word index (catalog/word_indexes.lua). The entries of that index are sorted by
+-- word, and then by the primary key of a row. A pending row is not indexed yet, and so is a candidate of every search.
+--
+-- A search consists of lookups, {key, is_prefix}: each is a word or a prefix that a row must have. A walk reads the entries of one
+-- lookup, and asks the index whether each row also has the other lookups, which is cheaper than reading the row.
+-- A `meter` (read/meters.lua) counts the work. Its step() and check() can yield, or end the search at a limit.
 local indexes = require('records.catalog.indexes')
 local row_versions = require('records.storage.row_versions')
 local word_indexes = require('records.catalog.word_indexes')
@@ -7,56 +11,87 @@ local words = require('records.values.words')
 
 local word_walks = {}
 
--- With more words that have a beginning, reading a row is cheaper than asking for each.
-local MAX_ENDINGS = 4
--- Reading this many entries of words is cheaper than counting them more exactly.
+---@class WordWalk
+---@field space table The searched space.
+---@field index WordIndex
+---@field lookups table[] All lookups of the search.
+---@field lookup table The lookup whose entries are read.
+
+---@class WordWalkOptions
+---@field descending boolean?
+---@field after table? A primary key. The rows up to this key are skipped, except for the first row of each word.
+---@field omits (fun(key: any): boolean)? True if the row with this primary key need not be read.
+---@field last_step integer? The walk stops when the meter has counted this many steps.
+
+-- If more words have a prefix, reading a row is cheaper than asking the index for each word.
+local MAX_WORDS_PER_PREFIX = 4
+-- Reading this many entries is cheaper than counting them more exactly.
 local FEW_ENTRIES = 16
-local PENDING = {key = word_indexes.PENDING}
+local PENDING_LOOKUP = {key = word_indexes.PENDING}
 
--- No word of a lookup is greater.
-local function last_of(lookup)
-    return lookup.is_prefix and lookup.key .. '\254' or lookup.key
+-- Returns a string that no word of a lookup exceeds.
+local function get_upper_bound(lookup)
+    if lookup.is_prefix then
+        -- This byte is greater than every byte of UTF-8.
+        return lookup.key .. '\254'
+    end
+    return lookup.key
 end
 
--- The word of the first entry that select() finds, if it belongs to the lookup.
-local function word_at(index, lookup, from, options)
-    local entry = row_versions.find_at_offset(index.handle, from, options)
-    return entry and entry[1] <= last_of(lookup) and entry[1]
+-- Returns the word of the entry that {iterator, offset} finds from `start_word` on. Returns nil if the lookup ends before that entry.
+local function find_word(index, lookup, start_word, options)
+    local entry = row_versions.find_at_offset(index.handle, start_word, options)
+    local word = entry and entry[1]
+    if word and word <= get_upper_bound(lookup) then
+        return word
+    end
+    return nil
 end
 
--- The words of a lookup. Nil if it is the beginning of too many.
-local function words_of(index, lookup)
+-- Returns the list of the words that satisfy a lookup, or nil if it is the prefix of too many words.
+local function expand_lookup(index, lookup)
     if not lookup.is_prefix then
         return {lookup.key}
     end
-    local list, word = {}, word_at(index, lookup, lookup.key, {iterator = 'GE'})
-    while word and #list < MAX_ENDINGS do
-        list[#list + 1], word = word, word_at(index, lookup, word, {iterator = 'GT'})
+    local found = {}
+    local word = find_word(index, lookup, lookup.key, {iterator = 'GE'})
+    while word do
+        if #found == MAX_WORDS_PER_PREFIX then
+            return nil
+        end
+        table.insert(found, word)
+        word = find_word(index, lookup, word, {iterator = 'GT'})
     end
-    return not word and list or nil
+    return found
 end
 
-local function has_any(index, list, key)
-    for i = 1, #list do
-        if word_indexes.has(index, list[i], key) then
+local function has_any_word(index, word_list, key)
+    for i = 1, #word_list do
+        if word_indexes.has(index, word_list[i], key) then
             return true
         end
     end
     return false
 end
 
--- Returns the test whether the row with a key can have the other words.
-local function test_of(walk, meter)
-    local lists = {}
+-- Returns a function that tells whether the row with a primary key can satisfy the other lookups of a walk. A prefix of too many
+-- words is not tested.
+local function build_other_lookups_test(walk, meter)
+    local word_lists = {}
     for _, lookup in ipairs(walk.lookups) do
-        lists[#lists + 1] = lookup.key ~= walk.lookup.key and words_of(walk.index, lookup) or nil
+        local word_list = lookup.key ~= walk.lookup.key and expand_lookup(walk.index, lookup)
+        if word_list then
+            table.insert(word_lists, word_list)
+        end
     end
+
     return function(key)
-        for i = 1, #lists do
+        for i = 1, #word_lists do
+            -- The step that has read the entry includes the first test. Each further test is a step that reads 0 rows.
             if i > 1 then
                 meter:step(0)
             end
-            if not has_any(walk.index, lists[i], key) then
+            if not has_any_word(walk.index, word_lists[i], key) then
                 return false
             end
         end
@@ -64,81 +99,138 @@ local function test_of(walk, meter)
     end
 end
 
--- Like run(), for the primary keys of one lookup. It seeks only within a word that has several entries: reading on is cheaper.
-local function each_key(index, lookup, options, meter, visit)
-    local first, last, beyond = lookup.key, last_of(lookup), {iterator = options.descending and 'LT' or 'GT'}
-    local next_entry = indexes.open(index, {options.descending and last or first}, {iterator = options.descending and 'LE' or 'GE'})
-    local current, skip_to
+-- Calls visit_key(key) with the primary key in each entry of a lookup. If that returns true, the remaining entries of the same word
+-- are skipped. Returns true at the end of the entries, and false at `options.last_step`.
+local function visit_keys(index, lookup, options, meter, visit_key)
+    local lower_bound = lookup.key
+    local upper_bound = get_upper_bound(lookup)
+    local start_word = options.descending and upper_bound or lower_bound
+    local next_entry = indexes.open(index, {start_word}, {iterator = options.descending and 'LE' or 'GE'})
+    local seek_options = {iterator = options.descending and 'LT' or 'GT'}
+    -- A borrowed entry leaves nothing for the garbage collector.
+    local garbage_per_entry = index.is_borrowing and 0 or 1
+
+    local current_word
+    -- The index key to seek past. A seek costs more than reading on, so it is made only if the current word has another entry.
+    local seek_past
     while meter.steps < (options.last_step or math.huge) do
-        meter:step(index.is_borrowing and 0 or 1)
+        meter:step(garbage_per_entry)
         local entry = next_entry()
         if not entry then
             return true
         end
-        local key, word = word_indexes.key_of_entry(index, entry)
-        if word ~= current and (word < first or word > last) then
+        local key, word = word_indexes.split_entry(index, entry)
+        local is_new_word = word ~= current_word
+        if is_new_word and (word < lower_bound or word > upper_bound) then
             return true
-        elseif word == current and skip_to then
-            next_entry, skip_to = indexes.open(index, skip_to, beyond), nil
+        end
+        current_word = word
+
+        if seek_past and not is_new_word then
+            next_entry = indexes.open(index, seek_past, seek_options)
+            seek_past = nil
         else
-            skip_to = visit(key) and {word} or word ~= current and options.after and {word, unpack(options.after)}
-            current = word
+            local is_word_done = visit_key(key)
+            if is_word_done then
+                seek_past = {word}
+            elseif is_new_word and options.after then
+                seek_past = {word, unpack(options.after)}
+            else
+                seek_past = nil
+            end
         end
     end
     return false
 end
 
--- Calls `visit` for the rows of each word in the order of the primary key; if it returns true, the later rows of that word are skipped.
--- `options` is {descending, after, omits(key), last_step}. Most rows up to the key `after` are omitted. Returns false if the meter
--- has reached `last_step`.
+--- Calls `visit` for each candidate row: word by word, and within a word in the order of the primary key.
+---@param walk WordWalk
+---@param options WordWalkOptions
+---@param visit fun(row: table): boolean? Returns true to skip the remaining rows of the same word.
+---@return boolean is_complete False if the walk has stopped at `options.last_step`.
 function word_walks.run(walk, options, meter, visit)
     local primary = walk.space.indexes[1].handle
-    local function visit_key(key)
+    local function read_and_visit(key)
         local row = indexes.lookup(primary, key)
         meter.garbage = meter.garbage + 1
         return row and visit(row)
     end
-    -- Pending rows come first: they can get their words during a yield.
-    if not each_key(walk.index, PENDING, options, meter, visit_key) then
+
+    -- Pending rows come first. Otherwise a row that is indexed during a yield could be missed by both passes.
+    local has_visited_pending = visit_keys(walk.index, PENDING_LOOKUP, options, meter, read_and_visit)
+    if not has_visited_pending then
         return false
     end
-    local has_others = test_of(walk, meter)
-    return each_key(walk.index, walk.lookup, options, meter, function(key)
-        return not (options.omits and options.omits(key)) and has_others(key) and visit_key(key)
+
+    local satisfies_other_lookups = build_other_lookups_test(walk, meter)
+    return visit_keys(walk.index, walk.lookup, options, meter, function(key)
+        if options.omits and options.omits(key) then
+            return false
+        end
+        return satisfies_other_lookups(key) and read_and_visit(key)
     end)
 end
 
--- A walk for each lookup of a clause with words: each finds all of its matches. Nil if that needs an index which is missing.
+-- Returns a walk for each lookup of a search clause. Any one of these walks finds all matches. Returns an empty list for a search
+-- without words, and nil if no usable index covers the searched fields.
 function word_walks.of(space, clause)
-    local index, lookups, walks = word_indexes.find(space, clause.searched), words.lookups_of(clause.terms), {}
+    local index = word_indexes.find(space, clause.searched)
+    local lookups = words.lookups_of(clause.terms)
+    if index == nil and #lookups > 0 then
+        return nil
+    end
+
+    local walks = {}
     for i, lookup in ipairs(lookups) do
         walks[i] = {space = space, index = index, lookups = lookups, lookup = lookup}
     end
-    return (index or #walks == 0) and walks or nil
+    return walks
 end
 
--- At least the number of entries, and above `max` only if that number is. It probes from above: one probe tells a common word.
-local function size_of(index, lookup, max, meter)
-    local size = math.huge
-    while size > FEW_ENTRIES and not word_at(index, lookup, lookup.key, {iterator = 'GE', offset = max}) do
-        size, max = max, math.floor(max / 2)
+-- Returns an upper bound for the number of entries of a lookup, or math.huge if there are more than `max`. It probes at the offset
+-- `max` first, so that one probe recognizes a common word, and then halves the offset.
+local function estimate_entries(index, lookup, max, meter)
+    local bound = math.huge
+    local offset = max
+    while bound > FEW_ENTRIES do
+        local has_entry_at_offset = find_word(index, lookup, lookup.key, {iterator = 'GE', offset = offset}) ~= nil
+        if has_entry_at_offset then
+            break
+        end
+        bound = offset
+        offset = math.floor(offset / 2)
         meter:check()
     end
-    return size
+    return bound
 end
 
--- The walk of the rarest word as candidates (read/candidates.lua), or nil if it has more than `max` entries.
+-- Chooses the walk with the fewest entries. Returns it as candidates (read/candidates.lua): a list of that one walk, with the
+-- estimated number of rows as `size`. Returns nil if there is no index, or if each walk has more than `max` entries.
 function word_walks.rarest(space, clause, max, meter)
-    local walks, best = word_walks.of(space, clause), nil
-    if walks == nil or #walks == 0 then
-        return walks and {size = 0}
+    local walks = word_walks.of(space, clause)
+    if walks == nil then
+        return nil
+    elseif #walks == 0 then
+        return {size = 0}
     end
-    local pending = word_indexes.has_pending(walks[1].index) and size_of(walks[1].index, PENDING, max, meter) or 0
-    max = max - pending
-    for _, walk in ipairs(max >= 0 and walks or {}) do
-        local size = size_of(walk.index, walk.lookup, max, meter)
-        if size <= max then
-            best, max = {walk, size = pending + size}, math.floor(size / 2)
+
+    local index = walks[1].index
+    local pending_count = 0
+    if word_indexes.has_pending(index) then
+        pending_count = estimate_entries(index, PENDING_LOOKUP, max, meter)
+    end
+    local limit = max - pending_count
+    if limit < 0 then
+        return nil
+    end
+
+    local best
+    for _, walk in ipairs(walks) do
+        local size = estimate_entries(index, walk.lookup, limit, meter)
+        if size <= limit then
+            best = {walk, size = pending_count + size}
+            -- The estimates are exact only to a factor of two, so a better walk must have at most half of the entries.
+            limit = math.floor(size / 2)
         end
         meter:check()
     end
